@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use indicatif::HumanBytes;
 use midships_client_kubernetes::{self as kubernetes, TIMEOUT};
 use midships_client_redis as client;
 use midships_client_redis::migration::{Moved, Tally, Task, carry};
@@ -34,6 +35,7 @@ struct Progress {
     told: Instant,
     slots: u64,
     keys: u64,
+    bytes: u64,
 }
 
 impl Progress {
@@ -41,17 +43,19 @@ impl Progress {
     fn add(&mut self, tasks: &[Task], moved: &Moved) -> Option<String> {
         self.slots += u64::from(moved.slots.len());
         self.keys += moved.keys;
+        self.bytes += moved.bytes;
         if self.slots == 0 || self.told.elapsed() < TOLD_EVERY {
             return None;
         }
         self.told = Instant::now();
+        let bytes = HumanBytes(self.bytes);
         let Self { slots, keys, .. } = self;
         let all: u64 = tasks.iter().map(|task| u64::from(task.slots.len())).sum();
         let left = all.saturating_sub(moved.slots.len().into());
         let seconds = self.begun.elapsed().as_secs().max(1);
         let (rate, more) = (*keys / seconds, left * seconds / *slots);
         Some(format!(
-            "{slots} slots with {keys} keys have moved in {seconds} s, {rate} keys a second; {left} slots are left, about {more} s to go"
+            "{slots} slots with {keys} keys ({bytes}) have moved in {seconds} s, {rate} keys a second; {left} slots are left, about {more} s to go"
         ))
     }
 }
@@ -92,6 +96,7 @@ impl Redis {
             told: begun,
             slots: 0,
             keys: 0,
+            bytes: 0,
         });
         if let Some(text) = progress.add(tasks, moved) {
             log::say(&text);

@@ -1,5 +1,6 @@
 //! What Redis and Valkey servers are asked and told, and what they answer.
 
+mod batches;
 pub mod connection;
 mod copies;
 pub mod information;

@@ -2,8 +2,7 @@
 //!
 //! Slots are opened, emptied and closed many at a time. What a server writes to its disk for each change of a slot, what it tells all
 //! others of it, and the way there and back for each command, are what moving costs most; all three are had once for many slots. How
-//! many keys are sent at a time follows from how long the source was busy with the last ones, because it answers nobody else in the
-//! meantime; how many slots are open, from how many keys they have, because clients are sent back and forth for those.
+//! many slots are open follows from how many keys they have, because clients are sent back and forth for those.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -15,6 +14,7 @@ use redis::{Pipeline, Value};
 use secrecy::ExposeSecret;
 use snafu::{ResultExt, Snafu};
 
+use crate::batches::{Batches, Key};
 use crate::connection::{Answer, CallError, Client, Connection, Credentials, Refusal, add};
 use crate::copies;
 use crate::nodes::NodeId;
@@ -28,13 +28,8 @@ const MOST_SLOTS: usize = 256;
 const FIRST_OPEN_KEYS: u64 = 2_000;
 /// How long it shall take until slots that are opened together are closed.
 const OPEN: Duration = Duration::from_millis(100);
-/// How long the source shall be busy with what is sent at a time.
-const BUSY: Duration = Duration::from_millis(1);
-/// The keys that are asked for at a time, of one slot.
-const KEYS_AT_ONCE: usize = 1_000;
-/// The keys that are sent at a time at first, and at most.
-const FIRST_KEYS: usize = 10;
-const MOST_KEYS: usize = 1_000;
+/// How many keys a source is asked to name at a time, while it answers nobody else.
+const KEYS_AT_ONCE: u64 = 1_000;
 /// How many commands that send keys a source is given at a time, so that it has the next one when it is done with the last.
 const UNDER_WAY: usize = 2;
 /// How long a source waits for a target that stands still before it gives up what it sends, in milliseconds. It answers nobody meanwhile.
@@ -82,6 +77,17 @@ pub struct Moved {
     pub slots: Slots,
     /// The keys that have moved, also those of slots that have not.
     pub keys: u64,
+    /// What these took of their sources' memory.
+    pub bytes: u64,
+}
+
+impl Moved {
+    /// Adds what has moved besides.
+    pub fn add(&mut self, more: &Self) {
+        self.slots = self.slots.or(&more.slots);
+        self.keys += more.keys;
+        self.bytes += more.bytes;
+    }
 }
 
 /// What can be read while slots move, and after they were given up.
@@ -137,18 +143,16 @@ pub async fn carry(
         let mut moved = Moved::default();
         for task in tasks {
             if Instant::now() < end {
-                let more = carry_one(client, task, end, tally).await?;
-                moved.slots = moved.slots.or(&more.slots);
-                moved.keys += more.keys;
+                moved.add(&carry_one(client, task, end, tally).await?);
             }
         }
         Ok(moved)
     });
-    let moved = try_join_all(carried).await?;
-    Ok(Moved {
-        slots: moved.iter().map(|one| &one.slots).collect(),
-        keys: moved.iter().map(|one| one.keys).sum(),
-    })
+    let mut all = Moved::default();
+    for moved in try_join_all(carried).await? {
+        all.add(&moved);
+    }
+    Ok(all)
 }
 
 async fn carry_one(
@@ -170,10 +174,9 @@ async fn carry_one(
     }
     let mut moved = Moved::default();
     while !left.is_empty() && Instant::now() < end {
-        let open = carrier.next(&mut left);
+        let open = first_of(&mut left, carrier.slots, carrier.open_keys);
         carrier.compare(&open.and(&kept)).await?;
-        moved.keys += carrier.carry(&open).await.context(CallSnafu)?;
-        moved.slots = moved.slots.or(&open);
+        moved.add(&carrier.carry(&open).await.context(CallSnafu)?);
         tally.has_moved.store(true, Ordering::Relaxed);
     }
     let told = task.others.iter();
@@ -199,8 +202,7 @@ struct Carrier<'a> {
     tally: &'a Tally,
     from: Connection,
     to: Connection,
-    /// How many keys are sent at a time.
-    keys: usize,
+    batches: Batches,
     /// How many slots are opened together, and how many keys they have at most, unless one has more.
     slots: usize,
     open_keys: u64,
@@ -214,25 +216,10 @@ impl<'a> Carrier<'a> {
             tally,
             from: client.connect(&task.from.address).await?,
             to: client.connect(&task.to.address).await?,
-            keys: FIRST_KEYS,
+            batches: Batches::default(),
             slots: FIRST_SLOTS,
             open_keys: FIRST_OPEN_KEYS,
         })
-    }
-
-    /// Takes the slots that are opened next, at least one.
-    fn next(&self, left: &mut VecDeque<(Slot, u64)>) -> Slots {
-        let mut open = Slots::default();
-        let mut keys = 0;
-        for _ in 0..self.slots {
-            let fits = |(_, more): &mut (Slot, u64)| keys == 0 || keys + *more <= self.open_keys;
-            let Some((slot, more)) = left.pop_front_if(fits) else {
-                break;
-            };
-            open.insert(slot);
-            keys += more;
-        }
-        open
     }
 
     /// Keeps what the target has of keys of which the source has another copy, under other names, before it is sent anything that replaces
@@ -271,21 +258,28 @@ impl<'a> Carrier<'a> {
     }
 
     /// Moves some slots, all of them open at the same time.
-    async fn carry(&mut self, slots: &Slots) -> Result<u64, CallError> {
+    async fn carry(&mut self, slots: &Slots) -> Result<Moved, CallError> {
         let (from, to) = (self.task.from.id.as_str(), self.task.to.id.as_str());
         let begun = Instant::now();
         // The target first: it would else be sent clients that it does not answer yet.
         self.to.send_all(&set(slots, &["IMPORTING", from])).await?;
         self.from.send_all(&set(slots, &["MIGRATING", to])).await?;
-        let mut keys = 0;
+        let (mut keys, mut bytes) = (0, 0);
         let mut still = slots.clone();
-        loop {
-            still = filled(&mut self.from, &still).await?;
-            if still.is_empty() {
-                break;
+        while !still.is_empty() {
+            let mut left = VecDeque::from(counts(&mut self.from, &still).await?);
+            left.retain(|(_, keys)| *keys > 0);
+            still = left.iter().map(|(slot, _)| *slot).collect();
+            while !left.is_empty() {
+                let found = self
+                    .keys(&first_of(&mut left, MOST_SLOTS, KEYS_AT_ONCE))
+                    .await?;
+                self.send(&found).await?;
+                for key in found.iter().flatten() {
+                    keys += 1;
+                    bytes += key.bytes;
+                }
             }
-            let names = self.names(&still).await?;
-            keys += self.send(&names).await?;
         }
         // The target first: should it fail before another one is told, the source still has the slots.
         self.to.send_all(&closed(slots, to)).await?;
@@ -304,11 +298,34 @@ impl<'a> Carrier<'a> {
                 self.open_keys *= 2;
             }
         }
-        Ok(keys)
+        let slots = slots.clone();
+        Ok(Moved { slots, keys, bytes })
     }
 
-    /// Keys that the source has of each slot.
-    async fn names(&mut self, slots: &Slots) -> Result<Vec<Vec<Vec<u8>>>, CallError> {
+    /// Keys that the source has of each slot, with their sizes.
+    async fn keys(&self, slots: &Slots) -> Result<Vec<Vec<Key>>, CallError> {
+        let names = self.names(slots).await?;
+        let mut commands = Pipeline::new();
+        for name in names.iter().flatten() {
+            commands.cmd("MEMORY").arg("USAGE").arg(name);
+        }
+        let mut sizes = self.from.send(&commands).await?.into_iter();
+        let mut sized = |name| {
+            // Who asks for a key that has gone since is sent on; and slots move without sizes where the command is taken away.
+            let bytes = match sizes.next() {
+                Some(Ok(Value::Int(bytes))) => u64::try_from(bytes).unwrap_or_default(),
+                _ => 0,
+            };
+            Key { name, bytes }
+        };
+        let of_slots = names.into_iter();
+        Ok(of_slots
+            .map(|names| names.into_iter().map(&mut sized).collect())
+            .collect())
+    }
+
+    /// The names of keys that the source has of each slot.
+    async fn names(&self, slots: &Slots) -> Result<Vec<Vec<Vec<u8>>>, CallError> {
         let mut commands = Pipeline::new();
         for slot in slots.iter() {
             commands
@@ -331,19 +348,21 @@ impl<'a> Carrier<'a> {
     }
 
     /// Sends keys of some slots, those of one at a time, and so many that the source is not busy for long.
-    async fn send(&mut self, names: &[Vec<Vec<u8>>]) -> Result<u64, CallError> {
-        let mut sent = 0;
+    async fn send(&mut self, keys: &[Vec<Key>]) -> Result<(), CallError> {
         // Keys may have expired since they were counted.
-        let left = names.iter().filter(|names| !names.is_empty());
-        let mut left: VecDeque<&[Vec<u8>]> = left.map(Vec::as_slice).collect();
+        let left = keys.iter().filter(|keys| !keys.is_empty());
+        let mut left: VecDeque<&[Key]> = left.map(Vec::as_slice).collect();
         let mut under_way = FuturesOrdered::new();
         let mut last = Instant::now();
         loop {
-            let number = if self.keys == 1 { 1 } else { UNDER_WAY };
-            while under_way.len() < number
-                && let Some(names) = left.pop_front()
+            while under_way.len() < UNDER_WAY
+                && let Some(keys) = left.front()
             {
-                let (some, rest) = names.split_at(self.keys.min(names.len()));
+                let (some, rest) = self.batches.split(keys);
+                if self.batches.is_heavy(some) && !under_way.is_empty() {
+                    break;
+                }
+                left.pop_front();
                 if !rest.is_empty() {
                     left.push_front(rest);
                 }
@@ -355,15 +374,15 @@ impl<'a> Carrier<'a> {
                 });
             }
             let Some((some, begun, answer)) = under_way.next().await else {
-                return Ok(sent);
+                return Ok(());
             };
             match answer {
                 Ok(_) => {}
                 Err(CallError::Refused { refusal, .. })
                     if refusal.code == "IOERR" && some.len() > 1 =>
                 {
-                    // One by one, so that each has the whole time.
-                    self.keys = 1;
+                    // So that it has the whole time.
+                    self.batches.single_out();
                     left.push_front(some);
                     // This program waits until the target answers again, instead of the source with all its clients.
                     self.to.text(&["PING"]).await?;
@@ -373,9 +392,8 @@ impl<'a> Carrier<'a> {
             }
             self.tally.has_moved.store(true, Ordering::Relaxed);
             // It began with these when it was done with the ones before.
-            self.keys = learned(self.keys, some.len(), begun.max(last).elapsed());
+            self.batches.learn(some, begun.max(last).elapsed());
             last = Instant::now();
-            sent += u64::try_from(some.len()).unwrap_or(u64::MAX);
         }
     }
 
@@ -395,7 +413,7 @@ impl<'a> Carrier<'a> {
 fn migrate(
     Party { host, port, .. }: &Party,
     credentials: Option<&Credentials>,
-    names: &[Vec<u8>],
+    keys: &[Key],
 ) -> Pipeline {
     let mut commands = Pipeline::new();
     let command = commands.cmd("MIGRATE");
@@ -412,20 +430,26 @@ fn migrate(
             None => command.arg("AUTH").arg(password.expose_secret()),
         };
     }
-    command.arg("KEYS").arg(names);
+    command.arg("KEYS");
+    for key in keys {
+        command.arg(&key.name);
+    }
     commands
 }
 
-/// How many keys are sent next, by how long the source took for the last ones.
-fn learned(keys: usize, sent: usize, took: Duration) -> usize {
-    // A first key takes the way to the target and back as well, so that a few say little.
-    if took < BUSY / 2 && sent >= keys {
-        (keys * 2).min(MOST_KEYS)
-    } else if took > BUSY * 2 {
-        (keys / 2).max(1)
-    } else {
-        keys
+/// Takes the first of some counted slots: at least one, and else no more slots and keys than told.
+fn first_of(left: &mut VecDeque<(Slot, u64)>, most_slots: usize, most_keys: u64) -> Slots {
+    let mut first = Slots::default();
+    let mut keys = 0;
+    for _ in 0..most_slots {
+        let fits = |(_, more): &mut (Slot, u64)| keys == 0 || keys + *more <= most_keys;
+        let Some((slot, more)) = left.pop_front_if(fits) else {
+            break;
+        };
+        first.insert(slot);
+        keys += more;
     }
+    first
 }
 
 /// Whether a source is against that its slots are the target's. Who has heard from the target that its last one is gone is a replica of it
@@ -536,15 +560,5 @@ mod tests {
                 .collect();
             assert_eq!(told, expected, "{slots}");
         }
-    }
-
-    #[test]
-    fn how_many_keys_are_sent_follows_from_how_long_the_source_was_busy() {
-        assert_eq!(learned(100, 100, BUSY / 4), 200);
-        assert_eq!(learned(100, 20, BUSY / 4), 100);
-        assert_eq!(learned(100, 100, BUSY), 100);
-        assert_eq!(learned(100, 100, BUSY * 3), 50);
-        assert_eq!(learned(1, 1, BUSY * 3), 1);
-        assert_eq!(learned(MOST_KEYS, MOST_KEYS, BUSY / 4), MOST_KEYS);
     }
 }

@@ -107,9 +107,7 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
                 for command in commands {
                     match command {
                         Command::Move(tasks) => {
-                            let done = carry(&client, &tasks, GO, &Tally::default()).await?;
-                            moved.slots = moved.slots.or(&done.slots);
-                            moved.keys += done.keys;
+                            moved.add(&carry(&client, &tasks, GO, &Tally::default()).await?);
                         }
                         Command::Redis { address, request } => {
                             client.call(&address, &request).await?;
