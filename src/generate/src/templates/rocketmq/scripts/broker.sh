@@ -25,9 +25,18 @@ reads_accounts() {
   [ "$signs" = yes ] && ls "$home"/lib/rocketmq-broker-<< accounts.readBy >>*.jar >/dev/null 2>&1
 }
 
+# So many threads as the direct memory has so many megabytes, from 4 to 64.
+threads() {
+  number=$((MIDSHIPS_DIRECT_MEMORY_MEGABYTES / $1))
+  echo $((number < 4 ? 4 : number > 64 ? 64 : number))
+}
+
 configuration=/var/rocketmq/broker.conf
 (umask 077 && : >"$configuration")
 {
+  # Each of these threads keeps 4 MB of direct memory once it has stored a message, and the product makes two for each processor of the
+  # node. On a large one they leave none to the threads that deliver delayed messages. The release's own configuration overrides this.
+  printf 'pullMessageThreadPoolNums=%s\nendTransactionThreadPoolNums=%s\n' "$(threads 25)" "$(threads 64)"
   cat /config/brokers/broker.conf
   echo
   printf 'namesrvAddr=%s\n' "$(cat /config/brokers/name-servers)"
