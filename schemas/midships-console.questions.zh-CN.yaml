@@ -129,6 +129,13 @@ questions:
     type: "int"
     min: 1
     max: 100000
+  - variable: console.limits.requestsPerSecond
+    label: "上限：每秒请求数"
+    description: "单个地址每秒可向一个 Pod 发出的请求数；十秒的配额可一次用完。经过代理时，所有调用者共用代理的地址。更改随升级生效，升级会替换 Pod。"
+    group: "控制台 – 专家"
+    type: "int"
+    min: 1
+    max: 100000
   - variable: console.limits.bodyMebibytes
     label: "上限：请求大小 (MiB)"
     description: "请求正文的最大大小，例如需要后处理的清单。更改随升级生效，升级会替换 Pod。"

@@ -129,6 +129,13 @@ questions:
     type: "int"
     min: 1
     max: 100000
+  - variable: console.limits.requestsPerSecond
+    label: "Limits: Requests a second"
+    description: "Requests that one address may make at a pod in a second; those of ten seconds may come at once. Behind a proxy all callers have its address. A change takes effect with the upgrade, which replaces the pods."
+    group: "Console – Expert"
+    type: "int"
+    min: 1
+    max: 100000
   - variable: console.limits.bodyMebibytes
     label: "Limits: Size of requests (MiB)"
     description: "The largest body of a request, such as manifests that are post-rendered. A change takes effect with the upgrade, which replaces the pods."

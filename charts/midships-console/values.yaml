@@ -44,6 +44,9 @@ console:
     # Callers who watch a release or follow a log at a pod at a time. Others are told to come back. Allowed: 1
     # to 100000.
     watchers: 1000
+    # Requests that one address may make at a pod in a second; those of ten seconds may come at once. Behind a
+    # proxy all callers have its address. Allowed: 1 to 100000.
+    requestsPerSecond: 200
     # The largest body of a request, such as manifests that are post-rendered. Unit: MiB. Allowed: 1 to 64.
     bodyMebibytes: 8
     # How long a request may take, unless something is watched or followed. Unit: s. Allowed: 5 to 600.

@@ -107,7 +107,10 @@ def served(place: Place, directory: Path) -> Iterator[tuple[subprocess.Popen, fl
     policies = directory / "policies"
     policies.mkdir()
     (policies / "strict.yaml").write_text(POLICY, encoding="utf-8")
-    where = ["--listen", f"127.0.0.1:{PORT}", "--api-server", place.api, "--api-server-ca", place.authorities]
+    # All callers have one address here.
+    configuration = directory / "configuration.json"
+    configuration.write_text('{"limits": {"requestsPerSecond": 100000}}', encoding="utf-8")
+    where = ["--configuration", configuration, "--listen", f"127.0.0.1:{PORT}", "--api-server", place.api, "--api-server-ca", place.authorities]
     begun = time.monotonic()
     with subprocess.Popen([program("midships-console"), "serve", *where, "--policies", policies], stderr=subprocess.DEVNULL) as server:
         try:

@@ -65,6 +65,7 @@ limits:
   "limits" (dict
     "connections" (int $limits.connections)
     "watchers" (int $limits.watchers)
+    "requestsPerSecond" (int $limits.requestsPerSecond)
     "bodyMebibytes" (int $limits.bodyMebibytes)
     "requestSeconds" (int $limits.requestSeconds))
   | toJson }}

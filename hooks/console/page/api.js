@@ -65,11 +65,14 @@ export async function download(path, name) {
 /** So long it takes until a broken connection is begun again. */
 const AGAIN = 2000;
 
+/** So long a stream of events may be silent: the server says every 15 s that it is there. One that hangs, or whose node is gone, closes nothing. */
+const SILENT = 40_000;
+
 const pause = () => new Promise((done) => setTimeout(done, AGAIN));
 
 /** Text as it comes; `onText` is given each part, and `onOpen` is called before. */
-async function read(path, signal, onOpen, onText) {
-  const answer = await send(path, { signal });
+async function read(path, options, onOpen, onText) {
+  const answer = await send(path, options);
   onOpen();
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
   for (let part = await reader.read(); !part.done; part = await reader.read()) {
@@ -95,7 +98,7 @@ export async function follow(path, isFollowed, signal, onText, onProblem) {
       }
     };
     try {
-      await read(last ? `${path}&since=${last}` : path, signal, () => onProblem(undefined), take);
+      await read(last ? `${path}&since=${last}` : path, { signal }, () => onProblem(undefined), take);
     } catch (error) {
       if (signal.aborted) {
         return;
@@ -115,31 +118,40 @@ export async function follow(path, isFollowed, signal, onText, onProblem) {
 export async function watch(path, signal, onEvent, onBroken) {
   let last = "";
   while (!signal.aborted) {
-    try {
-      const answer = await send(path, { signal, headers: last ? { "Last-Event-ID": last } : {} });
-      const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-      let rest = "";
-      for (let part = await reader.read(); !part.done; part = await reader.read()) {
-        const blocks = (rest + part.value).split("\n\n");
-        rest = blocks.pop();
-        for (const block of blocks) {
-          const fields = Object.fromEntries(block.split("\n").map((line) => [line.slice(0, line.indexOf(":")), line.slice(line.indexOf(":") + 1).trim()]));
-          last = fields.id ?? last;
-          if (fields.data) {
-            onEvent(fields.event, JSON.parse(fields.data));
-          }
+    const silence = new AbortController();
+    let timer;
+    const heard = () => {
+      clearTimeout(timer);
+      timer = setTimeout(() => silence.abort(), SILENT);
+    };
+    let rest = "";
+    const take = (part) => {
+      heard();
+      const blocks = (rest + part).split("\n\n");
+      rest = blocks.pop();
+      for (const block of blocks) {
+        const fields = Object.fromEntries(block.split("\n").map((line) => [line.slice(0, line.indexOf(":")), line.slice(line.indexOf(":") + 1).trim()]));
+        last = fields.id ?? last;
+        if (fields.data) {
+          onEvent(fields.event, JSON.parse(fields.data));
         }
       }
+    };
+    try {
+      heard();
+      await read(path, { signal: AbortSignal.any([signal, silence.signal]), headers: last ? { "Last-Event-ID": last } : {} }, heard, take);
     } catch (error) {
       if (signal.aborted) {
         return;
       }
-      onBroken(error);
+      onBroken(error instanceof Problem ? error : new Problem({ status: 0, detail: "" }));
       // Whoever shows the problem is told all again, so that it goes.
       last = "";
       if ([401, 403, 404].includes(error.status)) {
         return;
       }
+    } finally {
+      clearTimeout(timer);
     }
     await pause();
   }

@@ -1,5 +1,6 @@
 //! What the server is told when it starts: a file of JSON, which the chart makes of its values.
 
+use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
@@ -56,6 +57,8 @@ pub struct Limits {
     pub connections: usize,
     /// Callers at a time who watch a release or follow a log; others are told to come back.
     pub watchers: usize,
+    /// Requests that one address may make in a second, on average; others are told to come back.
+    pub requests_per_second: NonZeroU32,
     /// The largest body of a request.
     pub body_mebibytes: usize,
     /// How long a request may take, unless it is watched or followed.
@@ -67,6 +70,7 @@ impl Default for Limits {
         Self {
             connections: 2_000,
             watchers: 1_000,
+            requests_per_second: NonZeroU32::new(200).unwrap_or(NonZeroU32::MIN),
             body_mebibytes: 8,
             request_seconds: 30,
         }

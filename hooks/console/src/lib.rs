@@ -9,6 +9,7 @@ pub mod charts;
 pub mod cluster;
 pub mod configuration;
 pub mod events;
+mod floods;
 pub mod live;
 pub mod logs;
 pub mod measures;

@@ -11,12 +11,12 @@ use aide::openapi::{
     StatusCode as DescribedStatus,
 };
 use aide::transform::TransformOperation;
-use axum::Router;
 use axum::body::Bytes;
-use axum::extract::{DefaultBodyLimit, State};
+use axum::extract::{ConnectInfo, DefaultBodyLimit, State};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
+use axum::{Extension, Router};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::graceful::GracefulShutdown;
 use hyper_util::service::TowerToHyperService;
@@ -26,6 +26,7 @@ use socket2::{SockRef, TcpKeepalive};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_rustls::TlsAcceptor;
+use tower::Layer;
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::set_header::SetResponseHeaderLayer;
 use tower_http::timeout::TimeoutLayer;
@@ -33,6 +34,7 @@ use tower_http::timeout::TimeoutLayer;
 use crate::charts::{self, Catalogue};
 use crate::cluster::Cluster;
 use crate::configuration::Configuration;
+use crate::floods::{self, Rates};
 use crate::live::{self, Looks};
 use crate::measures::{self, Measures};
 use crate::policies::{self, Policies};
@@ -519,7 +521,10 @@ pub fn application(shared: Shared) -> Router {
         let nested = Router::new().nest(&prefix, router);
         nested.route(&format!("{prefix}/"), get(page::index))
     };
+    let rates = Arc::new(Rates::new(limits.requests_per_second));
     let mut router = router
+        // Not of what follows: probes may come from the address of a flood.
+        .layer(axum::middleware::from_fn_with_state(rates, floods::limit))
         .route("/healthz", get(async || "ok\n"))
         .route("/readyz", get(async || "ok\n"))
         .route("/metrics", get(measures::metrics))
@@ -564,7 +569,7 @@ pub async fn serve(
 ) -> std::io::Result<()> {
     let connections = Arc::new(Semaphore::new(shared.configuration().limits.connections));
     let listener = TcpListener::bind(address).await?;
-    let service = TowerToHyperService::new(application(shared));
+    let application = application(shared);
     let mut server = hyper::server::conn::http1::Builder::new();
     server.timer(TokioTimer::new()).header_read_timeout(HEAD);
     let graceful = GracefulShutdown::new();
@@ -578,14 +583,16 @@ pub async fn serve(
             next = next => next,
             () = &mut stop => break,
         };
-        let (Ok(place), Ok((stream, _))) = next else {
+        let (Ok(place), Ok((stream, peer))) = next else {
             // The caller has gone, or files are short: the next one may have more luck.
             tokio::time::sleep(Duration::from_millis(10)).await;
             continue;
         };
         // A connection that is gone already cannot be guarded, and ends by itself.
         let _ = guard_stall(&stream);
-        let (server, service, watcher) = (server.clone(), service.clone(), graceful.watcher());
+        let service = Extension(ConnectInfo(peer)).layer(application.clone());
+        let service = TowerToHyperService::new(service);
+        let (server, watcher) = (server.clone(), graceful.watcher());
         let tls = tls.clone().map(TlsAcceptor::from);
         tokio::spawn(async move {
             // Whoever breaks off a connection knows it.

@@ -2,12 +2,14 @@
 
 #![cfg(test)]
 
+use std::net::SocketAddr;
+use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::Request as Received;
+use axum::extract::{ConnectInfo, Request as Received};
 use axum::http::{HeaderMap, Request, StatusCode, header};
 use http_body_util::BodyExt;
 use midships_console::charts::Catalogue;
@@ -83,6 +85,30 @@ async fn every_endpoint_asks_who_calls_before_anything_else() {
         }
     }
     assert!(asked > 10, "{asked}");
+}
+
+#[tokio::test]
+async fn a_flood_is_turned_away_while_others_and_probes_are_served() {
+    let mut configuration = Configuration::default();
+    configuration.limits.requests_per_second = NonZeroU32::MIN;
+    let application = application(shared(configuration));
+    let status = async |host: u8, port: u16, path: &str| {
+        let mut request = get(path);
+        let peer = SocketAddr::from(([192, 0, 2, host], port));
+        request.extensions_mut().insert(ConnectInfo(peer));
+        application.clone().oneshot(request).await.unwrap().status()
+    };
+    let mut statuses = Vec::new();
+    for port in 0..200 {
+        statuses.push(status(1, port, "/api/v1/releases").await);
+    }
+    assert_eq!(statuses[..10], [StatusCode::UNAUTHORIZED; 10]);
+    assert!(statuses.contains(&StatusCode::TOO_MANY_REQUESTS));
+    assert_eq!(status(1, 0, "/healthz").await, StatusCode::OK);
+    assert_eq!(
+        status(2, 0, "/api/v1/releases").await,
+        StatusCode::UNAUTHORIZED
+    );
 }
 
 #[tokio::test]

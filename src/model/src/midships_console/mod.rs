@@ -35,6 +35,10 @@ pub struct ServerLimits {
     #[schemars(title = "Watchers", range(min = 1, max = 100_000))]
     #[schemars(extend("x-title-zh" = "观察者", "x-help-zh" = "每个 Pod 上同时观察发布或跟随日志的调用者数量，超出者须稍后再试。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub watchers: u32,
+    /// Requests that one address may make at a pod in a second; those of ten seconds may come at once. Behind a proxy all callers have its address.
+    #[schemars(title = "Requests a second", range(min = 1, max = 100_000))]
+    #[schemars(extend("x-title-zh" = "每秒请求数", "x-help-zh" = "单个地址每秒可向一个 Pod 发出的请求数；十秒的配额可一次用完。经过代理时，所有调用者共用代理的地址。", "x-level" = "expert", "x-mutability" = "restart"))]
+    pub requests_per_second: u32,
     /// The largest body of a request, such as manifests that are post-rendered.
     #[schemars(title = "Size of requests", range(min = 1, max = 64))]
     #[schemars(extend("x-title-zh" = "请求大小", "x-help-zh" = "请求正文的最大大小，例如需要后处理的清单。", "x-unit" = "MiB", "x-level" = "expert", "x-mutability" = "restart"))]
@@ -246,6 +250,7 @@ impl Default for Values {
                 limits: ServerLimits {
                     connections: 2_000,
                     watchers: 1_000,
+                    requests_per_second: 200,
                     body_mebibytes: 8,
                     request_seconds: 30,
                 },

@@ -12,6 +12,7 @@
   "limits" (dict
     "connections" (int $limits.connections)
     "watchers" (int $limits.watchers)
+    "requestsPerSecond" (int $limits.requestsPerSecond)
     "bodyMebibytes" (int $limits.bodyMebibytes)
     "requestSeconds" (int $limits.requestSeconds))
   | toJson }}
