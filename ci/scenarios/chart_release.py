@@ -9,11 +9,11 @@ import subprocess
 import time
 from contextlib import ExitStack
 from dataclasses import dataclass, field
-from datetime import datetime
+from datetime import datetime, timezone
 from typing import ClassVar
 
 from .bed import Bed, command_result, merged, program, values_file
-from .kubernetes import ready
+from .kubernetes import lives, ready
 from .trial import Failed, Trial, until
 
 HELM_TIMEOUT = "20m"
@@ -101,6 +101,17 @@ class ChartRelease:
         if result.returncode != 0:
             raise Failed(f"helm {action} ended with {result.returncode}: {result.stderr.strip()[-3000:]}")
         return time.monotonic() - begun
+
+    def refused(self, action: str, change: dict) -> str:
+        """Runs `helm install` or `helm upgrade`, which must fail and leave all pods alone; returns what its Jobs said, and forgets the change."""
+        values, before, begun = self.values, lives(self.pods()), datetime.now(timezone.utc)
+        result = self.apply(action, change)
+        self.values = values
+        self.trial.check(result.returncode != 0, f"helm {action} with {change} succeeded")
+        self.trial.equal(lives(self.pods()), before, "uid and restarts of each pod after the refusal")
+        said = self.hook_logs(begun) or result.stderr
+        self.trial.note(f"refused: {' '.join(said.split())[-700:]}")
+        return said
 
     def last_deployed(self, major: int = 4) -> int:
         """The newest revision that succeeded."""

@@ -54,17 +54,8 @@ def check_settings(release: RedisRelease) -> None:
     for pod in release.pod_names():
         trial.equal(told(release, pod), TOLD, f"settings of {pod}")
     trial.equal(lives(release.pods()), before, "uid and restarts of each pod")
-    kept = release.values
-    unknown = {"tuning": {"configuration": {"no-such-setting": 1}}}
-    result = release.apply("upgrade", unknown)
-    release.values = kept
-    trial.check(result.returncode != 0, "helm upgrade with a setting that no server knows succeeded")
-    named = "tuning.configuration.no-such-setting"
-    events = trial.bed.api.list("events", release.namespace)
-    reasons = [event["message"] for event in events if named in event.get("message", "")]
-    trial.check(reasons, f"no Event names the field; helm said: {result.stderr.strip()[-1500:]}")
-    trial.note(f"refused: {reasons[-1]}")
-    trial.equal(lives(release.pods()), before, "uid and restarts of each pod after the refusal")
+    said = release.refused("upgrade", {"tuning": {"configuration": {"no-such-setting": 1}}})
+    trial.check("tuning.configuration.no-such-setting" in said, f"the refusal does not name the field: {said}")
 
 
 def told(release: RedisRelease, pod: str) -> dict[str, str]:

@@ -14,6 +14,13 @@ persistence.storage.mode|EmptyDir
 {{- end }}
 {{- end }}
 
+{{- define "redis-cluster.rule.replicas-have-other-nodes" -}}
+{{- $label := "kubernetes.io/hostname" }}
+{{- if and (eq .Values.shards.antiAffinity "Hard") (gt (int .Values.shards.replicasPerShard) 0) (hasKey .Values.server.pod.nodeSelector $label) }}
+shards.antiAffinity|Hard on the node {{ get .Values.server.pod.nodeSelector $label }}
+{{- end }}
+{{- end }}
+
 {{- define "redis-cluster.rule.volumes-are-kept-alike" -}}
 {{- $storage := .Values.persistence.storage }}
 {{- if and (eq $storage.mode "StorageClass") (ne $storage.onScaleIn $storage.onUninstall) }}
@@ -436,6 +443,12 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: StorageClass or HostPath: the file by which a server knows who it is must outlive its pod; set persistence.storage.mode to StorageClass; where no data are kept, a small persistence.storage.size will do")) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.replicas-have-other-nodes" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: Soft or None, where a node selector names one node and shards have replicas; choose Soft, or a node selector that more nodes have: no replica would be started")) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.volumes-are-kept-alike" .) }}

@@ -1,13 +1,17 @@
 {{/* A server's configuration but for its password, and the scripts of its pod. */}}
-{{/* The file that the server reads: takes the root with `online` in it, false to leave out what a running server takes too. */}}
-{{- define "redis.configuration" }}
-{{- $implied := include "redis.implied" . | fromYaml }}
+{{/* The lines of `tuning.configuration` in the file below; takes the same. */}}
+{{- define "redis.namedSettings" }}
 {{- $left := ternary list ("active-defrag-ignore-bytes active-defrag-max-scan-fields active-defrag-threshold-lower active-defrag-threshold-upper activerehashing aof-rewrite-incremental-fsync client-output-buffer-limit client-query-buffer-limit hll-sparse-max-bytes hz lfu-decay-time lfu-log-factor list-compress-depth list-max-ziplist-size loglevel lua-time-limit maxmemory-samples no-appendfsync-on-rewrite proto-max-bulk-len rdb-save-incremental-fsync rdbcompression set-max-intset-entries stop-writes-on-bgsave-error stream-node-max-bytes stream-node-max-entries" | splitList " ") .online }}
 {{- range $key, $value := .Values.tuning.configuration }}
 {{- if not (has $key $left) }}
 {{ $key }} {{ if kindIs "bool" $value }}{{ ternary "yes" "no" $value }}{{ else }}{{ ternary $value (toJson $value) (kindIs "string" $value) }}{{ end }}
 {{- end }}
 {{- end }}
+{{- end }}
+{{/* The file that the server reads: takes the root with `online` in it, false to leave out what a running server takes too. */}}
+{{- define "redis.configuration" }}
+{{- $implied := include "redis.implied" . | fromYaml }}
+{{- include "redis.namedSettings" . }}
 port {{ ternary 0 6379 .Values.tls.enforced }}
 {{- if .Values.tls.secretName }}
 tls-port 6380

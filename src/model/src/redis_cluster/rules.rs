@@ -6,13 +6,14 @@
 use super::outside::last_above;
 use super::shards::MOST_SHARDS;
 use super::{CHART, DATABASES, Values};
-use crate::fields::StorageMode;
 use crate::fields::network::LAST_NODE_PORT;
+use crate::fields::{AntiAffinity, StorageMode};
 use crate::model::full_name;
 use crate::redis::rules_of_servers;
 use crate::rules::Rule;
 use crate::rules::shared::{
-    self, LONGEST_STATEFUL_SET, accepted, because, hook_annotations, named, one_if, refused,
+    self, LONGEST_STATEFUL_SET, NODE_LABEL, accepted, because, hook_annotations, named, one_if,
+    refused,
 };
 
 /// The rules.
@@ -40,6 +41,37 @@ persistence.storage.mode|EmptyDir
             refused(
                 r#"{"persistence":{"mode":"None","storage":{"mode":"EmptyDir"}}}"#,
                 &["persistence.storage.mode"],
+            ),
+        ],
+    },
+    Rule {
+        id: "replicas-have-other-nodes",
+        allowed: "Soft or None, where a node selector names one node and shards have replicas",
+        hint: "choose Soft, or a node selector that more nodes have: no replica would be started",
+        check: |subject| {
+            let shards = &subject.values.shards;
+            let node = subject.values.server.pod.node_selector.get(NODE_LABEL);
+            let found = format!("Hard on the node {}", node.map_or("", String::as_str));
+            let wrong = shards.anti_affinity == AntiAffinity::Hard
+                && shards.replicas_per_shard > 0
+                && node.is_some();
+            because(
+                one_if(wrong, "shards.antiAffinity", found),
+                &["server.pod.nodeSelector", "shards.replicasPerShard"],
+            )
+        },
+        template: r#"{{- $label := "kubernetes.io/hostname" }}
+{{- if and (eq .Values.shards.antiAffinity "Hard") (gt (int .Values.shards.replicasPerShard) 0) (hasKey .Values.server.pod.nodeSelector $label) }}
+shards.antiAffinity|Hard on the node {{ get .Values.server.pod.nodeSelector $label }}
+{{- end }}"#,
+        sections: &[""],
+        examples: &[
+            accepted(
+                r#"{"shards":{"antiAffinity":"Hard","replicasPerShard":0},"server":{"pod":{"nodeSelector":{"kubernetes.io/hostname":"one"}}}}"#,
+            ),
+            refused(
+                r#"{"shards":{"antiAffinity":"Hard"},"server":{"pod":{"nodeSelector":{"kubernetes.io/hostname":"one"}}}}"#,
+                &["shards.antiAffinity"],
             ),
         ],
     },

@@ -11,13 +11,10 @@ use crate::model::full_name;
 use crate::redis::haproxy::Haproxy;
 use crate::redis::rules_of_servers;
 use crate::rules::shared::{
-    self, LONGEST_STATEFUL_SET, above_limits, accepted, because, hook_annotations, named, one_if,
-    owned_labels, refused,
+    self, LONGEST_STATEFUL_SET, NODE_LABEL, above_limits, accepted, because, hook_annotations,
+    named, one_if, owned_labels, refused,
 };
 use crate::rules::{Rule, Violation};
-
-/// The label that names one node.
-const NODE_LABEL: &str = "kubernetes.io/hostname";
 
 /// The ports of nodes that are asked for by HAProxy, with their fields; none where it has none.
 fn node_ports(haproxy: &Haproxy<HaproxyService>) -> Vec<(&'static str, u16)> {

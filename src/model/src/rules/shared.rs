@@ -15,6 +15,9 @@ pub const RELEASE: &str = "orders";
 /// The most characters of a `StatefulSet`'s name: its pods carry it, with a dash and a hash of ten, in a label of at most 63.
 pub const LONGEST_STATEFUL_SET: usize = 52;
 
+/// The label that names one node.
+pub(crate) const NODE_LABEL: &str = "kubernetes.io/hostname";
+
 /// A check of a chart.
 type Check<V> = fn(&Subject<V>) -> Vec<Violation>;
 

@@ -1,15 +1,19 @@
 {{/* A server's configuration but for its password, and the scripts of its pod. */}}
 <% from "shared/macros" import metadata %>
 <% set full_name = '{{ include "' ~ chart ~ '.fullName" $ }}' %>
-{{/* The file that the server reads: takes the root with `online` in it, false to leave out what a running server takes too. */}}
-{{- define "<< chart >>.configuration" }}
-{{- $implied := include "<< chart >>.implied" . | fromYaml }}
+{{/* The lines of `tuning.configuration` in the file below; takes the same. */}}
+{{- define "<< chart >>.namedSettings" }}
 {{- $left := ternary list ("<< onlineConfiguration >>" | splitList " ") .online }}
 {{- range $key, $value := .Values.tuning.configuration }}
 {{- if not (has $key $left) }}
 {{ $key }} {{ if kindIs "bool" $value }}{{ ternary "yes" "no" $value }}{{ else }}{{ ternary $value (toJson $value) (kindIs "string" $value) }}{{ end }}
 {{- end }}
 {{- end }}
+{{- end }}
+{{/* The file that the server reads: takes the root with `online` in it, false to leave out what a running server takes too. */}}
+{{- define "<< chart >>.configuration" }}
+{{- $implied := include "<< chart >>.implied" . | fromYaml }}
+{{- include "<< chart >>.namedSettings" . }}
 port {{ ternary 0 << port >> .Values.tls.enforced }}
 {{- if .Values.tls.secretName }}
 tls-port << tlsPort >>
