@@ -21,6 +21,12 @@ export async function browse(directory, use, expected = /401|net::ERR_/) {
       faults.push(told);
     }
   });
+  // Chromium's own note has the status alone.
+  page.on("response", async (answer) => {
+    if (answer.status() >= 500) {
+      console.log(`answered: ${await answer.text().catch(() => answer.status())}`);
+    }
+  });
 
   let number = 0;
   /** Keeps a picture of a view and has axe judge it. */
@@ -43,7 +49,7 @@ export async function browse(directory, use, expected = /401|net::ERR_/) {
     await use({ page, judge, tab, surely, faults });
   } catch (error) {
     await page.screenshot({ path: `${directory}/fault.png` });
-    faults.push(error.message);
+    faults.push(error.message, `the page shows: ${(await page.locator("body").innerText()).replace(/\s+/g, " ").slice(0, 3000)}`);
   }
   await browser.close();
   faults.forEach((fault) => console.log(`fault: ${fault}`));

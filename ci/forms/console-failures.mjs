@@ -25,6 +25,13 @@ await browse(directory, async ({ page, judge, tab }) => {
   console.log("let the API server speak");
   await silence.first().waitFor({ state: "detached", timeout });
 
+  const unreached = page.getByText("The server cannot be reached");
+  console.log("silence the console");
+  await unreached.waitFor({ timeout });
+  await server.waitFor();
+  console.log("let the console speak");
+  await unreached.waitFor({ state: "detached", timeout });
+
   await tab("Operations");
   await page.getByRole("heading", { name: "Finished, the newest first" }).waitFor();
   console.log("tear the journal");

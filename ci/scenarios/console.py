@@ -28,7 +28,7 @@ from .offerings import publish
 from .redis_release import CLUSTER, RedisRelease
 from .release import Release
 from .rocketmq_transfer import both, check_moved, kept
-from .sabotage import pod_processes
+from .sabotage import PodProcess, pod_processes
 from .trial import Failed, Trial, scenario, until
 
 ASKER = Path(__file__).with_name("asker.py")
@@ -248,7 +248,8 @@ def rights(trial: Trial) -> None:
     with trial.bed.namespace("accept-server-shop") as shop, trial.bed.namespace("accept-server-console") as place:
         release, console = installed(trial, shop, place)
         account(trial, shop, "reader", "view")
-        account(trial, place, "stranger")
+        account(trial, shop, "editor", "edit")
+        account(trial, place, "stranger", "edit")
         good = token(trial, shop, "reader")
         names = names_of(release)
         requests = endpoints(names)
@@ -257,7 +258,8 @@ def rights(trial: Trial) -> None:
         check_refused(trial, console, requests, bad_headers(trial, shop, good))
         check_reader(trial, console, release, good)
         check_stranger(trial, console, release, token(trial, place, "stranger"))
-        check_hostile(trial, console, names, good)
+        with confined(trial, console, release):
+            check_hostile(trial, console, names, token(trial, shop, "editor"))
         check_itself(trial, console, good)
 
 
@@ -273,7 +275,7 @@ def check_refused(trial: Trial, console: Console, requests: list[dict], headers:
         if found["status"] not in (0, 400, 401, 431)
     }
     trial.equal(let_in, {}, "bad tokens that were not refused")
-    told = [found["status"] for (kind, _), found in zip(sent, answers, strict=True) if kind in ("none", "revoked", "a token cut off")]
+    told = [found["status"] for (kind, _), found in zip(sent, answers, strict=True) if kind in ("none", "a token revoked", "a token cut off")]
     trial.equal(set(told), {401}, "status without a token, and with one that was good")
     trial.note(f"{len(headers)} kinds of bad tokens were refused at {len(requests)} endpoints")
     trial.figure("bad tokens × endpoints", f"{len(headers)} × {len(requests)}")
@@ -298,13 +300,37 @@ def check_reader(trial: Trial, console: Console, release: RedisRelease, good: st
 
 
 def check_stranger(trial: Trial, console: Console, release: RedisRelease, stranger: str) -> None:
-    """Who has no right sees nothing of a release, not even whether it exists."""
+    """Who may do everything in another namespace sees nothing of a release at any endpoint, not even whether it exists."""
     place = f"/api/v1/namespaces/{release.namespace}/releases"
     paths = ("/api/v1/releases", f"/api/v1/releases?namespace={release.namespace}", f"{place}/{release.full_name}", f"{place}/other")
     listed, asked, known, unknown = console.answers([{"path": path, "headers": bearer(stranger)} for path in paths])
-    trial.equal(json.loads(listed["body"])["releases"], [], "releases that a stranger sees")
+    trial.equal([one["name"] for one in json.loads(listed["body"])["releases"]], [console.name], "releases that a stranger sees")
     trial.equal([asked["status"], known["status"], unknown["status"]], [403, 403, 403], "status of what a stranger asks for by name")
     trial.equal(known["body"].replace(release.full_name, "other"), unknown["body"], "what a stranger is told of a release and of none")
+    headers = [*bearer(stranger), ("Content-Type", "application/json")]
+    sent = [{**request, "headers": headers} for request in endpoints(names_of(release)) if release.namespace in request["path"]]
+    told = {request["path"]: got for request, got in zip(sent, console.answers(sent), strict=True) if got["status"] != 403}
+    trial.equal(told, {}, "what a stranger was not forbidden")
+
+
+@contextmanager
+def confined(trial: Trial, console: Console, release: RedisRelease) -> Iterator[None]:
+    """Meanwhile the console's servers start no program, and call nobody but the API server and the servers of a release."""
+    attached = [f"--attach={process.pid}" for process in servers_of(console)]
+    command = ["strace", "--follow-forks", "--trace=connect,execve,execveat", *attached]
+    with TemporaryDirectory() as directory:
+        trace = Path(directory, "trace")
+        with subprocess.Popen([*command, f"--output={trace}"], stderr=subprocess.PIPE, text=True) as tracer:
+            try:
+                for _, said in zip(attached, tracer.stderr or (), strict=False):
+                    trial.check("attached" in said, f"strace says: {said}")
+                yield
+            finally:
+                tracer.terminate()
+        calls = trace.read_text()
+    trial.equal(re.findall(r"execve.*", calls), [], "programs that the console started")
+    called = set(re.findall(r'connect\([^"]*"([^"]*)"', calls)) - {trial.bed.api.get("services", "default", "kubernetes")["spec"]["clusterIP"]}
+    trial.equal(called, {pod["status"]["podIP"] for pod in release.pods()}, "whom the console called beside the API server")
 
 
 def check_hostile(trial: Trial, console: Console, names: dict[str, str], good: str) -> None:
@@ -315,6 +341,8 @@ def check_hostile(trial: Trial, console: Console, names: dict[str, str], good: s
         "/api/v1/namespaces/{}/releases/a",
         place + "/releases/{}",
         f"{release}/operations/{{}}",
+        f"{release}/keys?pattern={{}}",
+        f"{release}/value?key={{}}",
         place + "/pods/{}/log",
         place + f"/pods/{names['pod']}/log?container={{}}",
         place + f"/pods/{names['pod']}/rotated-logs/{{}}",
@@ -394,7 +422,8 @@ def encrypted(trial: Trial, namespace: str, directory: Path, **values: object) -
 def opened(console: Console) -> Console:
     """Installs a console and waits for its page."""
     console.install()
-    until("the page is there (`hooks/console/page/build` comes before `cargo build`)", lambda: console.answers([{"path": "/"}])[0]["status"] == 200, 30)
+    page = {"path": f"{console.values['console'].get('pathPrefix', '')}/"}
+    until("the page is there (`hooks/console/page/build` comes before `cargo build`)", lambda: console.answers([page])[0]["status"] == 200, 30)
     return console
 
 
@@ -410,6 +439,17 @@ def restart(release: Release) -> None:
     [broker] = [pod["metadata"] for pod in release.pods("broker")]
     release.bed.api.delete("pods", release.namespace, broker["name"])
     until("the broker serves again", lambda: any(ready(pod) and pod["metadata"]["uid"] != broker["uid"] for pod in release.pods("broker")), 120)
+
+
+def servers_of(console: Console) -> list[PodProcess]:
+    """The processes of the console."""
+    # The kernel cuts names of programs.
+    return pod_processes(console, f"midships/cluster={console.full_name}", "midships-console"[:15])
+
+
+def signal_console(console: Console, number: int) -> list[bool]:
+    """Sends a signal to each server of the console; returns whether it was there for it."""
+    return [process.signal(number) for process in servers_of(console)]
 
 
 @scenario("console-transfer")
@@ -429,9 +469,7 @@ def page_transfer(trial: Trial) -> None:
             for line in browser.stdout or ():
                 trial.note(line.strip())
                 if line.strip() == "on its way":
-                    # The kernel cuts names of programs.
-                    served = pod_processes(console, f"midships/cluster={console.full_name}", "midships-console"[:15])
-                    trial.equal([process.signal(signal.SIGKILL) for process in served], [True], "servers of the console that were killed with -9")
+                    trial.equal(signal_console(console, signal.SIGKILL), [True], "servers of the console that were killed with -9")
                 if line.strip() == "taken back":
                     trial.equal(kept(source), before, "the source after a transfer that was taken back")
                     until("the target is as it was", lambda: kept(target) == empty, 60)
@@ -458,7 +496,7 @@ class OfferedCluster(RedisRelease):
 
 @scenario("console-failures", needs_power=True, alone=True)
 def page_failures(trial: Trial) -> None:
-    """In Chromium: the API server falls silent, the journal is torn and deleted, a release goes: the page says so, and what it knew."""
+    """In Chromium: API server and console fall silent, the journal is torn and deleted, a release goes: the page says so, and what it knew."""
     pictures = screenshots("failures")
     with trial.bed.namespace("accept-console-failures") as namespace:
         release = RedisRelease(trial, namespace, "Redis 7.0")
@@ -470,6 +508,8 @@ def page_failures(trial: Trial) -> None:
         acts = {
             "silence the API server": lambda: signal_api_server(trial, signal.SIGSTOP),
             "let the API server speak": lambda: signal_api_server(trial, signal.SIGCONT),
+            "silence the console": lambda: signal_console(console, signal.SIGSTOP),
+            "let the console speak": lambda: signal_console(console, signal.SIGCONT),
             "tear the journal": lambda: seal_journal(release, "0"),
             "mend the journal": lambda: seal_journal(release, seal),
             "delete the journal": lambda: trial.bed.api.delete("configmaps", namespace, journal),
@@ -484,6 +524,30 @@ def page_failures(trial: Trial) -> None:
             finally:
                 signal_api_server(trial, signal.SIGCONT)
         trial.note(f"screenshots: {pictures}")
+
+
+@scenario("console-behind-proxy")
+def page_behind_proxy(trial: Trial) -> None:
+    """In Chromium, behind a path prefix and signed in by a proxy's header: markup in keys, logs and Events is text; a flood is turned away."""
+    pictures = screenshots("behind-proxy")
+    with trial.bed.namespace("accept-console-behind-proxy") as namespace:
+        release = RedisRelease(trial, namespace, "Redis 7.0")
+        release.install()
+        [pod], markup = release.pod_names(), "<img src=x onerror=alert(1)><script>alert(2)</script>"
+        release.cli(pod, "SET", f"key {markup}", f"value {markup}")
+        release.cli(pod, "EVAL", "redis.log(redis.LOG_WARNING, ARGV[1])", 0, f"log {markup}")
+        about = {"kind": "Pod", "name": pod, "namespace": namespace}
+        trial.bed.api.create("events", namespace, {"metadata": {"name": "hostile"}, "involvedObject": about, "message": f"event {markup}"})
+        prefix, header = "/tools/console", "X-Forwarded-Access-Token"
+        console = reached(trial, namespace, pathPrefix=prefix, tokenHeader=header, limits={"requestsPerSecond": 10})
+        account(trial, namespace, "operator", "edit")
+        words = (f"http://{console.host}{prefix}", header, release.full_name, markup, pictures)
+        with browsing(trial, "console-behind-proxy.mjs", *words) as (browser, tell):
+            tell(token(trial, namespace, "operator"))
+            for line in browser.stdout or ():
+                trial.note(line.strip())
+        *flood, probe = console.answers([*[{"path": f"{prefix}/api/v1/releases"}] * 500, {"path": "/healthz"}])
+        trial.equal(({got["status"] for got in flood}, probe["status"]), ({401, 429}, 200), "status of a flood, and of a probe after it")
 
 
 def signal_api_server(trial: Trial, number: int) -> None:

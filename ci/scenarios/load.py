@@ -51,11 +51,12 @@ class Load:
         through: str = "",
         secrets: tuple[str, ...] = (),
         tls: str | None = None,
+        detours: bool = False,
     ) -> None:
         """`known` is how many name servers the clients are given; `queues` is how many the topic has on all masters, which share
         them evenly; `through` are proxies, as an option; `secrets` are those with whose keys the topic is made, and it is sent
         and consumed; `tls` is the Secret with the authority of the servers' certificates, or empty where any certificate will
-        do, while without it plain text is spoken."""
+        do, while without it plain text is spoken; with `detours` some messages stay with their brokers for a minute."""
         self.release = release
         self.queues = queues
         self.trial: Trial = release.trial
@@ -64,17 +65,18 @@ class Load:
         self._tls = tls
         # Each message goes twice the way through a proxy: how many do is the machine's matter.
         self._least_rate = 0 if through else LEAST_RATE
-        more += " --begin true" if through else ""
+        more += " --begin true" if through or detours else ""
+        options = f"{through} --detours true --drain 150" if detours else through
         self._known = known
-        self._create(watched, node, groups, f"{more} " if prepare else None, f" {through}" if through else "")
+        self._create(watched, node, groups, f"{more} " if prepare else None, options)
         self._lines = self._api.follow(release.namespace, POD)
         until("the load has 500 acknowledged messages", lambda: self.acknowledged() >= 500, 120)
         self.trial.note("the load runs")
 
-    def _create(self, watched: int, node: str, groups: str, prepare: str | None, through: str) -> None:
+    def _create(self, watched: int, node: str, groups: str, prepare: str | None, options: str) -> None:
         known, watch = (";".join(self.release.name_servers(count)) for count in (self._known, watched))
         topic = f"--name-servers '{known}' --topic {TOPIC} --groups {groups}"
-        run = f"{topic} --rate {RATE} --route-refresh {ROUTE_REFRESH_SECONDS} --progress true --watch '{watch}'{through}"
+        run = f"{topic} --rate {RATE} --route-refresh {ROUTE_REFRESH_SECONDS} --progress true --watch '{watch}' {options}"
         bed, volumes, mounts = self.release.bed, [{"name": "tmp", "emptyDir": {}}], [{"name": "tmp", "mountPath": "/tmp"}]
         image = bed.load_image
         before, load = ("", "load") if image else (COMPILE, COMPILED)

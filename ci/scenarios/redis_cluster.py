@@ -20,8 +20,8 @@ def scale_newer(trial: Trial) -> None:
 
 @scenario("redis-cluster-scale-5-0-6")
 def scale_older(trial: Trial) -> None:
-    """5.0.6: a cluster of three shards gets five and has three again, under load."""
-    scale(trial, "Redis 5.0.6", 200)
+    """5.0.6: a cluster of three shards gets five and has three again, under load with 1 GB."""
+    scale(trial, "Redis 5.0.6", 1_000)
 
 
 @scenario("redis-cluster-scale-valkey-9-1")
@@ -51,6 +51,7 @@ def to_valkey(trial: Trial) -> None:
         trial.bed.images("valkey:8.1")
         load = RedisLoad(trial, release.target())
         renewed(release, "Valkey 8.1", {"version": "Valkey 8.1"})
+        release.check_downgrade_refused("Redis 7.0")
         load.go_on()
         load.finish(repeated=0, longest_gap=LONGEST_GAP)
 
@@ -89,6 +90,8 @@ def installed(trial: Trial, namespace: str, version: str) -> RedisRelease:
     trial.bed.images(release.image)
     release.install()
     check_slots(release, 3)
+    places = {(pod["metadata"]["labels"]["midships/shard"], pod["spec"]["nodeName"]) for pod in release.pods()}
+    trial.equal(len(places), 6, f"nodes of each shard, where no replica is beside its master ({sorted(places)})")
     return release
 
 

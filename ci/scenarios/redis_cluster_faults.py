@@ -177,6 +177,7 @@ def under_sabotage(release: RedisRelease, shards: int, sabotage: Callable[[Helm]
     result = helm.finish()
     trial.equal(result.returncode, 0, f"exit code of helm upgrade with kills ({result.stderr.strip()[-1500:]})")
     check_slots(release, shards)
+    check_keys(release)
 
 
 def kill_while_moving(release: RedisRelease, helm: Helm) -> None:

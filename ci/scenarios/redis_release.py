@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import base64
-import secrets
 from dataclasses import dataclass
 
 from .bed import merged, output
@@ -69,6 +68,18 @@ class RedisRelease(ChartRelease):
         wanted = sorted(pod["metadata"]["name"] for pod in self.pods(component))
         trial.equal(sorted(name for name, life in after.items() if before[name] != life), wanted, "pods that were renewed")
         trial.equal({restarts for _, restarts in after.values()}, {0}, "restarts of containers of new pods")
+
+    def check_nothing_changes(self) -> None:
+        """An upgrade without a change leaves every pod and the journal as they are."""
+        trial, before, journal = self.trial, lives(self.pods()), self.journal()
+        trial.figure("upgrade without a change", f"{self.succeed('upgrade'):.1f} s")
+        trial.equal(lives(self.pods()), before, "uid and restarts of each pod after an upgrade without a change")
+        trial.equal(self.journal(), journal, "the journal after an upgrade without a change")
+
+    def check_downgrade_refused(self, version: str) -> None:
+        """A version that cannot read the data is refused."""
+        said = self.refused("upgrade", {"version": version})
+        self.trial.check(f"{version} cannot read the data" in said, f"the refusal of {version} does not say why: {said}")
 
     def host(self, service: str) -> str:
         """The name of a Service or of a pod below one, for clients in any namespace."""

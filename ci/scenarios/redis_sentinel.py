@@ -138,11 +138,13 @@ def valkey(trial: Trial) -> None:
 
 
 def losses(trial: Trial, version: str) -> None:
-    """The pod of the master is deleted, which loses nothing; then its server crashes, which loses what was on its way at most."""
+    """Its Jobs run again; the master's pod is deleted, which loses nothing; its server crashes, which loses what was on its way at most."""
     with trial.bed.namespace(f"accept-{trial.scenario}") as namespace:
         release = install(trial, namespace, version)
         target = release.target()
         load = RedisLoad(trial, target)
+        for _ in range(3):
+            release.check_nothing_changes()
         first = release.master()
         trial.bed.api.delete("pods", namespace, first)
         second = str(until("another server is the master", lambda: other(release, first), 60))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from .kubernetes import lives
 from .redis_cluster_changes import TOLD, check_growth, check_settings, told
 from .redis_load import RedisLoad
 from .redis_release import RedisRelease
@@ -29,7 +28,7 @@ def single(trial: Trial) -> None:
         load.go_on()
         release.renew("memory", MORE_MEMORY)
         load.go_on()
-        check_nothing_changes(release)
+        release.check_nothing_changes()
         load.finish(failed=None, least_rate=0)
         for pod in release.pod_names():
             trial.equal(told(release, pod), TOLD, f"settings of {pod} after it was renewed")
@@ -47,7 +46,7 @@ def watched(trial: Trial) -> None:
         release.renew("memory", MORE_MEMORY, "server")
         release.await_master()
         load.go_on()
-        check_nothing_changes(release)
+        release.check_nothing_changes()
         load.finish(failed=None, least_rate=0, longest_gap=LONGEST_GAP)
 
 
@@ -62,13 +61,3 @@ def upgrade(trial: Trial) -> None:
         trial.note(f"the master is {release.await_master()}")
         load.go_on()
         load.finish(failed=None, least_rate=0, longest_gap=LONGEST_GAP)
-
-
-def check_nothing_changes(release: RedisRelease) -> None:
-    """An upgrade without a change leaves every pod and the journal as they are."""
-    trial, before = release.trial, lives(release.pods())
-    journal = release.journal()
-    seconds = release.succeed("upgrade")
-    trial.figure("upgrade without a change", f"{seconds:.1f} s")
-    trial.equal(lives(release.pods()), before, "uid and restarts of each pod after an upgrade without a change")
-    trial.equal(release.journal(), journal, "the journal after an upgrade without a change")

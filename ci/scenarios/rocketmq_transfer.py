@@ -95,11 +95,16 @@ def both(trial: Trial, version: str, namespaces: int = 1, **brokers: object) -> 
         # Before there is a target, which would get its share of the queues.
         load = Load(source, watched=1, groups=",".join(CONSUMERS), more="--more-topics 1 --more-groups 1")
         share(source)
-        shared = {"source": "Release", "release": {"name": source.name, "namespace": first, "count": 1}}
-        target = Release(trial, second, version, name="new", values={"brokers": one, "nameServers": shared})
-        target.install()
-        yield source, target, load
+        yield source, beside(source, second, one), load
         load.finish()
+
+
+def beside(source: Release, namespace: str, brokers: dict) -> Release:
+    """Installs a release that uses the name servers of another one."""
+    shared = {"source": "Release", "release": {"name": source.name, "namespace": source.namespace, "count": 1}}
+    target = Release(source.trial, namespace, source.version, name="new", values={"brokers": brokers, "nameServers": shared})
+    target.install()
+    return target
 
 
 def share(release: Release) -> None:
@@ -167,6 +172,31 @@ def check_transfer(trial: Trial, version: str, namespaces: int) -> None:
 def pairs(source: Release, load: Load) -> dict:
     """The keys and values that the name server has, by namespace, as the load has last seen them."""
     return load.views(source.name_server(0))[-1][1]["pairs"]
+
+
+@scenario("rocketmq-transfer-within")
+def within(trial: Trial) -> None:
+    """5.5.0: an ordered topic leaves one group of a cluster and stays there to be read; broadcasting and a second transfer are refused."""
+    with trial.bed.namespace("accept-transfer-within") as namespace:
+        cluster = Release(trial, namespace, "5.5.0", values={"brokers": {"replicasPerGroup": 0}})
+        cluster.install()
+        load = Load(cluster, watched=1, groups="load-a,load-broadcast", more=f"--order {TOPIC}")
+        leaving, staying = sorted(cluster.brokers())
+        release, second = (Transfer(cluster, cluster, name, afterwards="KeepReadOnly", orderedTopics="Move") for name in ("move", "second"))
+        release.change({"source": {"groups": [leaving]}, "target": {"groups": [staying]}})
+        said = release.refused("install", {})
+        trial.check("load-broadcast" in said and "consumers.broadcasting" in said, f"the refusal does not name the group and the field: {said}")
+        # Clients are said to look seldom, so that it goes on until the second one has been refused.
+        helm = release.begin("upgrade", {"consumers": {"broadcasting": "Ignore"}, "clientRouteRefreshSeconds": 15})
+        until("the topic is claimed", lambda: not helm.running() or ("succeeded", "topic_claimed") in journal_entries(release.journal()), 120)
+        said = second.refused("install", release.values)
+        trial.check(f"{namespace}/{release.name}" in said, f"the refusal does not name the transfer that runs: {said}")
+        result = helm.finish()
+        trial.equal(result.returncode, 0, f"exit code of the transfer ({result.stderr.strip()[-1500:]})")
+        permissions = [asked(cluster, number, TOPICS)["topicConfigTable"][TOPIC]["perm"] for number in (0, 1)]
+        trial.equal(permissions, [4, 6], "permissions of the topic at source and target")
+        trial.equal(pairs(cluster, load)[ORDER_NAMESPACE][TOPIC], f"{staying}:{QUEUES // 2}", "order configuration of the topic")
+        load.finish()
 
 
 @scenario("rocketmq-transfer-kills", needs_power=True)

@@ -119,11 +119,16 @@ def use_name_servers(trial: Trial, release: Release, load: Load, count: int) -> 
 
 @scenario("rocketmq-storage-modes", needs_power=True)
 def storage_modes(trial: Trial) -> None:
-    """EmptyDir under the restricted standard, and HostPath, whose messages outlive their pods."""
+    """EmptyDir under the restricted standard, whose new pods serve and are empty, and HostPath, whose messages outlive their pods."""
     with trial.bed.namespace("accept-empty-dir") as namespace:
         release = Release(trial, namespace, "5.4.0", values=stored({"mode": "EmptyDir"}))
         release.install()
-        Load(release, watched=1).finish()
+        Load(release, watched=1).remove()
+        for pod in release.pods():
+            replace(trial, release, pod["metadata"]["name"])
+        release.succeed("upgrade")
+        earlier = Load(release, watched=1, groups=AGAIN).finish()["earlier"]
+        trial.equal(set(earlier.values()), {0}, "messages that outlived pods with EmptyDir")
     node = first_node(trial.bed)
     # A directory of this run: what an earlier one left must not be taken for its messages.
     directory = f"{HOST_DIRECTORY}-{secrets.token_hex(4)}"

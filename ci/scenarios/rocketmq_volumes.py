@@ -7,10 +7,14 @@ import time
 
 from .bed import output, program
 from .kubernetes import lives
-from .load import Load
+from .load import TOPIC, Load
 from .release import Release
 from .rocketmq_groups import stored
 from .trial import Trial, scenario, until
+
+# The request for messages, and what asks for one of any tag at once, without moving the group's offset (`PullSysFlag` of the product).
+PULL = 11
+PULL_FIELDS = {"maxMsgNums": "1", "sysFlag": "4", "subscription": "*", "subVersion": "0", "commitOffset": "0", "suspendTimeoutMillis": "0"}
 
 
 @scenario("rocketmq-volumes-grow")
@@ -84,6 +88,8 @@ def check_disk_full(trial: Trial, version: str) -> None:
         told = [line for line in log if "+08:00 ERROR " in line and "mark disk full" in line]
         trial.check(told, f"the container's log does not say that the disk is full, but {log[-5:]}")
         trial.note(f"what the container's log tells: {told[-1][:300]}")
+        pull = {"consumerGroup": "load-a", "topic": TOPIC, "queueId": "0", "queueOffset": "0", **PULL_FIELDS}
+        trial.equal(release.tell("broker-0-master-0", 10911, PULL, pull), 0, "code with which the full broker hands out its first message")
         seconds = release.succeed("upgrade", {"brokers": {"storage": {"size": "1Gi"}}})
         trial.figure("growth", f"{seconds:.1f} s")
         until("the master of group 0 takes messages again", lambda: not stands_still(release), 120)

@@ -21,11 +21,12 @@ NAMES = [
     *(f"rocketmq:{version}" for version in ROCKETMQ),
     *(f"redis:{version}" for version in recipes_redis.REDIS),
     *(f"valkey:{version}" for version in recipes_redis.VALKEY),
+    "redis_exporter:1",
     *(f"haproxy:{version}" for version in recipes_haproxy.SUITES),
 ]
 RECIPES = {**recipes.RECIPES, **recipes_redis.RECIPES, **recipes_haproxy.RECIPES}
 # Where an image is in the registry, which is where Docker Hub has it.
-OWNERS = {"rocketmq": "apache", "redis": "library", "valkey": "valkey", "haproxy": "library"}
+OWNERS = {"rocketmq": "apache", "redis": "library", "valkey": "valkey", "redis_exporter": "oliver006", "haproxy": "library"}
 # What images are made of, so that one is made anew when its recipe has changed.
 INGREDIENTS = ["recipes.py", "layout.py", "debian.py", "logback.xml", "pause.c"]
 OWN_INGREDIENTS = {

@@ -86,4 +86,12 @@ def packed(work, system, family, version):
     return pack(work, [system], configuration)
 
 
-RECIPES = {"redis": build_redis, "valkey": build_valkey}
+def build_exporter(work, _):
+    """The exporter of metrics, as Debian has it; its own image has nothing but the program, as its entry point."""
+    system = make(work / "system")
+    debian.unpack("trixie", system, ["prometheus-redis-exporter"])
+    shutil.rmtree(system / "usr/share")
+    return pack(work, [system], {"Entrypoint": ["/usr/bin/prometheus-redis-exporter"], "User": "59000:59000"})
+
+
+RECIPES = {"redis": build_redis, "valkey": build_valkey, "redis_exporter": build_exporter}

@@ -13,8 +13,10 @@ public final class Load {
         "    with --begin the groups begin with the first message, by whatever protocol they consume",
         "run --name-servers LIST --topic NAME [--groups a,b] [--rate 250] [--route-refresh SECONDS] [--senders 8]",
         "    [--minimum 10000] [--drain SECONDS] [--seconds SECONDS] [--progress true] [--watch LIST]",
-        "    [--proxies LIST | --endpoints LIST]",
-        "    sends and consumes until SIGTERM, with brokers, through proxies or through them by gRPC, then prints one line of JSON",
+        "    [--proxies LIST | --endpoints LIST] [--detours true]",
+        "    sends and consumes until SIGTERM, with brokers, through proxies or through them by gRPC, then prints one line of JSON;",
+        "    with --detours some messages are delayed, halves of transactions or tried again, each for a minute;",
+        "    a group named NAME-broadcast is broadcasting, and NAME-pop lets brokers choose whether it consumes by POP",
         "view --name-servers LIST [--topic NAME]",
         "    prints what each name server lists, as one line of JSON each",
         "LIST is HOST:PORT;HOST:PORT; prepare and run sign with the files accessKey and secretKey of [--credentials DIRECTORY]");

@@ -7,10 +7,11 @@ import org.apache.rocketmq.client.ClientConfig;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
-import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendStatus;
+import org.apache.rocketmq.client.producer.TransactionMQProducer;
 import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
 import org.apache.rocketmq.common.message.Message;
+import org.apache.rocketmq.remoting.protocol.heartbeat.MessageModel;
 
 /** Clients that ask name servers, or a proxy in their place. */
 final class RemotingClients implements Clients {
@@ -19,13 +20,15 @@ final class RemotingClients implements Clients {
 
     private final Options options;
     private final String topic;
-    private final DefaultMQProducer producer;
+    private final TransactionMQProducer producer;
+    private final Detours detours = new Detours();
 
     RemotingClients(Options options, String topic) throws Exception {
         this.options = options;
         this.topic = topic;
-        producer = new DefaultMQProducer("load-producer", Credentials.hook(options));
+        producer = new TransactionMQProducer("load-producer", Credentials.hook(options));
         configure(producer, "producer");
+        producer.setTransactionListener(detours);
         producer.start();
     }
 
@@ -45,11 +48,19 @@ final class RemotingClients implements Clients {
         consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
         consumer.setConsumeThreadMin(2);
         consumer.setConsumeThreadMax(2);
-        consumer.setConsumeMessageBatchMaxSize(32);
+        // A batch is given back as a whole.
+        consumer.setConsumeMessageBatchMaxSize(options.yes("detours") ? 1 : 32);
+        boolean pops = group.endsWith("-pop");
+        consumer.setClientRebalance(!pops);
+        consumer.setMessageModel(group.endsWith("-broadcast") ? MessageModel.BROADCASTING : MessageModel.CLUSTERING);
         consumer.setPullThresholdSizeForTopic(16);
         consumer.setPullInterval(PULL_MILLISECONDS);
         consumer.subscribe(topic, "*");
         consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
+            if (messages.stream().anyMatch(Detours::isGivenBack)) {
+                context.setDelayLevelWhenNextConsume(pops ? Detours.LEVEL_OF_POP : Detours.LEVEL);
+                return ConsumeConcurrentlyStatus.RECONSUME_LATER;
+            }
             messages.forEach(message -> receiver.accept(message.getBody()));
             return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
         });
@@ -58,6 +69,7 @@ final class RemotingClients implements Clients {
 
     @Override
     public boolean send(byte[] body) throws Exception {
-        return producer.send(new Message(topic, body)).getSendStatus() == SendStatus.SEND_OK;
+        Message message = new Message(topic, body);
+        return (options.yes("detours") ? detours.send(producer, message) : producer.send(message)).getSendStatus() == SendStatus.SEND_OK;
     }
 }

@@ -30,7 +30,7 @@ final class Traffic {
 
     Traffic(Options options) {
         options.finish("name-servers", "topic", "groups", "rate", "route-refresh", "senders", "minimum", "drain", "seconds",
-            "progress", "watch", "proxies", "endpoints", "credentials");
+            "progress", "watch", "proxies", "endpoints", "credentials", "detours");
         this.options = options;
         topic = options.text("topic");
         groups = groups(options);
