@@ -13,13 +13,15 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from .measure import ROOT, Failed, built, given_inside, measure_apart
+from .measure import CACHE, ROOT, Failed, built, given_inside, measure_apart
 
 sys.path.insert(0, str(ROOT / "ci/testbed-parts"))
 
 import images  # noqa: E402 (the parts of the test bed are in another directory)
 
-IN_MEMORY = "/dev/shm"  # what is measured is the programs, not the disk
+# Where servers keep their files. Each writes down who has which slots at every change, so that a disk, which every cluster of the chart has,
+# costs most to who changes one slot at a time; in memory the programs alone are compared.
+PLACES = {"on a disk": CACHE, "in memory": Path("/dev/shm")}
 SERVERS, NEWEST = "redis:7.0", "redis:8.0"
 ATOMIC = "valkey:9.1"  # its servers move slots by themselves
 MASTERS = 4
@@ -160,8 +162,14 @@ def inside(runs: int, mover: Path, load: Path) -> None:
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     head = ["servers", "values", "clients", "way", "program", "median", "beside midships", "p99.9 of a write", "failed writes", "runs"]
     print(f"{row(head)}\n{row(['---'] * len(head))}", flush=True)
+    for place in PLACES:
+        measure_at(place, runs, mover, load)
+
+
+def measure_at(place: str, runs: int, mover: Path, load: Path) -> None:
+    """Measures all with the servers' files at one place."""
     with ExitStack() as stack:
-        root, newest, atomic = (stack.enter_context(images.unpacked(image, IN_MEMORY)) for image in (SERVERS, NEWEST, ATOMIC))
+        root, newest, atomic = (stack.enter_context(images.unpacked(image, PLACES[place])) for image in (SERVERS, NEWEST, ATOMIC))
         of_redis = {"redis-cli of 7.0": [root], "redis-cli of 8.0": [newest]}
         of_valkey = {"valkey-cli of 9.1, atomic": [atomic, "--cluster-use-atomic-slot-migration"]}
         for image, where, others in ((SERVERS, root, of_redis), (ATOMIC, atomic, of_valkey)):
@@ -171,7 +179,7 @@ def inside(runs: int, mover: Path, load: Path) -> None:
                     subprocess.run([str(word) for word in (load, "fill", *words)], check=True, stdout=subprocess.DEVNULL)
                     ways = programs(mover, where, others, addresses)
                     for is_loaded in (False, True):
-                        measure(image, where, ways, load if is_loaded else None, data, min(runs, MOST_RUNS))
+                        measure(f"{image} {place}", where, ways, load if is_loaded else None, data, min(runs, MOST_RUNS))
                     subprocess.run([str(word) for word in (load, "verify", *words)], check=True, stdout=subprocess.DEVNULL)
 
 
@@ -187,7 +195,7 @@ def programs(mover: Path, root: Path, others: dict[str, list[object]], addresses
     return [ours, *(of_product(title, *words) for title, words in others.items())]
 
 
-def measure(image: str, root: Path, ways: list[Program], load: Path | None, data: Data, runs: int) -> None:
+def measure(servers: str, root: Path, ways: list[Program], load: Path | None, data: Data, runs: int) -> None:
     """Has each program move slots out and back, and prints what it took."""
     first: dict[int, float] = {}
     for program in ways:
@@ -205,7 +213,7 @@ def measure(image: str, root: Path, ways: list[Program], load: Path | None, data
             latency = f"{summary['latency']['p999']:.3g} ms" if summary else ""
             failed = summary["failed"] if summary else ""
             clients_said = f"{data.rate:,} writes a second" if load else "none"
-            shown = [image, f"{data.size} bytes", clients_said, way, program.title, f"{median:.3g} s", ratio, latency, failed, runs]
+            shown = [servers, f"{data.size} bytes", clients_said, way, program.title, f"{median:.3g} s", ratio, latency, failed, runs]
             print(row(shown), flush=True)
 
 
@@ -214,7 +222,7 @@ def run(runs: int) -> None:
     if given := given_inside():
         inside(runs, *given)
         return
-    mover = built("-p", "midships-operations-redis", "--example", "place-slots")
+    mover = built("--workspace", "--example", "place-slots")
     built_load = subprocess.run([ROOT / "ci/load-redis/build"], stdout=subprocess.PIPE, text=True, check=True)
     for image in (SERVERS, NEWEST, ATOMIC):
         images.built(image)
