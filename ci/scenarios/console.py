@@ -452,7 +452,7 @@ def signal_console(console: Console, number: int) -> list[bool]:
     return [process.signal(number) for process in servers_of(console)]
 
 
-@scenario("console-transfer")
+@scenario("console-transfer", product="rocketmq")
 def page_transfer(trial: Trial) -> None:
     """In Chromium: a topic of RocketMQ 5.5.0 moves by its form, under load: planned, taken back half way, then done.
 

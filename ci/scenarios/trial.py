@@ -28,6 +28,7 @@ class Scenario:
     alone: bool  # disturbs every other scenario that runs at the same time
     last: bool  # judges what the others have left behind
     needs_variable: str  # of the environment: names what nobody can make here
+    product: str  # whose servers it keeps busy; unless told, the first word of its name
 
 
 @dataclass
@@ -65,13 +66,13 @@ class Trial:
 
 
 def scenario(
-    name: str, *, needs_power: bool = False, alone: bool = False, last: bool = False, needs_variable: str = ""
+    name: str, *, needs_power: bool = False, alone: bool = False, last: bool = False, needs_variable: str = "", product: str = ""
 ) -> Callable:
     """Puts a function into the table of scenarios; the first line of its description is the summary."""
 
     def add(run: Callable[[Trial], None]) -> Callable[[Trial], None]:
         summary = (run.__doc__ or "").strip().splitlines()[0]
-        TABLE[name] = Scenario(name, summary, run, needs_power, alone or last, last, needs_variable)
+        TABLE[name] = Scenario(name, summary, run, needs_power, alone or last, last, needs_variable, product or name.partition("-")[0])
         return run
 
     return add
