@@ -310,7 +310,7 @@ impl<'a> Carrier<'a> {
             commands.cmd("MEMORY").arg("USAGE").arg(name);
         }
         let mut sizes = self.from.send(&commands).await?.into_iter();
-        let mut sized = |name| {
+        let mut key = |name| {
             // Who asks for a key that has gone since is sent on; and slots move without sizes where the command is taken away.
             let bytes = match sizes.next() {
                 Some(Ok(Value::Int(bytes))) => u64::try_from(bytes).unwrap_or_default(),
@@ -320,7 +320,7 @@ impl<'a> Carrier<'a> {
         };
         let of_slots = names.into_iter();
         Ok(of_slots
-            .map(|names| names.into_iter().map(&mut sized).collect())
+            .map(|names| names.into_iter().map(&mut key).collect())
             .collect())
     }
 
