@@ -10,6 +10,8 @@ import { browse, signIn } from "./browsing.mjs";
 
 const [address, release, target, topic, directory] = process.argv.slice(2);
 const LONGEST = 600_000;
+// Beside what is always so: this user may not read files of nodes, and a log that is resumed may meet the moment between two pods.
+const EXPECTED = /401|net::ERR_|403.*\/rotated-logs\/|404 .*\/log\?.*&since=/;
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 const { value: token } = await lines.next();
 
@@ -76,4 +78,4 @@ await browse(directory, async ({ page, judge, tab, surely }) => {
   await tab("Events");
   await page.getByRole("cell", { name: `Pod ${broker}` }).first().waitFor();
   console.log("restarted");
-}, /401|net::ERR_|403.*\/rotated-logs\//);
+}, EXPECTED);
