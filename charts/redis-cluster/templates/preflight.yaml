@@ -86,7 +86,7 @@ spec:
             - sh
             - -c
             - |
-              {{- .Files.Get "scripts/preflight.sh" | trim | nindent 14 }}
+              {{- .Files.Get "scripts/preflight.sh" | trim | replace "\n\n" "\n" | nindent 14 }}
           terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: MIDSHIPS_VERSION

@@ -31,7 +31,7 @@ spec:
             - sh
             - -c
             - |
-              {{- .Files.Get "scripts/preflight.sh" | trim | nindent 14 }}
+              {{- .Files.Get "scripts/preflight.sh" | trim | replace "\n\n" "\n" | nindent 14 }}
           terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: MIDSHIPS_VERSION
