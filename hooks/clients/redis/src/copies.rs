@@ -3,13 +3,15 @@
 use redis::{Pipeline, Value};
 
 use crate::connection::{Answer, CallError, Connection};
-use crate::migration::{bytes, counts};
+use crate::migration::{bytes, counts, names};
 use crate::slots::{Slots, slot_of};
 
 /// The keys that are compared at a time. Their whole contents are read.
 const KEYS_AT_ONCE: usize = 10;
 /// By how much the times to live of the same copy may differ, in milliseconds: they are asked for one after the other.
 const SAME_TIME: i64 = 1_000;
+/// The time to live of a key that there is not.
+const NO_KEY: i64 = -2;
 /// What stands in the name of a copy that is kept, after the name of its key and before its checksum.
 const FORMER: &str = ":former-copy:";
 
@@ -30,28 +32,38 @@ pub(crate) async fn differing(
     slots: &Slots,
 ) -> Result<Vec<(Vec<u8>, Copy)>, CallError> {
     let mut differing = Vec::new();
-    for (slot, number) in counts(to, slots).await? {
-        let mut commands = Pipeline::new();
-        let command = commands.cmd("CLUSTER").arg("GETKEYSINSLOT");
-        command.arg(u16::from(slot)).arg(number);
-        let names = match to.send_all(&commands).await?.pop() {
-            Some(Value::Array(values)) => values.into_iter().map(bytes).collect(),
-            _ => None,
-        };
-        let names: Vec<Vec<u8>> = names.ok_or_else(|| to.malformed("a list of keys"))?;
-        for some in names.chunks(KEYS_AT_ONCE) {
-            let ours = copies(from, some, false).await?;
-            let theirs = copies(to, some, true).await?;
-            for (name, both) in some.iter().zip(ours.into_iter().zip(theirs)) {
-                if let (Some(ours), Some(theirs)) = both
-                    && !is_same(from, to, name, &ours, &theirs).await?
-                {
-                    differing.push((name.clone(), theirs));
-                }
+    for some in on_both(from, to, slots).await?.chunks(KEYS_AT_ONCE) {
+        let ours = copies(from, some, false).await?;
+        let theirs = copies(to, some, true).await?;
+        for (name, both) in some.iter().zip(ours.into_iter().zip(theirs)) {
+            if let (Some(ours), Some(theirs)) = both
+                && !is_same(from, to, name, &ours, &theirs).await?
+            {
+                differing.push((name.clone(), theirs));
             }
         }
     }
     Ok(differing)
+}
+
+/// Keys of some slots that the target has and that the source does not deny having. They are found by a few questions and without contents:
+/// slots that are half moved are compared again at each go, which must have time left to move them.
+async fn on_both(
+    from: &mut Connection,
+    to: &mut Connection,
+    slots: &Slots,
+) -> Result<Vec<Vec<u8>>, CallError> {
+    let counted = counts(to, slots).await?;
+    let arrived = names(to, counted).await?.concat();
+    let times = asked(from, &["PTTL"], &arrived, false).await?;
+    let left = arrived
+        .into_iter()
+        .zip(times)
+        .filter(|(_, time)| match time {
+            Ok(time) => *time != Value::Int(NO_KEY),
+            Err(refusal) => refusal.code != "ASK",
+        });
+    Ok(left.map(|(name, _)| name).collect())
 }
 
 /// Keeps copies of keys on the server that has them, under other names in the same slots; returns the keys for which there is none. The

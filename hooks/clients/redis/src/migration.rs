@@ -304,7 +304,11 @@ impl<'a> Carrier<'a> {
 
     /// Keys that the source has of each slot, with their sizes.
     async fn keys(&self, slots: &Slots) -> Result<Vec<Vec<Key>>, CallError> {
-        let names = self.names(slots).await?;
+        let names = names(
+            &self.from,
+            slots.iter().map(|slot| (slot, KEYS_AT_ONCE)).collect(),
+        )
+        .await?;
         let mut commands = Pipeline::new();
         for name in names.iter().flatten() {
             commands.cmd("MEMORY").arg("USAGE").arg(name);
@@ -322,29 +326,6 @@ impl<'a> Carrier<'a> {
         Ok(of_slots
             .map(|names| names.into_iter().map(&mut key).collect())
             .collect())
-    }
-
-    /// The names of keys that the source has of each slot.
-    async fn names(&self, slots: &Slots) -> Result<Vec<Vec<Vec<u8>>>, CallError> {
-        let mut commands = Pipeline::new();
-        for slot in slots.iter() {
-            commands
-                .cmd("CLUSTER")
-                .arg("GETKEYSINSLOT")
-                .arg(u16::from(slot))
-                .arg(KEYS_AT_ONCE);
-        }
-        let answers = self.from.send_all(&commands).await?;
-        let mut names = Vec::new();
-        for value in answers {
-            let keys = match value {
-                Value::Array(values) => values.into_iter().map(bytes).collect(),
-                _ => None,
-            };
-            let keys: Vec<Vec<u8>> = keys.ok_or_else(|| self.from.malformed("a list of keys"))?;
-            names.push(keys);
-        }
-        Ok(names)
     }
 
     /// Sends keys of some slots, those of one at a time, and so many that the source is not busy for long.
@@ -494,6 +475,27 @@ fn closed(slots: &Slots, to: &str) -> Pipeline {
         add(&mut commands, &["CLUSTER", "SETSLOT", &number, "NODE", to]);
     }
     commands
+}
+
+/// The names of keys that a server has of each of some slots, up to a number for each.
+pub(crate) async fn names(
+    server: &Connection,
+    most: Vec<(Slot, u64)>,
+) -> Result<Vec<Vec<Vec<u8>>>, CallError> {
+    let mut commands = Pipeline::new();
+    for (slot, number) in most {
+        let command = commands.cmd("CLUSTER").arg("GETKEYSINSLOT");
+        command.arg(u16::from(slot)).arg(number);
+    }
+    let mut names = Vec::new();
+    for value in server.send_all(&commands).await? {
+        let keys = match value {
+            Value::Array(values) => values.into_iter().map(bytes).collect(),
+            _ => None,
+        };
+        names.push(keys.ok_or_else(|| server.malformed("a list of keys"))?);
+    }
+    Ok(names)
 }
 
 /// Those of some slots of which a server has keys.
