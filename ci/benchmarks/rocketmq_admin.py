@@ -66,6 +66,8 @@ def start(directory: Path) -> subprocess.Popen:
     """Starts two name servers, a master and its replica, and waits for them."""
     lines = [
         "set -euo pipefail",
+        # With both compilers, as the product runs: recordings make do with the quick one.
+        "export _JAVA_OPTIONS=-XX:TieredStopAtLevel=4",
         f"jars={directory} version={version()}",
         f". {RECORDINGS / 'servers'}",
         "name_server name-server 9876 JSON",
@@ -124,6 +126,10 @@ def works(hook: Path, fill: Path, directory: Path) -> dict[str, list[Program]]:
         return prepare
 
     single = [*admin, "updateTopic", "-n", NAME_SERVER, "-c", CLUSTER, "-t", "one-0"]
+    listed = directory / "topics.json"
+    topics = [{"topicName": f"listed-{number}", "readQueueNums": 8, "writeQueueNums": 8, "perm": 6} for number in range(TOPICS)]
+    listed.write_text(json.dumps(topics))
+    together = [*admin, "updateTopicList", "-n", NAME_SERVER, "-b", BROKER, "-f", listed]
     return {
         "list of brokers": [
             Program("midships-hook rocketmq cluster", [*own, "cluster", *servers], figure=brokers_listed),
@@ -140,6 +146,7 @@ def works(hook: Path, fill: Path, directory: Path) -> dict[str, list[Program]]:
                 [*java, "CreateTopics", NAME_SERVER, BROKER, "theirs", TOPICS],
                 fresh("theirs"),
             ),
+            Program("mqadmin updateTopicList, all made and none compared", together, fresh("listed")),
             Program("mqadmin updateTopic, each made and none compared", single, fresh("one", 1), TOPICS),
         ],
     }
@@ -181,5 +188,5 @@ def run(runs: int) -> None:
         inside(runs, *given)
         return
     hook = built("--bin", "midships-hook")
-    fill = built("-p", "midships-client-rocketmq", "--example", "fill")
+    fill = built("--workspace", "--example", "fill")
     measure_apart("rocketmq-admin", runs, hook, fill, jars())

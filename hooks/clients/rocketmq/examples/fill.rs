@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use midships_client_rocketmq::{
-    CallError, Client, Reply, Request, SubscriptionGroup, Timeouts, TopicConfiguration,
+    CallError, Client, Reply, Request, SubscriptionGroup, Timeouts, TopicConfiguration, topic_list,
 };
 use snafu::{OptionExt, ResultExt, Snafu, ensure};
 use tokio::task::JoinSet;
@@ -123,7 +123,14 @@ async fn create(
     count: u32,
 ) -> Result<(), Error> {
     let requests = (0..count).map(|number| put(&name(prefix, number), QUEUES));
-    all(client, address, requests.collect()).await?;
+    let settings = client.call(address, &Request::BrokerConfiguration).await;
+    let version = settings.context(CallSnafu)?.version;
+    all(
+        client,
+        address,
+        topic_list::gathered(requests.collect(), version),
+    )
+    .await?;
     let answer = client.call(address, &Request::TopicConfigurations).await;
     let Reply::TopicConfigurations(table) = answer.context(CallSnafu)?.reply else {
         return AnotherSnafu.fail();

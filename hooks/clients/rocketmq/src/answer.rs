@@ -509,6 +509,7 @@ fn reply(request: &Request, frame: &Frame) -> Result<Reply, DecodeError> {
         | Request::PutSubscriptionGroup { .. }
         | Request::DeleteSubscriptionGroup { .. }
         | Request::PutTopic { .. }
+        | Request::PutTopics { .. }
         | Request::DeleteTopic { .. }
         | Request::ForgetTopic { .. }
         | Request::ElectMaster { .. }
@@ -589,29 +590,30 @@ fn data_version(node: &Node) -> Result<DataVersion, DecodeError> {
     })
 }
 
+pub(crate) fn topic_configuration(node: &Node) -> Result<TopicConfiguration, DecodeError> {
+    let known = [
+        "topicName",
+        "readQueueNums",
+        "writeQueueNums",
+        "perm",
+        "order",
+    ];
+    Ok(TopicConfiguration {
+        name: node.field("topicName").text()?,
+        read_queues: node.field("readQueueNums").count()?,
+        write_queues: node.field("writeQueueNums").count()?,
+        permission: node.field("perm").count()?,
+        order: node.field("order").boolean()?,
+        other: node.without(&known)?,
+    })
+}
+
 fn topic_configurations(root: &Node) -> Result<TopicConfigurations, DecodeError> {
     let topics = root
         .field("topicConfigTable")
         .entries()?
         .into_iter()
-        .map(|(name, node)| {
-            let known = [
-                "topicName",
-                "readQueueNums",
-                "writeQueueNums",
-                "perm",
-                "order",
-            ];
-            let topic = TopicConfiguration {
-                name: node.field("topicName").text()?,
-                read_queues: node.field("readQueueNums").count()?,
-                write_queues: node.field("writeQueueNums").count()?,
-                permission: node.field("perm").count()?,
-                order: node.field("order").boolean()?,
-                other: node.without(&known)?,
-            };
-            Ok((name, topic))
-        })
+        .map(|(name, node)| Ok((name, topic_configuration(&node)?)))
         .collect::<Result<_, _>>()?;
     Ok(TopicConfigurations {
         topics,

@@ -21,6 +21,7 @@ pub mod request;
 pub mod system;
 pub mod timers;
 pub mod tls;
+pub mod topic_list;
 pub mod version;
 
 pub use answer::{

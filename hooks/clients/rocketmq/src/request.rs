@@ -13,6 +13,7 @@ use crate::fastjson::Value;
 use crate::frame::Frame;
 use crate::node::Node;
 use crate::properties;
+use crate::topic_list;
 use crate::version::ProductVersion;
 
 /// What is asked or told. The numbers are the product's request codes, the same from 4.5.0 to 5.5.0.
@@ -145,6 +146,13 @@ pub enum Request {
         /// one that the topic does not have is declined.
         without_attributes: BTreeSet<String>,
     },
+    /// 18, to a broker from 5.3.0 on: the same for several topics, none of which loses an attribute. The broker writes its table and
+    /// tells the name servers once. If one of them is as told already it sets none and says that it is done, so look afterwards.
+    /// Source: `updateAndCreateTopicList` in `AdminBrokerProcessor`.
+    PutTopics {
+        /// The configurations.
+        configurations: Vec<TopicConfiguration>,
+    },
     /// 215, to a broker: removes a topic; also done when there is none. Name servers go on listing it.
     DeleteTopic {
         /// The topic's name.
@@ -236,6 +244,7 @@ impl Request {
             Self::PutSubscriptionGroup { .. } => 200,
             Self::DeleteSubscriptionGroup { .. } => 207,
             Self::PutTopic { .. } => 17,
+            Self::PutTopics { .. } => 18,
             Self::DeleteTopic { .. } => 215,
             Self::ForgetTopic { .. } => 216,
             Self::Elections { .. } => 1006,
@@ -258,6 +267,7 @@ impl Request {
                 | Self::PutSubscriptionGroup { .. }
                 | Self::DeleteSubscriptionGroup { .. }
                 | Self::PutTopic { .. }
+                | Self::PutTopics { .. }
                 | Self::DeleteTopic { .. }
                 | Self::ForgetTopic { .. }
                 | Self::ElectMaster { .. }
@@ -292,6 +302,7 @@ impl Request {
             Self::TimerMetrics | Self::ReplicationStatus => {
                 version >= ProductVersion::FIRST_OF_FIVE
             }
+            Self::PutTopics { .. } => version >= ProductVersion::FIRST_WITH_TOPIC_LISTS,
             _ => true,
         }
     }
@@ -370,6 +381,9 @@ impl fmt::Display for Request {
             Self::PutTopic { configuration, .. } => {
                 write!(formatter, "making topic `{}`", configuration.name)
             }
+            Self::PutTopics { configurations } => {
+                write!(formatter, "making {} topics", configurations.len())
+            }
             Self::DeleteTopic { topic } => write!(formatter, "removing topic `{topic}`"),
             Self::ForgetTopic { topic, .. } => {
                 write!(formatter, "forgetting the route of topic `{topic}`")
@@ -408,6 +422,7 @@ pub fn encode(request: &Request, opaque: i32) -> Frame {
         Request::PutSubscriptionGroup { group } => {
             frame.body = group.to_value().to_fastjson().into_bytes();
         }
+        Request::PutTopics { configurations } => frame.body = topic_list::write(configurations),
         Request::Elections { groups } => {
             let names = groups.iter().cloned().map(Value::Text).collect();
             frame.body = Value::Array(names).to_fastjson().into_bytes();
@@ -501,6 +516,7 @@ fn fields(request: &Request) -> Vec<(&'static str, String)> {
         | Request::TimerMetrics
         | Request::ReplicationStatus
         | Request::PutSubscriptionGroup { .. }
+        | Request::PutTopics { .. }
         | Request::Elections { .. } => Vec::new(),
     }
 }
@@ -712,6 +728,9 @@ pub fn requested(frame: &Frame) -> Result<Request, Error> {
         907 => Request::ReplicationStatus,
         14 | 15 | 200 | 202 | 203 | 204 | 207 | 208 | 300 => of_groups(&header)?,
         17 => header.put_topic()?,
+        18 => Request::PutTopics {
+            configurations: topic_list::read(&frame.body).context(BodySnafu { code })?,
+        },
         215 => Request::DeleteTopic {
             topic: header.text("topic")?,
         },

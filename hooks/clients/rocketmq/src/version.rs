@@ -36,6 +36,8 @@ struct Parts {
 impl ProductVersion {
     /// 5.0.0, the first release of 5.x.
     pub const FIRST_OF_FIVE: Self = Self(FIRST_OF_FIVE);
+    /// 5.3.0, the first release that takes several topics in one request.
+    pub(crate) const FIRST_WITH_TOPIC_LISTS: Self = Self(FIRST_OF_FIVE + 3 * PER_MINOR);
 
     /// The version of a release, for example 4, 9, 4; none outside of 4.0.0 to 4.9.9 and 5.0.0 to 5.9.9.
     #[must_use]

@@ -110,6 +110,29 @@ impl Metadata {
         None
     }
 
+    /// Takes several topics, or, as the product does, none where one of them is as told already.
+    fn take_topics(
+        &mut self,
+        topics: &[TopicConfiguration],
+        version: ProductVersion,
+    ) -> Option<Reply> {
+        let is_there = |topic: &TopicConfiguration| {
+            let found = self.topics.get(&topic.name);
+            found.is_some_and(|found| {
+                found
+                    .clone()
+                    .with_attributes(found.attributes().unwrap_or_default())
+                    == *topic
+            })
+        };
+        if !topics.iter().any(is_there) {
+            for topic in topics {
+                self.take_topic(topic, &BTreeSet::new(), version)?;
+            }
+        }
+        Some(Reply::Accepted)
+    }
+
     /// Answers what is asked of topics, groups and offsets; nothing where it is about something else or declined.
     pub(super) fn serve(&mut self, request: &Request, version: ProductVersion) -> Option<Reply> {
         match request {
@@ -131,6 +154,9 @@ impl Metadata {
                 configuration,
                 without_attributes,
             } => self.take_topic(configuration, without_attributes, version),
+            Request::PutTopics { configurations } if request.is_known_by(version) => {
+                self.take_topics(configurations, version)
+            }
             Request::PutSubscriptionGroup { group } => {
                 let mut group = group.clone();
                 if let Some(Value::Object(changes)) = group.other.remove("attributes") {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rocketmq::{
-    ConsumerOffsets, ProductVersion, Request, SubscriptionGroup, TopicConfiguration,
+    ConsumerOffsets, ProductVersion, Request, SubscriptionGroup, TopicConfiguration, topic_list,
 };
 use midships_engine::step::{Problem, Unanswered, Verdict};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
@@ -182,10 +182,22 @@ pub(super) fn assess(
         Err(unanswered) => wait(format!("{}: {}", unanswered.object, unanswered.why)),
         Ok((commands, _)) if commands.is_empty() => Verdict::Done,
         Ok((mut commands, unit)) => {
-            let why = format!("{} {unit} differ from what they shall be", commands.len());
+            let differing: usize = commands.iter().map(objects).sum();
+            let why = format!("{differing} {unit} differ from what they shall be");
             commands.truncate(BATCH);
             Verdict::Act { commands, why }
         }
+    }
+}
+
+/// How many things a command sets.
+fn objects(command: &Command) -> usize {
+    match command {
+        Command::Rocketmq {
+            request: Request::PutTopics { configurations },
+            ..
+        } => configurations.len(),
+        _ => 1,
     }
 }
 
@@ -253,7 +265,7 @@ fn missing(
                 };
                 metadata::topic_like(topic, permission, there, to)
             });
-            likened.collect()
+            topic_list::gathered(likened.collect(), to)
         }
         Stage::Offsets => offsets_to_begin(addition, target, view)?,
     };

@@ -1,0 +1,119 @@
+//! Several topics in one request. A broker writes its whole table after each request, which is most of what making a topic takes.
+
+use crate::answer::{self, DecodeError, TopicConfiguration};
+use crate::fastjson::Value;
+use crate::node::Node;
+use crate::request::Request;
+use crate::version::ProductVersion;
+
+/// How many topics a request has at most: a broker has to be done with them within the time of one call.
+const MOST_TOPICS: usize = 250;
+
+/// The one field of the product's `CreateTopicListRequestBody`.
+const FIELD: &str = "topicConfigList";
+
+/// The same requests with those that set topics joined, as far as a broker of a version takes that. Their order is not kept.
+#[must_use]
+pub fn gathered(requests: Vec<Request>, version: ProductVersion) -> Vec<Request> {
+    if version < ProductVersion::FIRST_WITH_TOPIC_LISTS {
+        return requests;
+    }
+    let (mut topics, mut others) = (Vec::new(), Vec::new());
+    for request in requests {
+        match request {
+            Request::PutTopic {
+                configuration,
+                without_attributes,
+            } if without_attributes.is_empty() => topics.push(configuration),
+            other => others.push(other),
+        }
+    }
+    let lists = topics.chunks(MOST_TOPICS).map(|some| Request::PutTopics {
+        configurations: some.to_vec(),
+    });
+    lists.chain(others).collect()
+}
+
+/// The body of the request. Attributes are changes there, each with its sign.
+pub(crate) fn write(topics: &[TopicConfiguration]) -> Vec<u8> {
+    let signed = topics
+        .iter()
+        .map(|topic| renamed(topic.clone(), |name| format!("+{name}")).to_value());
+    let body = Value::object([(FIELD, Value::Array(signed.collect()))]);
+    body.to_fastjson().into_bytes()
+}
+
+/// The topics of such a body.
+pub(crate) fn read(body: &[u8]) -> Result<Vec<TopicConfiguration>, DecodeError> {
+    let value = answer::json(body)?;
+    let unsigned = |node| {
+        let topic = answer::topic_configuration(&node)?;
+        Ok(renamed(topic, |name| {
+            name.trim_start_matches('+').to_owned()
+        }))
+    };
+    Node::of(&value)
+        .field(FIELD)
+        .items()?
+        .into_iter()
+        .map(unsigned)
+        .collect()
+}
+
+/// A topic with other names for its attributes.
+fn renamed(topic: TopicConfiguration, rename: impl Fn(&str) -> String) -> TopicConfiguration {
+    let attributes = topic.attributes().unwrap_or_default().into_iter();
+    topic.with_attributes(
+        attributes
+            .map(|(name, value)| (rename(&name), value))
+            .collect(),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::request::{encode, requested};
+
+    fn put(number: usize, without: &[&str]) -> Request {
+        let attributes = [("message.type".to_owned(), "FIFO".to_owned())];
+        Request::PutTopic {
+            configuration: TopicConfiguration::plain(&format!("topic-{number}"), 8)
+                .with_attributes(attributes.into()),
+            without_attributes: without.iter().map(|name| (*name).to_owned()).collect(),
+        }
+    }
+
+    #[test]
+    fn topics_are_joined_where_brokers_take_that_and_none_loses_an_attribute() {
+        let mut requests: Vec<Request> = (0..300).map(|number| put(number, &[])).collect();
+        requests.push(put(300, &["queue.type"]));
+        let of = |minor| {
+            gathered(
+                requests.clone(),
+                ProductVersion::of_release(5, minor, 0).unwrap(),
+            )
+        };
+        assert_eq!(of(2), requests);
+        let told: Vec<String> = of(3).iter().map(Request::to_string).collect();
+        assert_eq!(
+            told,
+            [
+                "making 250 topics",
+                "making 50 topics",
+                "making topic `topic-300`"
+            ]
+        );
+    }
+
+    #[test]
+    fn attributes_are_sent_with_their_signs() {
+        let request = gathered(vec![put(0, &[])], ProductVersion::FIRST_WITH_TOPIC_LISTS).remove(0);
+        let frame = encode(&request, 0);
+        assert!(
+            String::from_utf8_lossy(&frame.body)
+                .contains(r#""attributes":{"+message.type":"FIFO"}"#)
+        );
+        assert_eq!(requested(&frame), Ok(request));
+    }
+}
