@@ -37,9 +37,10 @@ class Error(NamedTuple):
     remark: str
 
 
-# As a broker of 5.5.0 says them: of whatever was thrown, and when it has too much to do.
+# As a broker of 5.5.0 says them: of whatever was thrown, when it has too much to do, and while it stops.
 SYSTEM_ERROR = Error(1, "java.lang.RuntimeException: create topic failed")
 SYSTEM_BUSY = Error(2, "[REJECTREQUEST]system busy, start flow control for a while")
+GOING_AWAY = Error(1500, "please go away")
 
 
 class Declining:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import time
 
 from .bed import command_result
@@ -113,7 +114,8 @@ def asked(release: Release, number: int, code: int) -> dict:
     if start < 0:
         raise Failed(f"{pod} does not answer {code}: {json.dumps(answer[:300])}")
     _, end = json.JSONDecoder().raw_decode(answer, start)
-    return json.JSONDecoder().raw_decode(answer, end)[0]
+    # The product leaves numbers that are keys without quotes.
+    return json.JSONDecoder().raw_decode(re.sub(r"([{,]\s*)(\d+):", r'\1"\2":', answer[end:]))[0]
 
 
 @scenario("rocketmq-remove-groups")

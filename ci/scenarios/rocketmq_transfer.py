@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from .chart_release import Helm, journal_entries
-from .declining import SYSTEM_BUSY, SYSTEM_ERROR, Declining, Error
+from .declining import GOING_AWAY, SYSTEM_BUSY, SYSTEM_ERROR, Declining, Error
 from .load import ORDER_NAMESPACE, QUEUES, TOPIC, Load
 from .release import Release
 from .rocketmq_groups import GROUPS, TOPICS, asked
@@ -17,8 +17,8 @@ SUFFIX = "rocketmq-topic-transfer"
 CLAIMS = "MIDSHIPS_TRANSFERS"
 CONSUMERS = ("load-a", "load-b", "load-shared")
 OTHER_TOPIC = "more-000"
-# The code with which a broker is told the offset of a group.
-PUT_OFFSET = 15
+# The codes with which a broker is told the offset of a group, and asked for all.
+PUT_OFFSET, OFFSETS = 15, 43
 STEPS = (
     "topic_claimed",
     "groups_in_target",
@@ -37,6 +37,7 @@ RETURN = STEPS.index("topic_deleted")
 MOST_ROUNDS = 7
 # The codes of requests that steps make.
 PUT_TOPIC, PUT_KEY_VALUE, DELETE_KEY_VALUE, PUT_GROUP, TOPIC_STATISTICS, DELETE_GROUP, DELETE_TOPIC = 17, 100, 102, 200, 202, 207, 215
+KEY_VALUE = 101
 # For each step before the point of no return: who declines what, and after how many that were let through. A new topic is made
 # closed first, and opened by the request that follows.
 DECLINED: list[tuple[str, str, int, Error, int]] = [
@@ -126,11 +127,20 @@ def kept(release: Release) -> dict:
     return {
         "topics": {name: topics[name] for name in (TOPIC, *retried) if name in topics},
         "groups": {name: groups[name] for name in CONSUMERS if name in groups},
+        # 4.x has no request that removes offsets of one topic.
+        "offsets": {} if release.version.startswith("4.") else offsets(release),
     }
 
 
-def check_moved(trial: Trial, before: dict, source: Release, target: Release) -> None:
-    """Checks that the target has the topic and the groups as the source had them, and the source only the group in use there."""
+def offsets(release: Release) -> dict:
+    """Where the groups are in the topic that stays; of the one in which they go on all the time, of which queues that is known."""
+    table = asked(release, 0, OFFSETS)["offsetTable"]
+    moving, staying = ([f"{topic}@{group}" for group in CONSUMERS] for topic in (TOPIC, OTHER_TOPIC))
+    return {key: sorted(queues) if key in moving else queues for key, queues in table.items() if key in moving + staying}
+
+
+def check_moved(trial: Trial, before: dict, source: Release, target: Release, used: tuple[str, ...] = CONSUMERS[-1:]) -> None:
+    """Checks that the target has the topic and the groups as the source had them, and the source only the groups that are used there."""
     found = kept(target)
     trial.equal(found["topics"].get(TOPIC), before["topics"][TOPIC], "the topic at the target")
     trial.equal(found["topics"][TOPIC]["readQueueNums"], QUEUES, "queues of the topic at the target")
@@ -138,7 +148,9 @@ def check_moved(trial: Trial, before: dict, source: Release, target: Release) ->
     trial.equal(sorted(found["topics"]), sorted(before["topics"]), "topics at the target")
     left = kept(source)
     trial.check(TOPIC not in left["topics"], f"the source still has the topic: {left['topics'].get(TOPIC)}")
-    trial.equal(sorted(left["groups"]), [CONSUMERS[-1]], "groups that are left at the source")
+    trial.equal(sorted(left["groups"]), list(used), "groups that are left at the source")
+    trial.equal(found["offsets"] | left["offsets"], before["offsets"], "offsets of both sides")
+    trial.equal([key for key in left["offsets"] if key.startswith(f"{TOPIC}@")], [], "offsets of the topic at the source")
 
 
 @scenario("rocketmq-transfer")
@@ -213,7 +225,7 @@ def kills_of_four(trial: Trial) -> None:
 
 def check_kills(trial: Trial, version: str) -> None:
     """Moves the topic there and back with kills, until each boundary was hit or no round is left."""
-    with both(trial, version) as (source, target, _):
+    with both(trial, version) as (source, target, load):
         before = kept(source)
         killed: set = set()
         plans: set = set()
@@ -230,8 +242,8 @@ def check_kills(trial: Trial, version: str) -> None:
                 release.succeed("upgrade")
             killed |= set(saboteur.killed)
             plans |= saboteur.plans
-            trial.equal(kept(back)["topics"][TOPIC], before["topics"][TOPIC], "the topic after a transfer with kills")
-            trial.check(TOPIC not in kept(there)["topics"], "the topic is left where it was")
+            check_moved(trial, before, there, back, CONSUMERS[-1:] if there is source else ())
+            until("no claim is left", lambda: not pairs(source, load).get(CLAIMS), 30)
             release.uninstall().finish()
             wanted = {("started", step) for step in ACTING} | {("succeeded", step) for step in STEPS[:-1]}
             missing = sorted(wanted - killed)
@@ -330,6 +342,36 @@ def refused(trial: Trial) -> None:
         told_of(trial, source, "no member of it is connected")
         told_of(trial, source, "more-000")
         trial.equal((kept(source), kept(target)), (before, empty), "source and target")
+
+
+@scenario("rocketmq-transfer-away", needs_power=True)
+def away(trial: Trial) -> None:
+    """5.5.0: a group that is away gets its retry topic from a target that declines at first; a claim that is lost is made again."""
+    topic, group = "idle", "more-000"
+    retried = f"%RETRY%{group}"
+    with both(trial, "5.5.0") as (source, target, load):
+        for name in (topic, retried):
+            fields = {"topic": name, "defaultTopic": "TBW102", "readQueueNums": "2", "writeQueueNums": "2", "perm": "6"}
+            fields |= {"topicFilterType": "SINGLE_TAG", "order": "false"}
+            trial.equal(source.tell("broker-0-master-0", 10911, PUT_TOPIC, fields), 0, f"code with which {name} is made")
+        tell_offset(source, group, topic)
+        before = asked(source, 0, TOPICS)["topicConfigTable"]
+        relay = Declining(target, f"midships/cluster={target.full_name},midships/component=broker", 10911)
+        release = Transfer(source, target, topic=topic, clientRouteRefreshSeconds=15)
+        helm = release.begin("install")
+        closing = ("started", "source_closed")
+        until("the source is being closed", lambda: not helm.running() or closing in journal_entries(release.journal()), 300)
+        relay.decline(PUT_TOPIC, GOING_AWAY, most=3)
+        claim = {"namespace": CLAIMS, "key": topic}
+        trial.equal(source.tell("name-server-0", 9876, DELETE_KEY_VALUE, claim), 0, "code with which the claim is removed")
+        until("the claim is there again", lambda: source.tell("name-server-0", 9876, KEY_VALUE, claim) == 0, 30, every=1)
+        result = helm.finish()
+        trial.equal(result.returncode, 0, f"exit code of the transfer ({result.stderr.strip()[-1500:]})")
+        trial.equal(relay.declined[PUT_TOPIC], 3, "requests that the target declined")
+        found, left = (asked(side, 0, TOPICS)["topicConfigTable"] for side in (target, source))
+        for name in (topic, retried):
+            trial.equal((found.get(name), left.get(name)), (before[name], None), f"{name} at target and source")
+        until("no claim is left", lambda: not pairs(source, load).get(CLAIMS), 30)
 
 
 @scenario("rocketmq-transfer-declined", needs_power=True)

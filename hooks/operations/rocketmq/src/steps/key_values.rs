@@ -91,7 +91,7 @@ pub(super) fn assess(
     if commands.is_empty() {
         Verdict::Done
     } else {
-        let why = format!("{} entries differ on new name servers", commands.len());
+        let why = format!("{} entries differ among name servers", commands.len());
         Verdict::Act { commands, why }
     }
 }

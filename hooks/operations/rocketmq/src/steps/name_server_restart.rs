@@ -56,6 +56,20 @@ fn renewed(
             "the pod of name server {} is of an older template",
             pod.name
         );
+        // The others may have lost with their own pods what would go with this one.
+        if renewal.ephemeral && pod.ready {
+            let own = [renewal.address.clone()];
+            match key_values::assess(
+                &renewal.key_value_namespaces,
+                &own,
+                &[],
+                &renewal.others,
+                seen,
+            ) {
+                Verdict::Done => {}
+                unfinished => return Ok(unfinished),
+            }
+        }
         if !is_believed(seen) {
             return Ok(wait_again(why));
         }

@@ -63,6 +63,7 @@ where
     S: Simulation<Query = Query, Answer = Answer, Command = Command> + Send,
     O: Operation<Step = RocketmqStep> + Sync,
 {
+    super::faults::replay(name, &start, operation);
     let without = |acts: &dyn Fn(&str) -> bool| -> Vec<&str> {
         steps.iter().copied().filter(|step| !acts(step)).collect()
     };

@@ -412,13 +412,17 @@ fn masters_stay(transfer: &Transfer, view: View<'_>) -> Result<(), Unanswered> {
 
 fn done(transfer: &Transfer, part: TransferPart, seen: &Observation) -> Judged {
     let view = View::new(seen);
-    if part.undoable()
-        && let Some(problem) = claim::foreign(transfer, view)?
-    {
-        return Ok(Verdict::Fail(problem));
+    if part.undoable() {
+        if let Some(problem) = claim::foreign(transfer, view)? {
+            return Ok(Verdict::Fail(problem));
+        }
+        // At every step: a name server that has lost its keys would let another transfer of the topic begin.
+        if let claiming @ Verdict::Act { .. } = claim::made(transfer, view)? {
+            return Ok(claiming);
+        }
     }
     match part {
-        TransferPart::TopicClaimed => claim::made(transfer, view),
+        TransferPart::TopicClaimed => Ok(Verdict::Done),
         TransferPart::GroupsInTarget => groups_in_target(transfer, view),
         TransferPart::TopicInTarget => topic_in_target(transfer, view),
         TransferPart::SourceClosed => source_closed(transfer, seen),
