@@ -11,7 +11,7 @@ import { browse, signIn } from "./browsing.mjs";
 const [address, release, target, topic, directory] = process.argv.slice(2);
 const LONGEST = 600_000;
 // Beside what is always so: this user may not read files of nodes, and a log that is resumed may meet the moment between two pods.
-const EXPECTED = /401|net::ERR_|403.*\/rotated-logs\/|404 .*\/log\?.*&since=/;
+const EXPECTED = /401|net::ERR_|403.*\/rotated-logs\/|404 .*\/log\?.*&follow=true/;
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 const { value: token } = await lines.next();
 
@@ -44,7 +44,15 @@ await browse(directory, async ({ page, judge, tab, surely }) => {
   await transfer.getByRole("button", { name: "Prepare" }).click();
   await transfer.getByRole("button", { name: "Start" }).click();
   await page.getByText("topic_claimed: holds").waitFor({ timeout: LONGEST });
+  await tab("Events");
+  await page.getByRole("table").waitFor();
   console.log("on its way");
+  // The server is killed now, and nobody touches the page.
+  await page.getByText("told while the console was away").waitFor({ timeout: LONGEST });
+  await tab("Operations");
+  for (const step of ["topic_deleted", "source_drained", "source_closed", "topic_in_target", "groups_in_target"]) {
+    await page.getByText(`${step}: holds`).waitFor({ timeout: LONGEST });
+  }
   await page.getByRole("row", { name: /transfer_topic \(after\) Done/ }).waitFor({ timeout: LONGEST });
   await judge("moved");
   console.log("moved");
@@ -70,6 +78,10 @@ await browse(directory, async ({ page, judge, tab, surely }) => {
   await started(1);
   console.log("following");
   await started(2);
+  const shown = (await page.locator("#log").textContent()).split("\n");
+  if (new Set(shown).size < shown.length) {
+    throw new Error("the log shows lines twice");
+  }
   await judge("log-over-a-restart");
   await lines.next();
 

@@ -470,6 +470,9 @@ def page_transfer(trial: Trial) -> None:
                 trial.note(line.strip())
                 if line.strip() == "on its way":
                     trial.equal(signal_console(console, signal.SIGKILL), [True], "servers of the console that were killed with -9")
+                    about = {"kind": "ConfigMap", "name": f"{source.full_name}-transfer-journal", "namespace": source.namespace}
+                    event = {"metadata": {"name": "away"}, "involvedObject": about, "message": "told while the console was away"}
+                    trial.bed.api.create("events", source.namespace, event)
                 if line.strip() == "taken back":
                     trial.equal(kept(source), before, "the source after a transfer that was taken back")
                     until("the target is as it was", lambda: kept(target) == empty, 60)

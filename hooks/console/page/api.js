@@ -71,7 +71,7 @@ const SILENT = 40_000;
 const pause = () => new Promise((done) => setTimeout(done, AGAIN));
 
 /** Text as it comes; `onText` is given each part, and `onOpen` is called before. */
-async function read(path, options, onOpen, onText) {
+export async function read(path, options, onOpen, onText) {
   const answer = await send(path, options);
   onOpen();
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
@@ -81,41 +81,10 @@ async function read(path, options, onOpen, onText) {
 }
 
 /**
- * A log, whose lines begin with their times. One that is followed goes on with what takes the place of its container or pod, and
- * after a broken connection, with the lines that were not seen yet. `onProblem` is told what is wrong, and when nothing is any more.
+ * Server-sent events, begun again after a broken connection with the last that was seen; ends when the server refuses. A log goes on with what
+ * takes the place of its container or pod, and `onBroken` is told too when nothing is wrong with it any more.
  */
-export async function follow(path, isFollowed, signal, onText, onProblem) {
-  let last = "";
-  do {
-    let rest = "";
-    const take = (part) => {
-      const lines = (rest + part).split("\n");
-      rest = lines.pop();
-      const fresh = lines.filter((line) => line.split(" ", 1)[0] > last);
-      if (fresh.length > 0) {
-        onText(`${fresh.join("\n")}\n`);
-        last = fresh.at(-1).split(" ", 1)[0];
-      }
-    };
-    try {
-      await read(last ? `${path}&since=${last}` : path, { signal }, () => onProblem(undefined), take);
-    } catch (error) {
-      if (signal.aborted) {
-        return;
-      }
-      onProblem(error);
-      if ([401, 403].includes(error.status)) {
-        return;
-      }
-    }
-    if (isFollowed) {
-      await pause();
-    }
-  } while (isFollowed && !signal.aborted);
-}
-
-/** Server-sent events, begun again after a broken connection with the last that was seen; ends when the server refuses. */
-export async function watch(path, signal, onEvent, onBroken) {
+export async function watch(path, signal, onEvent, onBroken, { isLog = false } = {}) {
   let last = "";
   while (!signal.aborted) {
     const silence = new AbortController();
@@ -139,15 +108,16 @@ export async function watch(path, signal, onEvent, onBroken) {
     };
     try {
       heard();
-      await read(path, { signal: AbortSignal.any([signal, silence.signal]), headers: last ? { "Last-Event-ID": last } : {} }, heard, take);
+      const headers = { Accept: "text/event-stream", ...(last && { "Last-Event-ID": last }) };
+      await read(path, { signal: AbortSignal.any([signal, silence.signal]), headers }, () => isLog && onBroken(undefined), take);
     } catch (error) {
       if (signal.aborted) {
         return;
       }
       onBroken(error instanceof Problem ? error : new Problem({ status: 0, detail: "" }));
       // Whoever shows the problem is told all again, so that it goes.
-      last = "";
-      if ([401, 403, 404].includes(error.status)) {
+      last = isLog ? last : "";
+      if ([401, 403].includes(error.status) || (error.status === 404 && !isLog)) {
         return;
       }
     } finally {

@@ -2,13 +2,13 @@
 import { useContext } from "react";
 import { LinearProgress } from "@mui/material";
 import { Rows, Wrong, when } from "./parts.jsx";
-import { useRenewed } from "./releases.jsx";
+import { useWatched } from "./watched.js";
 import { Language, useWords } from "./words.js";
 
 export function Events({ place }) {
   const word = useWords();
   const language = useContext(Language);
-  const { answer, problem } = useRenewed(`${place}/kubernetes-events`, 10000);
+  const { answer, problem } = useWatched(`${place}/kubernetes-events`);
   return (
     <>
       <Wrong problem={problem} />

@@ -1,7 +1,7 @@
 // Logs of the containers of a release.
 import { useEffect, useRef, useState } from "react";
 import { Box, Button, Checkbox, FormControlLabel, MenuItem, Paper, TextField } from "@mui/material";
-import { ask, download, follow, save } from "./api.js";
+import { ask, download, read, save, watch } from "./api.js";
 import { Wrong } from "./parts.jsx";
 import { useWords } from "./words.js";
 
@@ -61,7 +61,11 @@ export function Logs({ release, place }) {
     const take = (more) => setText((before) => (before + more).slice(-MOST));
     setText("");
     setProblem(undefined);
-    follow(log, goesOn, ending.signal, take, setProblem);
+    if (goesOn) {
+      watch(log, ending.signal, (_, lines) => take(lines), setProblem, { isLog: true });
+    } else {
+      read(log, { signal: ending.signal }, () => {}, take).catch((error) => ending.signal.aborted || setProblem(error));
+    }
     return () => ending.abort();
   }, [chosen, isFollowed, part, release.namespace]);
   const shown = filter ? text.split("\n").filter((line) => line.includes(filter)).join("\n") : text;

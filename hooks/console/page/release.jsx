@@ -1,13 +1,14 @@
 // One release, as it changes: its pods on their nodes, its operations, and what else can be asked.
-import { useContext, useEffect, useState } from "react";
+import { useContext, useState } from "react";
 import { Box, Card, CardContent, Chip, Link, Tab, Tabs, Typography } from "@mui/material";
-import { ask, order, watch } from "./api.js";
+import { ask, order } from "./api.js";
 import { Data } from "./data.jsx";
 import { Events } from "./events.jsx";
 import { Logs } from "./logs.jsx";
 import { Operations } from "./operations.jsx";
 import { Missing, Rows, Sure, Wrong, when } from "./parts.jsx";
 import { Settings } from "./settings.jsx";
+import { useWatched } from "./watched.js";
 import { Language, useWords } from "./words.js";
 
 /** Pods by the nodes that they run on: what is lost with a node is seen at once. */
@@ -67,24 +68,8 @@ function Overview({ release, place }) {
 export function Release({ namespace, fullName }) {
   const word = useWords();
   const language = useContext(Language);
-  const [release, setRelease] = useState();
-  const [seen, setSeen] = useState();
-  const [problem, setProblem] = useState();
+  const { answer: release, seen, problem } = useWatched(`namespaces/${namespace}/releases/${fullName}/events`);
   const [view, setView] = useState("overview");
-  useEffect(() => {
-    const ending = new AbortController();
-    const told = (name, data) => {
-      if (name === "release") {
-        setRelease(data);
-        setSeen(new Date().toISOString());
-        setProblem(undefined);
-      } else {
-        setProblem({ message: data.detail });
-      }
-    };
-    watch(`namespaces/${namespace}/releases/${fullName}/events`, ending.signal, told, setProblem);
-    return () => ending.abort();
-  }, [namespace, fullName]);
   const isRocketmq = release?.chart === "rocketmq";
   const isRedis = release?.chart.startsWith("redis");
   const views = {

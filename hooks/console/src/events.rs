@@ -4,12 +4,15 @@ use std::collections::BTreeSet;
 
 use axum::Json;
 use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::{IntoResponse, Response};
 use k8s_openapi::api::core::v1::Event;
 use midships_questions_releases::details::objects;
 use midships_questions_releases::releases::full_names;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::live::{self, Subject};
 use crate::problem::Result;
 use crate::releases::Which;
 use crate::request::{At, Caller};
@@ -36,7 +39,8 @@ pub struct Told {
     pub count: i32,
 }
 
-/// Lists the Events of a release's objects, the newest first.
+/// Lists the Events of a release's objects, the newest first; to who asks for server-sent events, as the event `events` whenever the list
+/// is another one.
 ///
 /// # Errors
 /// When the caller may not see the Events of the namespace.
@@ -44,14 +48,23 @@ pub async fn events(
     State(shared): State<Shared>,
     caller: Caller,
     At(which): At<Which>,
-) -> Result<Json<Vec<Told>>> {
-    let api = shared.cluster().asked_by(&caller);
+    headers: HeaderMap,
+) -> Result<Response> {
+    if live::is_wanted(&headers) {
+        return live::watched(shared, caller, which, Subject::Events, &headers).await;
+    }
+    Ok(Json(listed(&shared, &caller, &which).await?).into_response())
+}
+
+/// The Events of a release as they are now.
+pub(crate) async fn listed(shared: &Shared, caller: &Caller, which: &Which) -> Result<Vec<Told>> {
+    let api = shared.cluster().asked_by(caller);
     let namespace = which.namespace.as_str();
     let (all, names) = futures::join!(
         objects::<Event>(&api, ("/api/v1", "events"), namespace, ""),
         full_names(&api, namespace),
     );
-    Ok(Json(told(&all?, which.release.as_str(), &names?)))
+    Ok(told(&all?, which.release.as_str(), &names?))
 }
 
 /// Those of the objects whose names begin with the full name of a release, and with no longer one of another release.

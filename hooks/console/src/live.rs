@@ -1,4 +1,4 @@
-//! A release as it changes, as server-sent events: all who see the same of it share one look.
+//! A release or its Events as they change, as server-sent events: all who see the same of it share one look.
 
 use std::collections::HashMap;
 use std::convert::Infallible;
@@ -7,14 +7,15 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use axum::extract::State;
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, header};
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
 use futures::stream;
 use midships_questions_releases::details;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
 
-use crate::problem::{Problem, Result};
+use crate::events;
+use crate::problem::Result;
 use crate::releases::Which;
 use crate::request::{At, Caller};
 use crate::server::{Shared, Watcher};
@@ -22,13 +23,36 @@ use crate::server::{Shared, Watcher};
 /// How often it is looked whether something has changed.
 const PAUSE: Duration = Duration::from_secs(2);
 /// How long a caller's rights are believed: one that is taken away ends the stream that late at most.
-const ADMISSION: Duration = Duration::from_mins(1);
+pub(crate) const ADMISSION: Duration = Duration::from_mins(1);
+
+/// What is watched of a release.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+pub(crate) enum Subject {
+    /// How it is, with the journal.
+    Release,
+    /// The Events of its objects.
+    Events,
+}
+
+/// Whether a caller asks for server-sent events, as the `EventSource` of a browser does.
+pub(crate) fn is_wanted(headers: &HeaderMap) -> bool {
+    let accepted = headers
+        .get(header::ACCEPT)
+        .and_then(|types| types.to_str().ok());
+    accepted.is_some_and(|types| types.starts_with("text/event-stream"))
+}
+
+/// The id of the last event that a caller has seen.
+pub(crate) fn last_seen(headers: &HeaderMap) -> Option<&str> {
+    headers.get("last-event-id")?.to_str().ok()
+}
 
 /// A release, and what a caller may do in its namespace. Whoever may do the same sees the same.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 struct Sight {
     namespace: String,
     release: String,
+    subject: Subject,
     rights: String,
 }
 
@@ -82,6 +106,7 @@ struct Watch {
     shared: Shared,
     caller: Caller,
     which: Which,
+    subject: Subject,
     latest: Arc<Latest>,
     /// When the caller's rights were asked for.
     admitted: Instant,
@@ -92,10 +117,16 @@ struct Watch {
 }
 
 /// Asks the API server what the caller may do, and finds the look that is shared by all who may do the same.
-async fn admit(shared: &Shared, caller: &Caller, which: &Which) -> Result<Arc<Latest>> {
+async fn admit(
+    shared: &Shared,
+    caller: &Caller,
+    which: &Which,
+    subject: Subject,
+) -> Result<Arc<Latest>> {
     let sight = Sight {
         namespace: which.namespace.to_string(),
         release: which.release.to_string(),
+        subject,
         rights: shared
             .cluster()
             .rights(caller, which.namespace.as_str())
@@ -108,23 +139,34 @@ impl Watch {
     /// What is there now; a problem where it is the caller's own, which ends the stream.
     async fn now(&mut self) -> Result<Look> {
         if self.admitted.elapsed() >= ADMISSION {
-            self.latest = admit(&self.shared, &self.caller, &self.which).await?;
+            self.latest = admit(&self.shared, &self.caller, &self.which, self.subject).await?;
             self.admitted = Instant::now();
         }
         let mut latest = self.latest.lock().await;
         if let Some(look) = latest.as_ref().filter(|look| look.at.elapsed() < PAUSE / 2) {
             return Ok(look.clone());
         }
-        let api = self.shared.cluster().asked_by(&self.caller);
-        let found = details(&api, &self.which.place()).await;
-        let look = match found.map_err(Problem::from) {
-            Ok(details) => Look::new("release", &details),
+        let look = match self.look().await {
+            Ok(look) => look,
             // A token that is refused stays refused, and says nothing about others'; anything else may pass, and meets all alike.
             Err(problem) if matches!(problem.status, 401 | 403 | 404) => return Err(problem),
             Err(problem) => Look::new("problem", &problem),
         };
         *latest = Some(look.clone());
         Ok(look)
+    }
+
+    async fn look(&self) -> Result<Look> {
+        Ok(match self.subject {
+            Subject::Release => {
+                let api = self.shared.cluster().asked_by(&self.caller);
+                Look::new("release", &details(&api, &self.which.place()).await?)
+            }
+            Subject::Events => Look::new(
+                "events",
+                &events::listed(&self.shared, &self.caller, &self.which).await?,
+            ),
+        })
     }
 
     /// The next event, and who waits for the one after it.
@@ -156,21 +198,29 @@ pub async fn watch(
     At(which): At<Which>,
     headers: HeaderMap,
 ) -> Result<Response> {
+    watched(shared, caller, which, Subject::Release, &headers).await
+}
+
+/// Sends something of a release whenever it is something else.
+pub(crate) async fn watched(
+    shared: Shared,
+    caller: Caller,
+    which: Which,
+    subject: Subject,
+    headers: &HeaderMap,
+) -> Result<Response> {
     let place = shared.watcher()?;
-    let latest = admit(&shared, &caller, &which).await?;
-    let seen = headers
-        .get("last-event-id")
-        .and_then(|id| id.to_str().ok())
-        .map(str::to_owned);
+    let latest = admit(&shared, &caller, &which, subject).await?;
     let mut pause = interval(PAUSE);
     pause.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut watch = Watch {
         shared,
         caller,
         which,
+        subject,
         latest,
         admitted: Instant::now(),
-        seen: seen.unwrap_or_default(),
+        seen: last_seen(headers).unwrap_or_default().to_owned(),
         pause,
         _place: place,
     };

@@ -2,14 +2,17 @@
 
 use axum::body::Body;
 use axum::extract::State;
-use axum::http::header;
+use axum::http::{HeaderMap, header};
+use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
+use futures::{StreamExt, TryStreamExt};
 use jiff::Timestamp;
 use kube::api::LogParams;
 use midships_questions_releases::api::path;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 
+use crate::live::{self, ADMISSION};
 use crate::pods::Whose;
 use crate::problem::{Problem, Result};
 use crate::request::{Asked, At, Caller, Count, Label};
@@ -17,6 +20,8 @@ use crate::server::Shared;
 
 /// How many lines are shown unless another number is asked for.
 const LINES: u32 = 1_000;
+/// How many bytes are kept of a line whose end has not come yet.
+const LONGEST_LINE: usize = 1 << 20;
 
 /// Which of its logs.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -64,7 +69,60 @@ impl JsonSchema for Since {
     }
 }
 
-/// Hands on a container's log as plain text, each line with its time.
+/// Makes whole lines of the pieces of a log.
+#[derive(Debug)]
+struct Lines {
+    /// The time of the last line that the caller has, until a later one comes: the API server begins at a whole second.
+    seen: Option<Timestamp>,
+    rest: Vec<u8>,
+}
+
+impl Lines {
+    /// The new lines that end in a piece, with the time of the last one that has any.
+    fn take(&mut self, piece: &[u8]) -> (String, Option<Timestamp>) {
+        let (mut text, mut last) = (String::new(), None);
+        for part in piece.split_inclusive(|byte| *byte == b'\n') {
+            self.rest.truncate(LONGEST_LINE);
+            self.rest.extend(part);
+            if !part.ends_with(b"\n") {
+                break;
+            }
+            let line = String::from_utf8_lossy(&self.rest);
+            let time = line.split(' ').next().and_then(|time| time.parse().ok());
+            if self.seen.is_none() || time > self.seen {
+                self.seen = None;
+                last = time.or(last);
+                text.push_str(&line);
+            }
+            self.rest.clear();
+        }
+        (text, last)
+    }
+}
+
+/// A log as events `lines`, whose ids are times. They end after a while: who comes back with the last one is admitted anew.
+fn as_events(log: Body, seen: Option<Timestamp>) -> Response {
+    let mut lines = Lines {
+        seen,
+        rest: Vec::new(),
+    };
+    let events = log.into_data_stream().try_filter_map(move |piece| {
+        let (text, last) = lines.take(&piece);
+        let event = last.map(|last| {
+            Event::default()
+                .event("lines")
+                .id(last.to_string())
+                .json_data(text)
+        });
+        std::future::ready(event.transpose())
+    });
+    let admitted = events.take_until(tokio::time::sleep(ADMISSION));
+    Sse::new(admitted)
+        .keep_alive(KeepAlive::default())
+        .into_response()
+}
+
+/// Hands on a container's log, each line with its time: as plain text, or to who asks for them as server-sent events.
 ///
 /// # Errors
 /// When there is no such container, or the caller may not read its log.
@@ -73,17 +131,26 @@ pub async fn log(
     caller: Caller,
     At(whose): At<Whose>,
     Asked(part): Asked<Part>,
+    headers: HeaderMap,
 ) -> Result<Response> {
+    let seen = live::last_seen(&headers)
+        .map(|id| Since::try_from(id.to_owned()))
+        .transpose();
+    let seen = seen
+        .map_err(|why| Problem::malformed(format!("Last-Event-ID: {why}")))?
+        .map(|seen| seen.0);
+    let since = seen.or(part.since.map(|since| since.0));
     let parameters = LogParams {
         container: part.container.as_ref().map(|name| name.as_str().to_owned()),
         follow: part.follow,
         previous: part.previous,
-        tail_lines: match (part.lines, &part.since) {
+        tail_lines: match (part.lines.filter(|_| seen.is_none()), since) {
             (Some(lines), _) => Some(lines.0.into()),
             (None, Some(_)) => None,
             (None, None) => Some(LINES.into()),
         },
-        since_time: part.since.map(|since| since.0),
+        // The library would round it to the nearest second, past lines that are wanted.
+        since_time: since.and_then(|since| Timestamp::from_second(since.as_second()).ok()),
         timestamps: true,
         ..LogParams::default()
     };
@@ -109,9 +176,37 @@ pub async fn log(
         let _ = &watcher;
         frame
     });
+    if live::is_wanted(&headers) {
+        return Ok(as_events(Body::new(body), seen));
+    }
     Ok((
         [(header::CONTENT_TYPE, "text/plain; charset=utf-8")],
         Body::new(body),
     )
         .into_response())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_log_goes_on_after_the_last_line_that_was_seen_however_it_is_cut() {
+        let old = "2026-01-01T00:00:00.100000000Z one\n2026-01-01T00:00:00.700000000Z two\n";
+        let new = "2026-01-01T00:00:00.800000000Z \u{4e2d}\n2026-01-01T00:00:01.000000000Z four\n";
+        let log = format!("{old}{new}");
+        for length in 1..=log.len() {
+            let mut lines = Lines {
+                seen: "2026-01-01T00:00:00.7Z".parse().ok(),
+                rest: Vec::new(),
+            };
+            let (text, times): (String, Vec<_>) = log
+                .as_bytes()
+                .chunks(length)
+                .map(|piece| lines.take(piece))
+                .unzip();
+            assert_eq!(text, new);
+            assert_eq!(times.last(), Some(&"2026-01-01T00:00:01Z".parse().ok()));
+        }
+    }
 }

@@ -333,10 +333,11 @@ fn of_releases() -> ApiRouter<Shared> {
             "/api/v1/namespaces/{namespace}/releases/{release}/kubernetes-events",
             get_with(
                 events::events,
-                told(
-                    "listKubernetesEvents",
-                    "Lists what Kubernetes and operations have told of a release's objects, the newest first.",
-                ),
+                |operation| {
+                    let about = "Lists what Kubernetes and operations have told of a release's objects, the newest first; with \
+                                 `Accept: text/event-stream` again whenever that changes.";
+                    told("listKubernetesEvents", about)(operation).response::<200, axum::Json<Vec<events::Told>>>()
+                },
             ),
         )
         .api_route(
@@ -371,7 +372,7 @@ fn of_pods() -> ApiRouter<Shared> {
                 logs::log,
                 written(
                     "getLog",
-                    "Hands on the log of a container, while it is written if asked to.",
+                    "Hands on the log of a container, while it is written if asked to; with `Accept: text/event-stream` as server-sent events.",
                     "text/plain",
                 ),
             ),
