@@ -7,13 +7,13 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from itertools import count
+from itertools import count, pairwise
 
 from .chart_release import Helm
 from .kubernetes import lives, ready
 from .redis_cluster import SLOTS, check_slots, installed
 from .redis_load import Filling, RedisLoad
-from .redis_release import PORT, SIGN_IN, RedisRelease
+from .redis_release import CLUSTER, PORT, SIGN_IN, RedisRelease
 from .sabotage import PodProcess, Saboteur, hook_processes, pod_processes
 from .trial import Failed, Trial, scenario, until
 
@@ -56,6 +56,67 @@ def kills(trial: Trial) -> None:
         load.go_on()
         load.finish(repeated=0)
         filling.check()
+
+
+@scenario("redis-cluster-adopted", needs_power=True)
+def adopted(trial: Trial) -> None:
+    """Valkey 9.1: the hook program is killed with -9 while servers move slots by themselves; the next one lets them finish, under load."""
+    with trial.bed.namespace("accept-redis-adopted") as namespace:
+        release = RedisRelease(trial, namespace, "Valkey 9.1", chart_name=CLUSTER)
+        release.change({"server": {"resources": {"limits": {"memory": "512Mi"}}}})
+        release.install()
+        filling = Filling(trial, release.target(), 100, (100, 16_384))
+        load = RedisLoad(trial, release.target())
+        sources = masters(release)
+        for pod in sources:
+            # Microseconds for each key, so that a migration outlasts the pause before the Job's next pod.
+            release.cli(pod, "CONFIG", "SET", "rdb-key-save-delay", 4_000)
+
+        def states() -> list[str]:
+            told = [release.cli(pod, "CLUSTER", "GETSLOTMIGRATIONS").splitlines() for pod in sources]
+            return [value for lines in told for name, value in pairwise(lines) if name == "state"]
+
+        def running() -> set[str]:
+            return set(states()) - {"success", "failed", "cancelled"}
+
+        def kill(_: Helm) -> None:
+            until("servers move slots", running, 240)
+            (first,) = hook_processes(release)
+            trial.check(first.signal(signal.SIGKILL), "the hook program had ended before it was killed")
+            until("another hook program runs", lambda: [one for one in hook_processes(release) if one.pod != first.pod], 120)
+            trial.check(running(), "no migration was left for the next hook program")
+            for pod in sources:
+                release.cli(pod, "CONFIG", "SET", "rdb-key-save-delay", 0)
+
+        under_sabotage(release, 4, kill)
+        trial.equal(set(states()), {"success"}, "how migrations have ended")
+        load.go_on()
+        load.finish(repeated=0)
+        filling.check()
+
+
+@scenario("redis-cluster-large-slot")
+def large_slot(trial: Trial) -> None:
+    """7.0: one slot with a million keys, which takes many goes, is left half moved; an upgrade finishes it, and keeps a copy that differs."""
+    keys, tag = 1_000_000, "large"
+    with trial.bed.namespace("accept-redis-large-slot") as namespace:
+        values = {"shards": {"replicasPerShard": 0}, "tuning": {"configuration": {"enable-debug-command": "local"}}}
+        release = RedisRelease(trial, namespace, "Redis 7.0", chart_name=CLUSTER, values=values)
+        release.change({"server": {"resources": {"limits": {"memory": "512Mi"}}}})
+        release.install()
+        slot = slot_of(tag)
+        source, target, _ = sorted(masters(release), key=lambda pod: "MOVED" in release.cli(pod, "GET", tag))
+        release.cli(source, "DEBUG", "POPULATE", keys, f"{{{tag}}}")
+        release.cli(target, "CLUSTER", "SETSLOT", slot, "IMPORTING", release.cli(source, "CLUSTER", "MYID").strip())
+        release.cli(source, "CLUSTER", "SETSLOT", slot, "MIGRATING", release.cli(target, "CLUSTER", "MYID").strip())
+        release.run(target, ASKED, f"{{{tag}}}:7", "former")
+        trial.figure("seconds of the upgrade", round(release.succeed("upgrade"), 1))
+        check_slots(release, 3)
+        counts = {pod: int(release.cli(pod, "CLUSTER", "COUNTKEYSINSLOT", slot)) for pod in masters(release)}
+        trial.equal(sorted(counts.values()), [0, 0, keys + 1], "keys of the slot at each master")
+        owner = max(counts, key=counts.get)
+        names = [f"{{{tag}}}:7", *release.cli(owner, "KEYS", "*:former-copy:*").split()]
+        trial.equal(release.cli(owner, "MGET", *names).split(), ["value:7", "former"], "both copies of the key")
 
 
 @scenario("redis-cluster-install")

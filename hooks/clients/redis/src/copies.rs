@@ -3,8 +3,8 @@
 use redis::{Pipeline, Value};
 
 use crate::connection::{Answer, CallError, Connection};
-use crate::migration::{bytes, counts, names};
-use crate::slots::{Slots, slot_of};
+use crate::migration::bytes;
+use crate::slots::slot_of;
 
 /// The keys that are compared at a time. Their whole contents are read.
 const KEYS_AT_ONCE: usize = 10;
@@ -24,15 +24,16 @@ pub(crate) struct Copy {
     time: i64,
 }
 
-/// Keys of some slots that both servers have, with copies that are not the same, and the target's copies. The target must take the slots
+/// Those of some keys of which both servers have copies that are not the same, with the target's copies. The target must take their slots
 /// for being on their way to it.
 pub(crate) async fn differing(
     from: &mut Connection,
     to: &mut Connection,
-    slots: &Slots,
+    names: Vec<Vec<u8>>,
 ) -> Result<Vec<(Vec<u8>, Copy)>, CallError> {
+    let on_both = held(to, held(from, names, false).await?, true).await?;
     let mut differing = Vec::new();
-    for some in on_both(from, to, slots).await?.chunks(KEYS_AT_ONCE) {
+    for some in on_both.chunks(KEYS_AT_ONCE) {
         let ours = copies(from, some, false).await?;
         let theirs = copies(to, some, true).await?;
         for (name, both) in some.iter().zip(ours.into_iter().zip(theirs)) {
@@ -46,23 +47,17 @@ pub(crate) async fn differing(
     Ok(differing)
 }
 
-/// Keys of some slots that the target has and that the source does not deny having. They are found by a few questions and without contents:
-/// slots that are half moved are compared again at each go, which must have time left to move them.
-async fn on_both(
-    from: &mut Connection,
-    to: &mut Connection,
-    slots: &Slots,
+/// Those of some keys that a server does not deny having, found in one go and without contents.
+async fn held(
+    server: &mut Connection,
+    names: Vec<Vec<u8>>,
+    is_importing: bool,
 ) -> Result<Vec<Vec<u8>>, CallError> {
-    let counted = counts(to, slots).await?;
-    let arrived = names(to, counted).await?.concat();
-    let times = asked(from, &["PTTL"], &arrived, false).await?;
-    let left = arrived
-        .into_iter()
-        .zip(times)
-        .filter(|(_, time)| match time {
-            Ok(time) => *time != Value::Int(NO_KEY),
-            Err(refusal) => refusal.code != "ASK",
-        });
+    let times = asked(server, &["PTTL"], &names, is_importing).await?;
+    let left = names.into_iter().zip(times).filter(|(_, time)| match time {
+        Ok(time) => *time != Value::Int(NO_KEY),
+        Err(refusal) => refusal.code != "ASK",
+    });
     Ok(left.map(|(name, _)| name).collect())
 }
 

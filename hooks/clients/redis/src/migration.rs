@@ -12,7 +12,7 @@ use futures::future::{join_all, try_join_all};
 use futures::stream::{FuturesOrdered, StreamExt};
 use redis::{Pipeline, Value};
 use secrecy::ExposeSecret;
-use snafu::{ResultExt, Snafu};
+use snafu::Snafu;
 
 use crate::batches::{Batches, Key};
 use crate::connection::{Answer, CallError, Client, Connection, Credentials, Refusal, add};
@@ -103,7 +103,7 @@ pub struct Tally {
 #[derive(Debug, Snafu)]
 pub enum MoveError {
     /// A server was not reached, or said no.
-    #[snafu(display("{source}"))]
+    #[snafu(context(false), display("{source}"))]
     Call {
         /// What happened.
         source: CallError,
@@ -146,7 +146,7 @@ pub async fn carry(
                 moved.add(&carry_one(client, task, end, tally).await?);
             }
         }
-        Ok(moved)
+        Ok::<_, MoveError>(moved)
     });
     let mut all = Moved::default();
     for moved in try_join_all(carried).await? {
@@ -161,22 +161,21 @@ async fn carry_one(
     end: Instant,
     tally: &Tally,
 ) -> Result<Moved, MoveError> {
-    let carrier = Carrier::new(client, task, tally);
-    let mut carrier = carrier.await.context(CallSnafu)?;
+    let mut carrier = Carrier::new(client, task, tally).await?;
     let new = task.slots.without(&task.under_way);
     // Also of what is under way the source may have older copies: one that was killed comes back with what its disk had.
-    let kept = filled(&mut carrier.to, &task.slots);
-    let kept = kept.await.context(CallSnafu)?;
+    let kept = filled(&mut carrier.to, &task.slots).await?;
     // What is under way is finished first.
     let mut left = VecDeque::new();
     for slots in [&task.under_way, &new] {
-        left.extend(counts(&mut carrier.from, slots).await.context(CallSnafu)?);
+        left.extend(counts(&mut carrier.from, slots).await?);
     }
     let mut moved = Moved::default();
     while !left.is_empty() && Instant::now() < end {
         let open = first_of(&mut left, carrier.slots, carrier.open_keys);
-        carrier.compare(&open.and(&kept)).await?;
-        moved.add(&carrier.carry(&open).await.context(CallSnafu)?);
+        let kept = open.and(&kept);
+        carrier.compare(&kept.without(&task.under_way)).await?;
+        moved.add(&carrier.carry(&open, &kept.and(&task.under_way)).await?);
         tally.has_moved.store(true, Ordering::Relaxed);
     }
     let told = task.others.iter();
@@ -222,8 +221,8 @@ impl<'a> Carrier<'a> {
         })
     }
 
-    /// Keeps what the target has of keys of which the source has another copy, under other names, before it is sent anything that replaces
-    /// it: clients are served by the source. What only the target has is served there as soon as its slot is open.
+    /// Compares all that the target has of slots before they are opened, which they are not if a copy cannot be kept. What only the target
+    /// has is served there as soon as its slot is open.
     async fn compare(&mut self, kept: &Slots) -> Result<(), MoveError> {
         if kept.is_empty() {
             return Ok(());
@@ -232,19 +231,27 @@ impl<'a> Carrier<'a> {
         // from whom it does: should this end here, that tells that they were not compared.
         let unexpected = kept.without(&self.task.expected);
         let importing = set(&unexpected, &["IMPORTING", self.task.from.id.as_str()]);
-        self.to.send_all(&importing).await.context(CallSnafu)?;
-        let differing = copies::differing(&mut self.from, &mut self.to, kept);
-        let differing = differing.await.context(CallSnafu)?;
+        self.to.send_all(&importing).await?;
+        let counted = counts(&mut self.to, kept).await?;
+        let arrived = names(&self.to, counted).await?.concat();
+        let saved = self.keep_differing(arrived).await;
+        if matches!(saved, Err(MoveError::Differing { .. })) {
+            self.to.send_all(&set(&unexpected, &["STABLE"])).await?;
+        }
+        saved
+    }
+
+    /// Keeps what the target has of keys of which the source has another copy, under other names, before it is sent anything that replaces
+    /// it: clients are served by the source.
+    async fn keep_differing(&mut self, names: Vec<Vec<u8>>) -> Result<(), MoveError> {
+        let differing = copies::differing(&mut self.from, &mut self.to, names).await?;
         let number = differing.len();
-        let left = copies::keep(&mut self.to, differing).await;
-        let left = left.context(CallSnafu)?;
+        let left = copies::keep(&mut self.to, differing).await?;
         let saved = u64::try_from(number - left.len()).unwrap_or(u64::MAX);
         self.tally.kept.fetch_add(saved, Ordering::Relaxed);
         if left.is_empty() {
             return Ok(());
         }
-        let settled = self.to.send_all(&set(&unexpected, &["STABLE"])).await;
-        settled.context(CallSnafu)?;
         let names = left.iter().take(NAMES_TOLD);
         DifferingSnafu {
             from: self.from.address(),
@@ -257,8 +264,9 @@ impl<'a> Carrier<'a> {
         .fail()
     }
 
-    /// Moves some slots, all of them open at the same time.
-    async fn carry(&mut self, slots: &Slots) -> Result<Moved, CallError> {
+    /// Moves some slots, all of them open at the same time. Keys of those that are half moved are compared as they leave: to compare all
+    /// that have arrived, at each go, would leave no time to move a large slot.
+    async fn carry(&mut self, slots: &Slots, half_moved: &Slots) -> Result<Moved, MoveError> {
         let (from, to) = (self.task.from.id.as_str(), self.task.to.id.as_str());
         let begun = Instant::now();
         // The target first: it would else be sent clients that it does not answer yet.
@@ -271,9 +279,12 @@ impl<'a> Carrier<'a> {
             left.retain(|(_, keys)| *keys > 0);
             still = left.iter().map(|(slot, _)| *slot).collect();
             while !left.is_empty() {
-                let found = self
-                    .keys(&first_of(&mut left, MOST_SLOTS, KEYS_AT_ONCE))
-                    .await?;
+                let next = first_of(&mut left, MOST_SLOTS, KEYS_AT_ONCE);
+                let found = self.keys(&next).await?;
+                if !next.and(half_moved).is_empty() {
+                    let names = found.iter().flatten().map(|key| key.name.clone());
+                    self.keep_differing(names.collect()).await?;
+                }
                 self.send(&found).await?;
                 for key in found.iter().flatten() {
                     keys += 1;
@@ -285,7 +296,7 @@ impl<'a> Carrier<'a> {
         self.to.send_all(&closed(slots, to)).await?;
         let told = self.from.send(&set(slots, &["NODE", to])).await?;
         if let Some(refusal) = told.into_iter().filter_map(Answer::err).find(is_refused) {
-            return Err(self.from.refused(refusal));
+            return Err(self.from.refused(refusal).into());
         }
         let took = begun.elapsed();
         if took > OPEN {
@@ -478,7 +489,7 @@ fn closed(slots: &Slots, to: &str) -> Pipeline {
 }
 
 /// The names of keys that a server has of each of some slots, up to a number for each.
-pub(crate) async fn names(
+async fn names(
     server: &Connection,
     most: Vec<(Slot, u64)>,
 ) -> Result<Vec<Vec<Vec<u8>>>, CallError> {
