@@ -56,7 +56,7 @@ questions:
     max: 8
   - variable: servers.antiAffinity
     label: "反亲和"
-    description: "服务器分布到不同节点的严格程度。Hard 时一个节点上不会有两台服务器；节点数少于服务器数时，部分不会启动。更改会在升级期间逐个重启 Pod，客户端不中断。"
+    description: "服务器分布到不同节点的严格程度。Hard 时一个节点上不会有两台服务器；节点数少于服务器数时，将被拒绝。更改会在升级期间逐个重启 Pod，客户端不中断。"
     group: "服务器组"
     type: "enum"
     options: ["Soft", "Hard", "None"]
@@ -496,9 +496,48 @@ questions:
     type: "boolean"
   - variable: networkPolicy.enabled
     label: "启用"
-    description: "是否创建网络策略。启用后只有集群内的 Pod 可以连接服务器和 Sentinel；HAProxy 仅在对外开放时可从集群外连接。更改随升级生效，不重启任何 Pod。"
+    description: "是否创建网络策略。启用后只有集群内的 Pod 可以连接服务器、Sentinel 和 HAProxy，对外开放时除外。更改随升级生效，不重启任何 Pod。"
     group: "网络策略 – 高级"
     type: "boolean"
+  - variable: outside.type
+    label: "访问范围"
+    description: "从何处可以访问每个 Pod。Sentinel 向所有客户端告知相同的名称（6.2 之前为地址）：集群外须由您的 DNS 将其解析到负载均衡器，或由客户端映射到节点端口。两者都做不到的客户端可使用 haproxy。更改随升级生效，不重启任何 Pod。"
+    group: "集群外访问 – 高级"
+    type: "enum"
+    options: ["ClusterIP", "NodePort", "LoadBalancer"]
+  - variable: outside.firstNodePort
+    label: "首个节点端口"
+    description: "第一台服务器的节点端口，其余依次递增。Sentinel 的端口从其加 10 开始。更改随升级生效，不重启任何 Pod。"
+    group: "集群外访问 – 高级"
+    type: "int"
+    min: 30000
+    max: 32748
+    show_if: "outside.type=NodePort"
+  - variable: outside.loadBalancerClass
+    label: "负载均衡器类"
+    description: "空表示集群默认。有负载均衡器期间不可更改。更改随升级生效，不重启任何 Pod。当 outside.type == LoadBalancer 时：安装后不能更改。"
+    group: "集群外访问 – 高级"
+    type: "string"
+    max_length: 317
+    show_if: "outside.type=LoadBalancer"
+  - variable: outside.sourceRanges
+    label: "来源网段"
+    description: "负载均衡器允许的客户端网段，如 192.0.2.0/24。空表示不限。更改随升级生效，不重启任何 Pod。"
+    group: "集群外访问 – 高级"
+    type: "array[string]"
+    show_if: "outside.type=LoadBalancer"
+  - variable: outside.externalDns
+    label: "ExternalDNS"
+    description: "这些 Service 是否通过注解把 Sentinel 自 6.2 起告知的名称告知 ExternalDNS。更改随升级生效，不重启任何 Pod。"
+    group: "集群外访问 – 高级"
+    type: "boolean"
+    show_if: "outside.type=LoadBalancer"
+  - variable: outside.annotations
+    label: "注解"
+    description: "这些 Service 的注解，负载均衡器由此设置。更改随升级生效，不重启任何 Pod。"
+    group: "集群外访问 – 高级"
+    type: "map[string]"
+    if: "(outside.type == \"NodePort\" || outside.type == \"LoadBalancer\")"
   - variable: haproxy.enabled
     label: "启用"
     description: "是否部署 HAProxy。不使用它的客户端不受影响。更改随升级生效，不重启任何 Pod。"

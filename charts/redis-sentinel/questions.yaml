@@ -56,7 +56,7 @@ questions:
     max: 8
   - variable: servers.antiAffinity
     label: "Anti-affinity"
-    description: "How strictly the servers keep to different nodes. With `Hard` a node never has two of them; where there are fewer nodes than servers, some are not started then. A change restarts pods one at a time during the upgrade, while clients go on."
+    description: "How strictly the servers keep to different nodes. With `Hard` a node never has two of them; where there are fewer nodes than servers, that is refused. A change restarts pods one at a time during the upgrade, while clients go on."
     group: "Servers"
     type: "enum"
     options: ["Soft", "Hard", "None"]
@@ -496,9 +496,48 @@ questions:
     type: "boolean"
   - variable: networkPolicy.enabled
     label: "Network policy"
-    description: "Whether the chart makes network policies. With them nothing outside the cluster's pods connects to servers and Sentinels, and to HAProxy only if that is reached from outside. A change takes effect with the upgrade and restarts nothing."
+    description: "Whether the chart makes network policies. With them nothing outside the cluster's pods connects to servers, Sentinels and HAProxy, unless they are reached from outside. A change takes effect with the upgrade and restarts nothing."
     group: "Network policy – Advanced"
     type: "boolean"
+  - variable: outside.type
+    label: "Reached from"
+    description: "From where each pod is reached. Sentinels tell everybody the same names, before 6.2 addresses: outside, your DNS must lead these to the load balancers, or clients must map them to the node ports. For clients that can do neither there is `haproxy`. A change takes effect with the upgrade and restarts nothing."
+    group: "From outside – Advanced"
+    type: "enum"
+    options: ["ClusterIP", "NodePort", "LoadBalancer"]
+  - variable: outside.firstNodePort
+    label: "First node port"
+    description: "The node port of the first server; the others follow it. Those of Sentinels begin 10 above it. A change takes effect with the upgrade and restarts nothing."
+    group: "From outside – Advanced"
+    type: "int"
+    min: 30000
+    max: 32748
+    show_if: "outside.type=NodePort"
+  - variable: outside.loadBalancerClass
+    label: "Load balancer class"
+    description: "The class of the load balancers. Empty: the cluster's own. It cannot be changed as long as there are any. A change takes effect with the upgrade and restarts nothing. While outside.type == LoadBalancer: Cannot be changed after the installation."
+    group: "From outside – Advanced"
+    type: "string"
+    max_length: 317
+    show_if: "outside.type=LoadBalancer"
+  - variable: outside.sourceRanges
+    label: "Source ranges"
+    description: "From where the load balancers let clients in, such as `192.0.2.0/24`. Empty: from everywhere. A change takes effect with the upgrade and restarts nothing."
+    group: "From outside – Advanced"
+    type: "array[string]"
+    show_if: "outside.type=LoadBalancer"
+  - variable: outside.externalDns
+    label: "External DNS"
+    description: "Whether each of these Services tells `ExternalDNS`, by its annotation, the name that Sentinels tell since 6.2. A change takes effect with the upgrade and restarts nothing."
+    group: "From outside – Advanced"
+    type: "boolean"
+    show_if: "outside.type=LoadBalancer"
+  - variable: outside.annotations
+    label: "Annotations"
+    description: "Annotations of these Services, by which load balancers are set up. A change takes effect with the upgrade and restarts nothing."
+    group: "From outside – Advanced"
+    type: "map[string]"
+    if: "(outside.type == \"NodePort\" || outside.type == \"LoadBalancer\")"
   - variable: haproxy.enabled
     label: "HAProxy"
     description: "Whether the release has it. Clients that do not use it go on as before. A change takes effect with the upgrade and restarts nothing."

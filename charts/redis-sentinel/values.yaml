@@ -40,7 +40,7 @@ servers:
   # Unit: s. Allowed: 2 to 3600.
   minReplicasLagSeconds: 10
   # How strictly the servers keep to different nodes. With `Hard` a node never has two of them; where there
-  # are fewer nodes than servers, some are not started then. Allowed: Soft, Hard, None.
+  # are fewer nodes than servers, that is refused. Allowed: Soft, Hard, None.
   antiAffinity: Soft
   # How evenly the servers are spread over parts of the cluster, such as zones.
   topologySpread: []
@@ -300,11 +300,31 @@ tls:
 
 # Who may connect to the servers.
 networkPolicy:
-  # Whether the chart makes network policies. With them nothing outside the cluster's pods connects to servers
-  # and Sentinels, and to HAProxy only if that is reached from outside. Allowed: true, false.
+  # Whether the chart makes network policies. With them nothing outside the cluster's pods connects to
+  # servers, Sentinels and HAProxy, unless they are reached from outside. Allowed: true, false.
   enabled: true
   # Pods that may connect, by labels of their namespaces and by their own. Empty: all pods of the cluster.
   clients: []
+
+# How clients outside that ask Sentinels reach them and the servers.
+outside:
+  # From where each pod is reached. Sentinels tell everybody the same names, before 6.2 addresses: outside,
+  # your DNS must lead these to the load balancers, or clients must map them to the node ports. For clients
+  # that can do neither there is `haproxy`. Allowed: ClusterIP, NodePort, LoadBalancer.
+  type: ClusterIP
+  # The node port of the first server; the others follow it. Those of Sentinels begin 10 above it. Allowed:
+  # 30000 to 32748.
+  firstNodePort: 30000
+  # The class of the load balancers. Empty: the cluster's own. It cannot be changed as long as there are any.
+  # Allowed: a name, after a domain and a slash if wanted, or empty.
+  loadBalancerClass: ""
+  # From where the load balancers let clients in, such as `192.0.2.0/24`. Empty: from everywhere.
+  sourceRanges: []
+  # Whether each of these Services tells `ExternalDNS`, by its annotation, the name that Sentinels tell since
+  # 6.2. Allowed: true, false.
+  externalDns: false
+  # Annotations of these Services, by which load balancers are set up.
+  annotations: {}
 
 # One address for clients that ask no Sentinels, also from outside.
 haproxy:

@@ -114,6 +114,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/cluster.sh" | trimSuffix "\n") "    ${1}" }}
   data.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/data.sh" | trimSuffix "\n") "    ${1}" }}
+  exporter.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/exporter.sh" | trimSuffix "\n") "    ${1}" }}
   leave.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/leave.sh" | trimSuffix "\n") "    ${1}" }}
   meet.sh: |

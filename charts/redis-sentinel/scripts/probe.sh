@@ -20,6 +20,10 @@ case "$answer" in
   *)
     # Any other answer, a refusal too, is one of a server that has its data.
     rm -f /data/midships-starting
+    if [ "$1" = alive ] && [ -e "$exporter_password" ]; then
+      # Whatever becomes of metrics, the server lives.
+      sh /scripts/exporter.sh || true
+    fi
     if [ "$1" = ready ]; then
       state="$(ask info replication)"
       record "$state"

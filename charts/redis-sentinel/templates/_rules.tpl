@@ -192,6 +192,38 @@ haproxy.service.readTlsNodePort|{{ $port }}
 {{- end }}
 {{- end }}
 
+{{- define "redis-sentinel.rule.node-ports-are-not-those-of-pods.nodePort" -}}
+{{- $port := int .Values.haproxy.service.nodePort }}
+{{- $first := int .Values.outside.firstNodePort }}
+{{- if and .Values.haproxy.enabled (eq .Values.haproxy.service.type "NodePort") (eq .Values.outside.type "NodePort") (ge $port $first) (lt $port (add $first 20)) }}
+haproxy.service.nodePort|{{ $port }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-sentinel.rule.node-ports-are-not-those-of-pods.tlsNodePort" -}}
+{{- $port := int .Values.haproxy.service.tlsNodePort }}
+{{- $first := int .Values.outside.firstNodePort }}
+{{- if and .Values.haproxy.enabled (eq .Values.haproxy.service.type "NodePort") (eq .Values.outside.type "NodePort") (ge $port $first) (lt $port (add $first 20)) }}
+haproxy.service.tlsNodePort|{{ $port }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-sentinel.rule.node-ports-are-not-those-of-pods.readNodePort" -}}
+{{- $port := int .Values.haproxy.service.readNodePort }}
+{{- $first := int .Values.outside.firstNodePort }}
+{{- if and .Values.haproxy.enabled (eq .Values.haproxy.service.type "NodePort") (eq .Values.outside.type "NodePort") (ge $port $first) (lt $port (add $first 20)) }}
+haproxy.service.readNodePort|{{ $port }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-sentinel.rule.node-ports-are-not-those-of-pods.readTlsNodePort" -}}
+{{- $port := int .Values.haproxy.service.readTlsNodePort }}
+{{- $first := int .Values.outside.firstNodePort }}
+{{- if and .Values.haproxy.enabled (eq .Values.haproxy.service.type "NodePort") (eq .Values.outside.type "NodePort") (ge $port $first) (lt $port (add $first 20)) }}
+haproxy.service.readTlsNodePort|{{ $port }}
+{{- end }}
+{{- end }}
+
 {{- define "redis-sentinel.rule.requests-are-within-limits.server" -}}
 {{- $resources := .Values.server.resources }}
 {{- if gt (include "redis-sentinel.mebibytes" $resources.requests.memory | int) (include "redis-sentinel.mebibytes" $resources.limits.memory | int) }}
@@ -340,6 +372,14 @@ haproxy.service.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 
+{{- define "redis-sentinel.rule.annotations-are-not-hooks.outside.annotations" -}}
+{{- range $key, $_ := .Values.outside.annotations }}
+{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+outside.annotations.{{ $key }}|{{ $key }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "redis-sentinel.rule.annotations-are-not-hooks.hook.annotations" -}}
 {{- range $key, $_ := .Values.hook.annotations }}
 {{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
@@ -457,6 +497,21 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- end }}
 {{- if not (and true (has (toString .Values.networkPolicy.enabled) (list "true"))) }}
 {{- $hidden = append $hidden "networkPolicy.clients" }}
+{{- end }}
+{{- if not (and true (has (toString .Values.outside.type) (list "NodePort"))) }}
+{{- $hidden = append $hidden "outside.firstNodePort" }}
+{{- end }}
+{{- if not (and true (has (toString .Values.outside.type) (list "LoadBalancer"))) }}
+{{- $hidden = append $hidden "outside.loadBalancerClass" }}
+{{- end }}
+{{- if not (and true (has (toString .Values.outside.type) (list "LoadBalancer"))) }}
+{{- $hidden = append $hidden "outside.sourceRanges" }}
+{{- end }}
+{{- if not (and true (has (toString .Values.outside.type) (list "LoadBalancer"))) }}
+{{- $hidden = append $hidden "outside.externalDns" }}
+{{- end }}
+{{- if not (and true (has (toString .Values.outside.type) (list "NodePort" "LoadBalancer"))) }}
+{{- $hidden = append $hidden "outside.annotations" }}
 {{- end }}
 {{- if not (and true (has (toString .Values.haproxy.enabled) (list "true"))) }}
 {{- $hidden = append $hidden "haproxy.replicas" }}
@@ -654,6 +709,30 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or a port that no other field of haproxy.service names; choose another port, or set one of them to 0")) }}
 {{- end }}
 {{- end }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-not-those-of-pods.nodePort" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or a port that is not among the 20 from outside.firstNodePort; choose another port, or another outside.firstNodePort")) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-not-those-of-pods.tlsNodePort" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or a port that is not among the 20 from outside.firstNodePort; choose another port, or another outside.firstNodePort")) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-not-those-of-pods.readNodePort" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or a port that is not among the 20 from outside.firstNodePort; choose another port, or another outside.firstNodePort")) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-not-those-of-pods.readTlsNodePort" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or a port that is not among the 20 from outside.firstNodePort; choose another port, or another outside.firstNodePort")) }}
+{{- end }}
+{{- end }}
 {{- range $line := splitList "\n" (include "redis-sentinel.rule.requests-are-within-limits.server" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
@@ -745,6 +824,12 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-sentinel.rule.annotations-are-not-hooks.haproxy.service.annotations" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.annotations-are-not-hooks.outside.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}

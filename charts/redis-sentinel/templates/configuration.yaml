@@ -101,6 +101,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/certificates.sh" | trimSuffix "\n") "    ${1}" }}
   data.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/data.sh" | trimSuffix "\n") "    ${1}" }}
+  exporter.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/exporter.sh" | trimSuffix "\n") "    ${1}" }}
   haproxy.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/haproxy.sh" | trimSuffix "\n") "    ${1}" }}
   join.sh: |

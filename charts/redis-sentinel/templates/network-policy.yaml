@@ -144,6 +144,37 @@ spec:
     {{- end }}
 {{- end }}
 ---
+{{- if ne .Values.outside.type "ClusterIP" }}
+# Who comes from outside has the address of a node here, or one that nobody knows before.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "redis-sentinel.fullName" $ }}-outside
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-sentinel.labels" $ | nindent 4 }}
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  podSelector:
+    matchLabels:
+      midships/cluster: {{ include "redis-sentinel.fullName" . }}
+    matchExpressions:
+      - key: midships/component
+        operator: In
+        values: [server, sentinel]
+  policyTypes:
+    - Ingress
+  ingress:
+    - ports:
+        - port: 26379
+        - port: 26380
+        - port: 6379
+        - port: 6380
+---
+{{- end }}
 {{- if .Values.metrics.enabled }}
 # Prometheus, in whatever namespace it is.
 apiVersion: networking.k8s.io/v1

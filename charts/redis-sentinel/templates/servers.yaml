@@ -47,8 +47,12 @@
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      {{- if eq .Values.persistence.storage.mode "HostPath" }}
+      {{- $isOnHost := eq .Values.persistence.storage.mode "HostPath" }}
+      {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis-sentinel.passwordSecret" .) }}
+      {{- if or $isOnHost $exporterSignsIn }}
       initContainers:
+      {{- end }}
+      {{- if $isOnHost }}
         # The kubelet makes the directory for root; only root may hand it over to the user of the server.
         - name: owner
           image: {{ include "redis-sentinel.serverImage" $ | quote }}
@@ -75,6 +79,30 @@
             - name: data
               mountPath: /data
               subPathExpr: "{{ $.Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
+      {{- end }}
+      {{- if $exporterSignsIn }}
+        # The exporter does not start without its file.
+        - name: metrics-password
+          image: {{ include "redis-sentinel.serverImage" . | quote }}
+          imagePullPolicy: {{ .Values.server.image.pullPolicy }}
+          command: ["sh", "/scripts/exporter.sh"]
+          resources:
+            {{- include "redis-sentinel.resources" .Values.metrics.resources | nindent 12 }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop:
+                - ALL
+          volumeMounts:
+            - name: run
+              mountPath: /run/redis
+            - name: scripts
+              mountPath: /scripts
+              readOnly: true
+            - name: password
+              mountPath: /config/password
+              readOnly: true
       {{- end }}
       {{- with $.Values.servers.topologySpread }}
       topologySpreadConstraints:
@@ -220,12 +248,12 @@
               value: unix:///run/redis/redis.sock
             - name: REDIS_EXPORTER_WEB_LISTEN_ADDRESS
               value: ":9121"
-            {{- with include "redis-sentinel.passwordSecret" . }}
-            - name: REDIS_PASSWORD
-              valueFrom:
-                secretKeyRef:
-                  name: {{ . | quote }}
-                  key: {{ include "redis-sentinel.passwordKey" $ | quote }}
+            # Whoever reaches it may name keys that it looks at.
+            - name: REDIS_EXPORTER_DISABLE_EXPORTING_KEY_VALUES
+              value: "true"
+            {{- if $exporterSignsIn }}
+            - name: REDIS_PASSWORD_FILE
+              value: /run/redis/exporter.json
             {{- end }}
           ports:
             - name: metrics
@@ -235,8 +263,11 @@
               port: 9121
             periodSeconds: 5
           livenessProbe:
-            tcpSocket:
+            httpGet:
+              # By the former it reads its password anew.
+              path: {{ if $exporterSignsIn }}/-/reload{{ else }}/health{{ end }}
               port: 9121
+            timeoutSeconds: 10
             periodSeconds: 10
             failureThreshold: 6
           resources:

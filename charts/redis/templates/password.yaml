@@ -35,7 +35,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 rules:
-  # Who may make objects cannot be told which.
+  # Who may create objects cannot be told which.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]

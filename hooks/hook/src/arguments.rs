@@ -50,6 +50,9 @@ pub enum Action {
     /// Make a Secret with a password, unless it is there. Charts run this before anything else.
     #[command(hide = true)]
     MakePassword(MakePassword),
+    /// Wait until so many nodes are found for pods that must keep apart, or refuse. Charts run this in as many pods.
+    #[command(hide = true)]
+    CountNodes(CountNodes),
     /// Copy this program into a directory of a pod. The chart's pods run this where servers speak TLS.
     #[command(hide = true)]
     Place(Place),
@@ -73,6 +76,29 @@ pub struct MakePassword {
     /// The full name of the release that it is for
     #[arg(long, value_name = "NAME")]
     pub cluster: String,
+}
+
+/// For whom nodes are counted.
+#[derive(Args, Debug)]
+pub struct CountNodes {
+    /// How many are needed
+    #[arg(value_name = "NUMBER")]
+    pub wanted: usize,
+    /// The field that has the pods keep apart
+    #[arg(long, value_name = "PATH")]
+    pub field: String,
+    /// The component that they are of
+    #[arg(long, value_name = "NAME")]
+    pub component: String,
+    /// Their namespace
+    #[arg(long, value_name = "NAME")]
+    pub namespace: String,
+    /// The full name of their release
+    #[arg(long, value_name = "NAME")]
+    pub cluster: String,
+    /// The pod that this runs in
+    #[arg(long, value_name = "POD")]
+    pub identity: String,
 }
 
 /// Whose brokers are looked at.

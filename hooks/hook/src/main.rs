@@ -9,6 +9,7 @@ mod desired;
 mod exit;
 mod family;
 mod log;
+mod nodes;
 mod operate;
 mod password;
 mod pod;
@@ -62,6 +63,7 @@ fn main() -> ExitCode {
         Action::Rocketmq(arguments) => questions::rocketmq::ask(arguments),
         Action::Redis(arguments) => questions::redis::ask(&arguments),
         Action::MakePassword(arguments) => password::make(&arguments),
+        Action::CountNodes(arguments) => nodes::count(&arguments),
         Action::Place(arguments) => pod::place(&arguments),
         Action::Send(arguments) => pod::send(&arguments),
         Action::Encrypted(arguments) => pod::encrypted(&arguments),

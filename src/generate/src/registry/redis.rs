@@ -35,6 +35,7 @@ pub(super) const ENTRY: Entry = Entry {
         "Chart.yaml",
         "scripts/certificates.sh",
         "scripts/data.sh",
+        "scripts/exporter.sh",
         "scripts/haproxy.sh",
         "scripts/preflight.sh",
         "scripts/probe.sh",
@@ -75,7 +76,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": false,
         "isSentinel": false,
         "scripts": [
-            "certificates.sh", "data.sh", "haproxy.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
+            "certificates.sh", "data.sh", "exporter.sh", "haproxy.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
     })))
 }

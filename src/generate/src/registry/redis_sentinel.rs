@@ -2,7 +2,7 @@
 
 use midships_model::model::Model;
 use midships_model::redis::servers::Servers;
-use midships_model::redis_sentinel::{self, Values, haproxy, sentinels, servers};
+use midships_model::redis_sentinel::{self, Values, haproxy, outside, sentinels, servers};
 use serde_json::{Value, json};
 
 use super::redis::Family;
@@ -39,12 +39,14 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/this-sentinel.sh",
         "scripts/watch.sh",
         "templates/NOTES.txt",
+        "templates/outside.yaml",
         "templates/sentinels.yaml",
         "templates/servers.yaml";
         "redis":
         "macros",
         "scripts/certificates.sh",
         "scripts/data.sh",
+        "scripts/exporter.sh",
         "scripts/haproxy.sh",
         "scripts/preflight.sh",
         "scripts/probe.sh",
@@ -58,6 +60,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/hooks.yaml",
         "templates/metrics.yaml",
         "templates/network-policy.yaml",
+        "templates/nodes.yaml",
         "templates/operations.yaml",
         "templates/password.yaml",
         "templates/preflight.yaml",
@@ -85,13 +88,14 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": false,
         "isSentinel": true,
         "scripts": [
-            "certificates.sh", "data.sh", "haproxy.sh", "join.sh", "leave.sh", "probe.sh", "repair.sh", "sentinel-probe.sh",
+            "certificates.sh", "data.sh", "exporter.sh", "haproxy.sh", "join.sh", "leave.sh", "probe.sh", "repair.sh", "sentinel-probe.sh",
             "sentinel.sh", "sentinels.sh",
             "server-of-set.sh", "server.sh", "start.sh", "this-sentinel.sh", "watch.sh",
         ],
         "sentinelPort": redis_sentinel::SENTINEL_PORT,
         "sentinelTlsPort": redis_sentinel::SENTINEL_TLS_PORT,
         "sentinelRestart": redis_sentinel::SENTINEL_RESTART_SECONDS,
+        "sentinelsAbove": outside::SENTINELS_ABOVE,
         "readPort": haproxy::READ_PORT,
         "readTlsPort": haproxy::READ_TLS_PORT,
         "replicaPriority": REPLICA_PRIORITY,

@@ -2,6 +2,7 @@
 //! is as in the chart `redis`.
 
 pub mod haproxy;
+pub mod outside;
 pub mod rules;
 pub mod sentinels;
 pub mod servers;
@@ -12,6 +13,7 @@ use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 
 use self::haproxy::HaproxyService;
+use self::outside::Outside;
 use self::sentinels::Sentinels;
 use self::servers::SentinelServers;
 use crate::fields::hook::Hook;
@@ -111,6 +113,9 @@ pub struct Values {
     /// Who may connect to the servers.
     #[schemars(title = "Network policy", extend("x-title-zh" = "网络策略", "x-help-zh" = "谁可以连接服务器。"))]
     pub network_policy: NetworkPolicy,
+    /// How clients outside that ask Sentinels reach them and the servers.
+    #[schemars(title = "From outside", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外查询 Sentinel 的客户端如何访问 Sentinel 和服务器。"))]
+    pub outside: Outside,
     /// One address for clients that ask no Sentinels, also from outside.
     #[schemars(title = "HAProxy", extend("x-title-zh" = "HAProxy", "x-help-zh" = "供不查询 Sentinel 的客户端使用的统一地址，也可对集群外开放。"))]
     pub haproxy: Haproxy<HaproxyService>,
@@ -166,8 +171,8 @@ fn reworded(schema: &mut Schema) {
         ),
         (
             "networkPolicy.enabled",
-            "Whether the chart makes network policies. With them nothing outside the cluster's pods connects to servers and Sentinels, and to HAProxy only if that is reached from outside.",
-            "是否创建网络策略。启用后只有集群内的 Pod 可以连接服务器和 Sentinel；HAProxy 仅在对外开放时可从集群外连接。",
+            "Whether the chart makes network policies. With them nothing outside the cluster's pods connects to servers, Sentinels and HAProxy, unless they are reached from outside.",
+            "是否创建网络策略。启用后只有集群内的 Pod 可以连接服务器、Sentinel 和 HAProxy，对外开放时除外。",
         ),
         (
             "persistence.mode",
@@ -235,6 +240,7 @@ impl Default for Values {
                 enabled: true,
                 clients: Vec::new(),
             },
+            outside: Outside::default(),
             haproxy: Haproxy::default(),
             metrics: Metrics::default(),
             hook: hook(),

@@ -4,6 +4,7 @@
 //! two must find the same in the same words.
 
 use super::haproxy::HaproxyService;
+use super::outside::NODE_PORTS;
 use super::{CHART, Values};
 use crate::fields::network::{FIRST_NODE_PORT, ServiceType};
 use crate::fields::{AntiAffinity, StorageMode};
@@ -312,6 +313,50 @@ haproxy.service.<< section >>|{{ $port }}
             ),
         ],
     },
+    Rule {
+        id: "node-ports-are-not-those-of-pods",
+        allowed: "0, or a port that is not among the 20 from outside.firstNodePort",
+        hint: "choose another port, or another outside.firstNodePort",
+        check: |subject| {
+            let outside = &subject.values.outside;
+            let kept = outside.first_node_port..outside.first_node_port.saturating_add(NODE_PORTS);
+            let ports = node_ports(&subject.values.haproxy).into_iter();
+            ports
+                .flat_map(|(path, port)| {
+                    let is_taken = outside.kind == ServiceType::NodePort && kept.contains(&port);
+                    because(
+                        one_if(is_taken, path, port),
+                        &[
+                            "haproxy.enabled",
+                            "haproxy.service.type",
+                            "outside.type",
+                            "outside.firstNodePort",
+                        ],
+                    )
+                })
+                .collect()
+        },
+        template: r#"{{- $port := int .Values.haproxy.service.<< section >> }}
+{{- $first := int .Values.outside.firstNodePort }}
+{{- if and .Values.haproxy.enabled (eq .Values.haproxy.service.type "NodePort") (eq .Values.outside.type "NodePort") (ge $port $first) (lt $port (add $first 20)) }}
+haproxy.service.<< section >>|{{ $port }}
+{{- end }}"#,
+        sections: &["nodePort", "tlsNodePort", "readNodePort", "readTlsNodePort"],
+        examples: &[
+            accepted(
+                r#"{"outside":{"type":"NodePort"},"haproxy":{"enabled":true,"service":{"type":"NodePort","nodePort":30020}}}"#,
+            ),
+            refused(
+                r#"{"outside":{"type":"NodePort"},"haproxy":{"enabled":true,"service":{"type":"NodePort","nodePort":30000,"tlsNodePort":30001,"readNodePort":30010,"readTlsNodePort":30019}}}"#,
+                &[
+                    "haproxy.service.nodePort",
+                    "haproxy.service.readNodePort",
+                    "haproxy.service.readTlsNodePort",
+                    "haproxy.service.tlsNodePort",
+                ],
+            ),
+        ],
+    },
     shared::requests_are_within_limits(
         |subject| {
             let values = subject.values;
@@ -392,6 +437,7 @@ haproxy.service.<< section >>|{{ $port }}
                     "haproxy.service.annotations",
                     &values.haproxy.service.annotations,
                 ),
+                ("outside.annotations", &values.outside.annotations),
                 ("hook.annotations", &values.hook.annotations),
             ])
         },
@@ -401,6 +447,7 @@ haproxy.service.<< section >>|{{ $port }}
             "sentinels.pod.annotations",
             "haproxy.pod.annotations",
             "haproxy.service.annotations",
+            "outside.annotations",
             "hook.annotations",
         ],
         &[

@@ -26,6 +26,10 @@ case "$answer" in
   *)
     # Any other answer, a refusal too, is one of a server that has its data.
     rm -f /data/midships-starting
+    if [ "$1" = alive ] && [ -e "$exporter_password" ]; then
+      # Whatever becomes of metrics, the server lives.
+      sh /scripts/exporter.sh || true
+    fi
 <% if isCluster %>
     if [ "$1" = ready ] && lacks_data "$(ask info replication)" "$(ask cluster nodes)" "$(ask time | sed -n 1p)"; then
       echo 'a replica that does not have the data of its master yet' >&2

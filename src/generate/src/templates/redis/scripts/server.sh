@@ -5,6 +5,7 @@ password=/config/password/password
 used_password="$run/password"
 previous_password=/config/password/previous-password
 used_secret="$run/secret"
+exporter_password="$run/exporter.json"
 configuration="$run/redis.conf"
 newline='
 '

@@ -94,7 +94,6 @@ spec:
 {{- end }}
 <% endif %>
 ---
-<% if not isSentinel %>
 <% if isCluster %>
 {{- if or .Values.outside.loadBalancers .Values.outside.nodePorts }}
 <% else %>
@@ -108,11 +107,22 @@ spec:
   podSelector:
     matchLabels:
       midships/cluster: {{ include "<< chart >>.fullName" . }}
+<% if isSentinel %>
+    matchExpressions:
+      - key: midships/component
+        operator: In
+        values: [server, sentinel]
+<% else %>
       midships/component: server
+<% endif %>
   policyTypes:
     - Ingress
   ingress:
     - ports:
+<% if isSentinel %>
+        - port: << sentinelPort >>
+        - port: << sentinelTlsPort >>
+<% endif %>
         - port: << port >>
         - port: << tlsPort >>
 <% if isCluster %>
@@ -124,7 +134,6 @@ spec:
 <% endif %>
 ---
 {{- end }}
-<% endif %>
 {{- if .Values.metrics.enabled }}
 # Prometheus, in whatever namespace it is.
 apiVersion: networking.k8s.io/v1

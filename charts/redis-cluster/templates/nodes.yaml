@@ -1,0 +1,170 @@
+{{/* The hook Jobs that refuse pods which must keep apart and have too few nodes for it, before anything is made or changed. Each has as
+     many pods as it stands in for, with the same choice of nodes. */}}
+{{- $name := include "redis-cluster.fullName" . }}
+{{- if and (eq .Values.shards.antiAffinity "Hard") (not .Values.server.pod.affinity) (gt (add (int .Values.shards.replicasPerShard) 1) 1) }}
+{{- $wanted := add (int .Values.shards.replicasPerShard) 1 }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $name }}-server-nodes
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook-weight: "-11"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-server-nodes
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook-weight: "-10"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+rules:
+  # Who may list objects cannot be told which.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-server-nodes
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook-weight: "-9"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}-server-nodes
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}-server-nodes
+    namespace: {{ .Release.Namespace | quote }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-server-nodes
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook-weight: "-8"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  backoffLimit: 3
+  activeDeadlineSeconds: {{ include "redis-cluster.deadlineSeconds" . }}
+  # Helm deletes one that succeeded; one that failed can be looked at for a day.
+  ttlSecondsAfterFinished: 86400
+  # An outcome is final, only a crash is tried again. Replacement waits until a pod has failed: with this policy always.
+  podFailurePolicy:
+    rules:
+      - action: FailJob
+        onExitCodes:
+          containerName: hook
+          operator: In
+          values: [10, 11, 12, 13, 64, 70]
+      - action: Ignore
+        onPodConditions:
+          - type: DisruptionTarget
+            status: "True"
+  template:
+    metadata:
+      labels:
+        {{- include "redis-cluster.podLabels" . | nindent 8 }}
+        midships/component: hook
+        {{- with .Values.hook.labels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- with .Values.hook.annotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      restartPolicy: Never
+      {{- with $.Values.imagePullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ . | quote }}
+        {{- end }}
+      {{- end }}
+      serviceAccountName: {{ $name }}-server-nodes
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 20
+      {{- with $.Values.server.pod.nodeSelector }}
+      nodeSelector:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with $.Values.server.pod.tolerations }}
+      tolerations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: hook
+          image: {{ include "redis-cluster.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+          imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
+          args: [count-nodes, {{ $wanted | quote }}, --field, shards.antiAffinity, --component, server, --namespace, {{ .Release.Namespace | quote }}, --cluster, {{ $name }}, --identity, $(MIDSHIPS_IDENTITY)]
+          env:
+            - name: MIDSHIPS_IDENTITY
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+          resources:
+            {{- include "redis-cluster.resources" $.Values.hook.resources | nindent 12 }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop:
+                - ALL
+
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  midships/cluster: {{ include "redis-cluster.fullName" $ }}
+                  batch.kubernetes.io/job-name: {{ $name }}-server-nodes
+
+  parallelism: {{ $wanted }}
+  completions: {{ $wanted }}
+{{- end }}

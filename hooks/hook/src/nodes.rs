@@ -1,0 +1,116 @@
+//! `count-nodes`: whether there is a node for each of some pods that must keep apart.
+//!
+//! A release may not list nodes, and only the scheduler knows which of them count. So a Job has as many pods as are wanted, which keep
+//! apart in the same way, and each of them stays until all have a node.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use midships_client_kubernetes::{Answer, Client, Error, Pod, Query};
+use tokio::time::Instant;
+
+use crate::arguments::CountNodes;
+use crate::exit::Exit;
+use crate::log;
+use crate::operate::runtime;
+
+/// How long nodes are waited for: a cluster that adds them by itself needs minutes, and Helm gives up after five unless told.
+const PATIENCE: Duration = Duration::from_mins(3);
+/// How long to pause between two looks.
+const LOOK: Duration = Duration::from_secs(1);
+/// The label that tells the pods of a Job from those of a former one of its name.
+const JOB_LABEL: &str = "batch.kubernetes.io/controller-uid";
+
+/// Waits until there are enough nodes, or refuses.
+pub fn count(arguments: &CountNodes) -> Exit {
+    let CountNodes { wanted, field, .. } = arguments;
+    let found = runtime().and_then(|runtime| {
+        runtime
+            .block_on(awaited(arguments))
+            .map_err(|error| error.to_string())
+    });
+    match found {
+        Ok(nodes) if nodes.len() >= *wanted => Exit::Done,
+        Ok(nodes) => {
+            log::complain(&format!(
+                "Refused, and nothing was changed: {field}: Hard needs {wanted} nodes, and the scheduler has found {} within {} s ({}); \
+                 add nodes, widen the node selector or the tolerations, ask for fewer pods, or choose Soft",
+                nodes.len(),
+                PATIENCE.as_secs(),
+                nodes.join(", ")
+            ));
+            Exit::Refused
+        }
+        Err(why) => {
+            log::complain(&why);
+            Exit::Crash
+        }
+    }
+}
+
+/// The nodes that there are when they are enough, or when the time is over.
+async fn awaited(arguments: &CountNodes) -> Result<Vec<String>, Error> {
+    let client = Client::connect(Some(&arguments.namespace)).await?;
+    let query = Query::Pods {
+        cluster: arguments.cluster.clone(),
+    };
+    let end = Instant::now() + PATIENCE;
+    let mut found = Vec::new();
+    loop {
+        let before = found.len();
+        if let Answer::Pods(pods) = client.ask(&query).await? {
+            found = nodes(&pods, &arguments.identity, &arguments.component);
+        }
+        if found.len() != before {
+            log::say(&format!(
+                "{} nodes are found, {} are needed",
+                found.len(),
+                arguments.wanted
+            ));
+        }
+        if found.len() >= arguments.wanted || Instant::now() >= end {
+            return Ok(found);
+        }
+        tokio::time::sleep(LOOK).await;
+    }
+}
+
+/// The nodes of this pod's Job, and those of the pods that it stands in for: one that is cordoned or full keeps what it has.
+fn nodes(pods: &[Pod], identity: &str, component: &str) -> Vec<String> {
+    let own = pods.iter().find(|pod| pod.name == identity);
+    let job = own.and_then(|pod| pod.labels.get(JOB_LABEL));
+    let counted = pods.iter().filter(|pod| {
+        let is_of_job = job.is_some() && pod.labels.get(JOB_LABEL) == job;
+        is_of_job
+            || pod
+                .labels
+                .get("midships/component")
+                .is_some_and(|its| its == component)
+    });
+    let nodes: BTreeSet<String> = counted.filter_map(|pod| pod.node.clone()).collect();
+    nodes.into_iter().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nodes_of_the_job_and_of_the_component_count_once_each() {
+        let pods = [
+            ("own", JOB_LABEL, "new", Some("a")),
+            ("waiting", JOB_LABEL, "new", None),
+            ("former", JOB_LABEL, "old", Some("b")),
+            ("server-0", "midships/component", "server", Some("a")),
+            ("server-1", "midships/component", "server", Some("c")),
+            ("sentinel-0", "midships/component", "sentinel", Some("d")),
+        ];
+        let pods = pods.map(|(name, label, value, node)| Pod {
+            name: name.to_owned(),
+            labels: [(label.to_owned(), value.to_owned())].into(),
+            node: node.map(str::to_owned),
+            ..Pod::default()
+        });
+        assert_eq!(nodes(&pods, "own", "server"), ["a", "c"]);
+    }
+}
