@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from .kubernetes import lives, ready
-from .redis_load import Filling, RedisLoad
+from .redis_load import LEAST_ACKNOWLEDGED, Filling, RedisLoad
 from .redis_release import CLUSTER, RedisRelease
 from .trial import Trial, scenario, until
 
@@ -134,11 +134,13 @@ def renewed(release: RedisRelease, what: str, change: dict) -> None:
 
 
 def heals(trial: Trial, version: str) -> None:
-    """Deletes all pods at once, and waits until every server says that all is well."""
+    """Deletes all pods at once under load, and waits until every server says that all is well."""
     with trial.bed.namespace("accept-redis-heals") as namespace:
         release = installed(trial, namespace, version)
         target = release.target()
         filling = Filling(trial, target, 50, (100, 16_384))
+        load = RedisLoad(trial, target)
+        load.go_on(LEAST_ACKNOWLEDGED)
         before = lives(release.pods())
         addresses = {pod["metadata"]["name"]: pod["status"]["podIP"] for pod in release.pods()}
         for pod in addresses:
@@ -157,8 +159,8 @@ def heals(trial: Trial, version: str) -> None:
         moved = [pod for pod in release.pods() if pod["status"]["podIP"] != addresses[pod["metadata"]["name"]]]
         trial.check(moved, "all pods have come back with the addresses that they had")
         filling.check()
-        load = RedisLoad(trial, release.target())
-        load.finish(repeated=0)
+        load.go_on(LEAST_ACKNOWLEDGED, 180)
+        load.finish(failed=None, has_outages=True)
 
 
 def check_slots(release: RedisRelease, shards: int) -> None:

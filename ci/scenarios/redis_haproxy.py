@@ -20,8 +20,8 @@ NODE_PORT_ALONE, TLS_NODE_PORT_ALONE = 30_383, 30_384
 # The test bed's image is of the same version as the chart's, and made of Debian's packages.
 IMAGE = {"tag": "3.0"}
 NODE = "node2"
-RATE = 2_500  # writes a second of each of two loads
-LEAST_RATE = 1_000
+RATE = 3_500  # writes a second of each of two loads
+LEAST_RATE = 2_500
 
 
 @scenario("redis-sentinel-haproxy", needs_power=True)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import statistics
 import subprocess
 import tempfile
 import threading
@@ -265,11 +266,13 @@ class RedisLoad:
         repeated: int | None = None,
         longest_gap: float | None = None,
         least_rate: float = LEAST_RATE,
+        has_outages: bool = False,
     ) -> dict:
         """Waits for the least number of writes, stops the load and checks what it found; nothing instead of a number checks nothing.
 
         `repeated` are writes and increments that were carried out twice, which a client that sends again may cause; `longest_gap`
-        is in milliseconds, of any sixteenth of the slots of a cluster, or of the one server.
+        is in milliseconds, of any sixteenth of the slots of a cluster, or of the one server. Where servers are meant to be away at times
+        (`has_outages`), the rate is the median of the seconds in which any write was acknowledged.
         """
         wanted = LEAST_ACKNOWLEDGED
         until(f"the load has {wanted} acknowledged writes", lambda: self.acknowledged() >= wanted, END_SECONDS)
@@ -286,7 +289,8 @@ class RedisLoad:
             found = summary["repeated"] + summary["repeatedIncrements"]
             trial.equal(found, repeated, f"writes that were carried out twice, first {findings}")
         trial.check(summary["acknowledged"] >= wanted, f"only {summary['acknowledged']} writes were acknowledged")
-        rate = summary["rate"]
+        served = [line["rate"] for line in self._program.lines if line["event"] == "progress" and line["rate"]]
+        rate = statistics.median(served) if has_outages else summary["rate"]
         trial.check(rate >= least_rate, f"only {rate:.0f} writes a second were acknowledged, at least {least_rate} are wanted")
         if longest_gap is not None:
             gaps = summary["gaps"] if self._program.target.mode == "cluster" else [summary["longestGap"]]

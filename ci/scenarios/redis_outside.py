@@ -23,8 +23,8 @@ FIRST, FIRST_TLS, FIRST_BUS = 30_400, 30_500, 30_600
 PORTS = {"nodePorts": True, "firstNodePort": FIRST, "firstTlsNodePort": FIRST_TLS, "firstBusNodePort": FIRST_BUS}
 PORTS_OF_SHARD = 5
 OTHERS = 25  # by how much other ports are above
-RATE = 2_500  # writes a second of each of two loads
-LEAST_RATE = 1_500
+RATE = 3_500  # writes a second of each of two loads
+LEAST_RATE = 2_500
 NODES = ("node1", "node2", "node3")
 SUFFIX = "-outside"
 

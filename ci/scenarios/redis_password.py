@@ -9,13 +9,14 @@ import secrets
 from .bed import output
 from .kubernetes import lives
 from .redis_cluster import check_slots
-from .redis_load import RedisLoad, Target
+from .redis_load import LEAST_RATE, RedisLoad, Target
 from .redis_release import CLUSTER, MASTER, PORT, SENTINEL, SENTINEL_PORT, RedisRelease
 from .redis_sentinel import VALUES, Set, other
+from .redis_standalone import METRICS_PORT
 from .trial import Trial, scenario, until
 
-# Two clients at a time.
-RATE = 3_000
+# Of all clients of one password; for a while those of two write.
+RATE = 6_000
 # Asks the server of a pod with a password from the standard input.
 ASK = """client="$(command -v redis-cli || command -v valkey-cli)"
 IFS= read -r REDISCLI_AUTH
@@ -66,7 +67,7 @@ def watched(trial: Trial) -> None:
         trial.note(f"with the new password the master moved from {first} to {second}")
         release.await_master()
         load.go_on()
-        load.finish(failed=None, least_rate=0)
+        load.finish(failed=None, has_outages=True)
 
 
 def check_sentinels(release: Set, expected: dict[str, bool]) -> None:
@@ -82,11 +83,23 @@ def check_sentinels(release: Set, expected: dict[str, bool]) -> None:
 
 @scenario("redis-password-7-0")
 def single(trial: Trial) -> None:
-    """7.0: the same of one server."""
+    """7.0: the same of one server, whose exporter of metrics follows, and shows the password to nobody else."""
     with trial.bed.namespace("accept-redis-password-single") as namespace:
-        release = RedisRelease(trial, namespace, "Redis 7.0")
+        release = RedisRelease(trial, namespace, "Redis 7.0", values={"metrics": {"enabled": True, "image": {"tag": "1"}}})
+        trial.bed.images("redis_exporter:1")
         release.install()
         former, new = change(release, release.target())
+        exporter = f"http://{release.host(f'{release.full_name}-metrics')}:{METRICS_PORT}"
+
+        def scraped(path: str) -> str:
+            return output(trial.bed.net("curl", "-fsS", f"{exporter}/{path}"))
+
+        until("the exporter shows the new password", lambda: "\nredis_up 1\n" in scraped("metrics"), 150, every=2)
+        elsewhere = scraped(f"scrape?target=127.0.0.1:{PORT}")
+        trial.check("NOAUTH" in elsewhere, f"the exporter shows its password at an address that a caller names: {elsewhere[:800]}")
+        release.cli(release.pod_names()[0], "SET", "private", "nobody-may-see")
+        key = scraped("scrape?target=unix:///run/redis/redis.sock&check-single-keys=private")
+        trial.check("redis_key_size" in key and "nobody-may-see" not in key, "the exporter tells what a key holds, or did not look at it")
         restart(release, release.pod_names()[0])
         check_shown(release, {new: True, former: False})
 
@@ -111,7 +124,7 @@ def change(release: RedisRelease, *targets: Target, restarted: str = "") -> tupl
     new_clients = clients(trial, targets, new)
     for load in old_clients:
         load.go_on(RATE)
-        load.finish(repeated=0, least_rate=0)
+        load.finish(repeated=0, least_rate=LEAST_RATE / len(targets))
 
     write(release, {"previous-password": None})
     seconds = release.succeed("upgrade")
@@ -123,7 +136,7 @@ def change(release: RedisRelease, *targets: Target, restarted: str = "") -> tupl
     seconds = release.succeed("upgrade")
     trial.figure("upgrade without a change", f"{seconds:.1f} s")
     for load in new_clients:
-        load.finish(repeated=0, least_rate=0)
+        load.finish(repeated=0, least_rate=LEAST_RATE / len(targets))
     check_untold(release, (former, new))
     return former, new
 

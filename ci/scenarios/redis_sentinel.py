@@ -151,7 +151,7 @@ def losses(trial: Trial, version: str) -> None:
         trial.note(f"after its pod was deleted the master is {second}")
         load.go_on()
         release.await_master()
-        load.finish(failed=None, least_rate=0)
+        load.finish(failed=None, has_outages=True)
 
         load = RedisLoad(trial, target)
         crash(release, second)
@@ -159,10 +159,15 @@ def losses(trial: Trial, version: str) -> None:
         trial.note(f"after its server crashed the master is {third}")
         load.go_on()
         release.await_master()
-        summary = load.finish(lost=None, stale=None, failed=None, least_rate=0)
-        gone = summary["lost"] + summary["stale"]
-        trial.figure("writes that went with the server that crashed", gone)
-        trial.check(gone <= ON_THE_WAY, f"{gone} acknowledged writes are gone, more than were on their way to replicas")
+        check_gone(load, "with the server that crashed")
+
+
+def check_gone(load: RedisLoad, when: str, most: int = ON_THE_WAY) -> None:
+    """Ends a load, which may have lost what was on its way to replicas."""
+    summary = load.finish(lost=None, stale=None, failed=None, has_outages=True)
+    gone = summary["lost"] + summary["stale"]
+    load.trial.figure(f"writes that went {when}", gone)
+    load.trial.check(gone <= most, f"{gone} acknowledged writes are gone, more than were on their way to replicas")
 
 
 def other(release: Set, than: str) -> str:
@@ -191,14 +196,16 @@ def all_older(trial: Trial) -> None:
 
 
 def all_deleted(trial: Trial, version: str) -> None:
-    """Deletes all pods, in random order, at random moments, with grace and without, after a write that a replica has."""
+    """Deletes all pods, in random order, at random moments, with grace and without, under load and after a write that a replica has."""
     with trial.bed.namespace(f"accept-{trial.scenario}") as namespace:
         release = install(trial, namespace, version)
         seed = int(os.environ.get("MIDSHIPS_SEED", "1"))
         numbers = random.Random(seed)
         times = []
+        load = RedisLoad(trial, release.target())
         for number in range(1, ROUNDS + 1):
             master = release.await_master()
+            load.go_on(seconds=120)
             release.cli(master, "SET", "round", number)
             release.cli(master, "SET", f"round-{number}", "x" * 100)
             trial.check(release.cli(master, "WAIT", 1, 5000).strip() != "0", "no replica has the write")
@@ -216,6 +223,8 @@ def all_deleted(trial: Trial, version: str) -> None:
             found = set(release.cli(now, "KEYS", "round-*").split())
             trial.equal(found, keys, f"keys of all rounds on {now}")
             trial.note(f"round {number}: {master} → {now}, {deleted - begun:.0f} s of deletions, one master after {times[-1]:.0f} s")
+        load.go_on(seconds=120)
+        check_gone(load, "in all rounds", ROUNDS * ON_THE_WAY)
         trial.figure("rounds", ROUNDS)
         trial.figure("seconds until one master", f"{min(times):.1f} to {max(times):.1f}, mean {sum(times) / len(times):.1f}")
 
@@ -232,7 +241,4 @@ def power(trial: Trial) -> None:
         load.go_on(seconds=120)
         trial.bed.testbed("start-node", node)
         release.await_master(600)
-        summary = load.finish(lost=None, stale=None, failed=None, least_rate=0)
-        gone = summary["lost"] + summary["stale"]
-        trial.figure("writes that went with the node", gone)
-        trial.check(gone <= ON_THE_WAY, f"{gone} acknowledged writes are gone, more than were on their way to replicas")
+        check_gone(load, "with the node")

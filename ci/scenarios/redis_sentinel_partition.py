@@ -8,7 +8,7 @@ import time
 
 from .redis_load import RedisLoad
 from .redis_release import SIGN_IN
-from .redis_sentinel import ON_THE_WAY, Set, install, other
+from .redis_sentinel import Set, check_gone, install, other
 from .trial import Trial, scenario, until
 
 # After how many seconds without a word from a replica the master refuses writes, and how much later that may be: replicas speak once a
@@ -84,10 +84,7 @@ def partition(trial: Trial) -> None:
         trial.check(kept >= beside.last(cut - 1)[1], f"{kept} is older than what was acknowledged before the cut")
         for pod in release.pod_names():
             trial.equal(release.cli(pod, "GET", "beside").strip(), str(kept), f"what {pod} has of the writes beside the former master")
-        summary = load.finish(lost=None, stale=None, failed=None, least_rate=0)
-        gone = summary["lost"] + summary["stale"]
-        trial.figure("writes of other clients that were lost", gone)
-        trial.check(gone <= ON_THE_WAY, f"{gone} acknowledged writes are gone, more than were on their way to replicas")
+        check_gone(load, "with the master that was cut off")
 
 
 def link_of(release: Set, pod: str) -> tuple[str, ...]:

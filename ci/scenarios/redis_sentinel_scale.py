@@ -37,7 +37,7 @@ def scale(trial: Trial) -> None:
         until("another server is the master", lambda: other(release, before), 60)
         release.await_master()
         load.go_on()
-        load.finish(least_rate=0, longest_gap=LONGEST_GAP)
+        load.finish(longest_gap=LONGEST_GAP)
 
 
 def step(release: Set, what: str, change: dict) -> None:

@@ -16,7 +16,8 @@ from .trial import Trial, scenario, until
 
 SENTINEL_TLS_PORT = 26380
 # Writes a second of each of two loads.
-RATE = 2_500
+RATE = 3_500  # writes a second of each of two loads
+LEAST_RATE = 2_500
 # A Secret comes into pods within a minute and a half; then each Sentinel has its turn once in a minute and a half.
 RENEWED = 400
 
@@ -61,7 +62,7 @@ def certificates(trial: Trial) -> None:
         for load in loads:
             load.go_on(RATE)
         for load in loads:
-            load.finish(failed=None, least_rate=0)
+            load.finish(failed=None, least_rate=LEAST_RATE)
 
 
 def check_restarts(release: Set, before: dict[str, tuple[str, int]]) -> None:

@@ -29,7 +29,7 @@ def single(trial: Trial) -> None:
         release.renew("memory", MORE_MEMORY)
         load.go_on()
         release.check_nothing_changes()
-        load.finish(failed=None, least_rate=0)
+        load.finish(failed=None, has_outages=True)
         for pod in release.pod_names():
             trial.equal(told(release, pod), TOLD, f"settings of {pod} after it was renewed")
 
@@ -47,7 +47,7 @@ def watched(trial: Trial) -> None:
         release.await_master()
         load.go_on()
         release.check_nothing_changes()
-        load.finish(failed=None, least_rate=0, longest_gap=LONGEST_GAP)
+        load.finish(failed=None, longest_gap=LONGEST_GAP)
 
 
 @scenario("redis-sentinel-upgrade")
@@ -60,4 +60,4 @@ def upgrade(trial: Trial) -> None:
         release.renew("Redis 8.0", {"version": "Redis 8.0"})
         trial.note(f"the master is {release.await_master()}")
         load.go_on()
-        load.finish(failed=None, least_rate=0, longest_gap=LONGEST_GAP)
+        load.finish(failed=None, longest_gap=LONGEST_GAP)
