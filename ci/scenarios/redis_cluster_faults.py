@@ -58,7 +58,7 @@ def kills(trial: Trial) -> None:
         filling.check()
 
 
-@scenario("redis-cluster-adopted", needs_power=True)
+@scenario("redis-cluster-adopted", needs_power=True, alone=True)
 def adopted(trial: Trial) -> None:
     """Valkey 9.1: the hook program is killed with -9 while servers move slots by themselves; the next one lets them finish, under load."""
     with trial.bed.namespace("accept-redis-adopted") as namespace:
