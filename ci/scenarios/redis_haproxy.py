@@ -85,7 +85,8 @@ def alone(trial: Trial) -> None:
         for load in (inside, outside):
             load.go_on(RATE)
         for load in (inside, outside):
-            load.finish(least_rate=LEAST_RATE)
+            # Nobody stands in for the one server while its pod is renewed.
+            load.finish(failed=None, least_rate=LEAST_RATE, has_outages=True)
         check_balanced(release)
 
 
