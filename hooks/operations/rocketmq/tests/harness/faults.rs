@@ -277,6 +277,8 @@ pub(super) fn replay(
     let mut undisturbed = Faulty::new(start, None, BTreeSet::new());
     runner::run(&mut undisturbed, operation, "only").unwrap();
     let steps = locked(&undisturbed.ground).plan.clone();
+    // Other operations may do without keys, routes or any server.
+    let is_transfer = steps.iter().any(|step| step == "topic_deleted");
     for fault in Fault::ALL {
         let end = undisturbed.end(fault);
         let mut met = 0;
@@ -295,5 +297,6 @@ pub(super) fn replay(
             met += usize::from(world.met > 0);
         }
         println!("{name}: {fault:?} met {met} of {} steps", steps.len());
+        assert!(met > 0 || !is_transfer, "{name}: {fault:?} met nothing");
     }
 }
