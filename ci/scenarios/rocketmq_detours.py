@@ -17,14 +17,24 @@ BROKERS = {
     "resources": {"limits": {"memory": "1152Mi"}},
 }
 ON_LARGE_NODE = {"env": [{"name": "JAVA_TOOL_OPTIONS", "value": f"{ONE_COMPILER} -XX:ActiveProcessorCount=32"}]}
+# The drain asks what the timer wheel holds, and a broker walks all 1.2 million slots for it: with one compiler and busy processors
+# for longer than the hook program waits.
+ALL_COMPILERS = {"env": []}
 GROUPS = "load-a,load-pop"
 # A detour takes so long: an operation that ends sooner has waited for none.
 DETOUR_SECONDS = 60
 
 
+class PopLoad(Load):
+    """A load with which a group keeps up that gets 32 messages by POP four times a second: a backlog would outlast the reckoning."""
+
+    def _create(self, watched: int, node: str, groups: str, prepare: str | None, options: str) -> None:
+        super()._create(watched, node, groups, prepare, f"{options} --rate 110")
+
+
 def detoured(release: Release) -> Load:
     """A load of which some messages take each detour, once some are on it."""
-    load = Load(release, watched=1, groups=GROUPS, detours=True)
+    load = PopLoad(release, watched=1, groups=GROUPS, detours=True)
     until("messages are on their detours", lambda: load.acknowledged() >= 3_000, 120)
     return load
 
@@ -53,11 +63,11 @@ def remove(trial: Trial) -> None:
 def transfer(trial: Trial) -> None:
     """5.5.0: a topic moves with delayed, retried, half and POP messages on their way: all arrive."""
     with trial.bed.namespace("accept-transfer-detours") as namespace:
-        brokers = {**BROKERS, "groups": 1}
+        brokers = {**BROKERS, "groups": 1, "pod": ALL_COMPILERS}
         source = Release(trial, namespace, "5.5.0", name="old", values={"brokers": brokers})
         source.install()
         load = detoured(source)
         target = beside(source, namespace, brokers)
         check_waited(trial, "the transfer", Transfer(source, target, drainMinutes=6).succeed("install"))
-        trial.equal(kept(source), {"topics": {}, "groups": {}}, "what is left at the source")
+        trial.equal(kept(source), {"topics": {}, "groups": {}, "offsets": {}}, "what is left at the source")
         load.finish()
