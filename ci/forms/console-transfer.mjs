@@ -15,7 +15,13 @@ const EXPECTED = /401|net::ERR_|403.*\/rotated-logs\/|404 .*\/log\?.*&follow=tru
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 const { value: token } = await lines.next();
 
-await browse(directory, async ({ page, judge, tab, surely }) => {
+await browse(directory, async ({ page, judge, tab, surely, faults }) => {
+  // Chromium's note does not tell a log that is resumed from one that is opened.
+  page.on("response", (answer) => {
+    if (answer.status() === 404 && !answer.request().headers()["last-event-id"]) {
+      faults.push(`404 ${answer.url()}`);
+    }
+  });
   await page.goto(address);
   await signIn(page, token);
   await page.locator(`a[href$="/${release}"]`).click();
