@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import dataclasses
+
 from .kubernetes import lives, ready
 from .redis_load import LEAST_ACKNOWLEDGED, Filling, RedisLoad
 from .redis_release import CLUSTER, RedisRelease
@@ -161,6 +163,9 @@ def heals(trial: Trial, version: str) -> None:
         filling.check()
         load.go_on(LEAST_ACKNOWLEDGED, 180)
         load.finish(failed=None, has_outages=True)
+        across = {f"{name}, across the outage": value for name, value in trial.figures.items()}
+        RedisLoad(trial, dataclasses.replace(target, more=("--prefix", "healed"))).finish(repeated=0)
+        trial.figures.update(across)
 
 
 def check_slots(release: RedisRelease, shards: int) -> None:
