@@ -8,7 +8,7 @@ from pathlib import Path
 
 from . import definitions, kubernetes_schemas, representative
 from .argo import as_list, as_objects
-from .bed import ROOT, command_result, output, program, values_file
+from .bed import command_result, output, program, values_file
 from .programs import go_program
 from .release import SMALL
 from .representative import Subject

@@ -8,7 +8,7 @@ from tempfile import TemporaryDirectory
 
 from .authority import Authority
 from .redis_load import Filling, RedisLoad, Target
-from .redis_release import PORT, SENTINEL, SENTINEL_PORT, SENTINEL_TLS_PORT, TLS_PORT, RedisRelease
+from .redis_release import PORT, SENTINEL, SENTINEL_TLS_PORT, RedisRelease
 from .redis_sentinel import VALUES, Set
 from .rocketmq_outside import ingress_of, node_address
 from .rocketmq_variants import replace

@@ -11,6 +11,7 @@ from tempfile import TemporaryDirectory
 from .authority import Authority
 from .kubernetes import lives
 from .redis_cluster import check_slots, installed, renewed
+from .redis_haproxy import LEAST_RATE, RATE
 from .redis_load import RedisLoad, Target
 from .redis_release import CLUSTER, PORT, TLS_PORT, RedisRelease
 from .rocketmq_outside import node_address
@@ -23,8 +24,6 @@ FIRST, FIRST_TLS, FIRST_BUS = 30_400, 30_500, 30_600
 PORTS = {"nodePorts": True, "firstNodePort": FIRST, "firstTlsNodePort": FIRST_TLS, "firstBusNodePort": FIRST_BUS}
 PORTS_OF_SHARD = 5
 OTHERS = 25  # by how much other ports are above
-RATE = 3_500  # writes a second of each of two loads
-LEAST_RATE = 2_500
 NODES = ("node1", "node2", "node3")
 SUFFIX = "-outside"
 
@@ -128,7 +127,8 @@ def opened(release: RedisRelease, what: str, outside: dict) -> None:
     trial.figure(what, f"{seconds:.1f} s")
     trial.note(f"helm upgrade to {what} took {seconds:.1f} s")
     trial.equal(lives(release.pods()), before, f"uid and restarts of each server after {what}")
-    check_slots(release, 3)
+    if release.chart_name == CLUSTER:
+        check_slots(release, 3)
 
 
 def change_shards(release: RedisRelease, loads: tuple[RedisLoad, ...], meanwhile: Callable[[], None] | None = None) -> None:

@@ -6,10 +6,9 @@ import dataclasses
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 
-from .kubernetes import lives
 from .redis_haproxy import LEAST_RATE, RATE, replace_master
 from .redis_load import RedisLoad, Target
-from .redis_outside import NODES, from_outside
+from .redis_outside import NODES, from_outside, opened
 from .redis_release import PORT, SENTINEL, SENTINEL_PORT
 from .redis_sentinel import Set
 from .rocketmq_outside import ingress_of, node_address
@@ -27,13 +26,13 @@ def outside(trial: Trial) -> None:
         release.install()
         release.await_master()
         inside = RedisLoad(trial, release.target(), rate=RATE)
-        open_to(release, {"type": "NodePort", "firstNodePort": FIRST})
+        opened(release, "ports of nodes", {"type": "NodePort", "firstNodePort": FIRST})
         with mapped(release) as target:
             load = RedisLoad(trial, target, rate=RATE)
             grow(release, 2)
             replace_master(release, (inside, load))
             load.finish(least_rate=LEAST_RATE)
-        open_to(release, {"type": "LoadBalancer", "externalDns": True})
+        opened(release, "load balancers", {"type": "LoadBalancer", "externalDns": True})
         hosts = balanced(release)
         sentinels = [f"{name}:{SENTINEL_PORT}" for name in hosts if "-sentinel-pods." in name]
         target = dataclasses.replace(from_outside(release), servers=sentinels, hosts=hosts, more=("--prefix", "balanced"))
@@ -43,13 +42,6 @@ def outside(trial: Trial) -> None:
         replace_master(release, (inside, load))
         for each in (inside, load):
             each.finish(least_rate=LEAST_RATE)
-
-
-def open_to(release: Set, values: dict) -> None:
-    """Changes from where pods are reached, which restarts none."""
-    before = lives(release.pods())
-    release.succeed("upgrade", {"outside": values})
-    release.trial.equal(lives(release.pods()), before, f"uid and restarts of each pod after {values}")
 
 
 def grow(release: Set, replicas: int) -> None:

@@ -9,15 +9,13 @@ from tempfile import TemporaryDirectory
 
 from .authority import Authority, presented
 from .kubernetes import lives
+from .redis_haproxy import LEAST_RATE, RATE
 from .redis_load import RedisLoad, Target
 from .redis_release import SENTINEL, TLS_PORT
 from .redis_sentinel import VALUES, Set, other
 from .trial import Trial, scenario, until
 
 SENTINEL_TLS_PORT = 26380
-# Writes a second of each of two loads.
-RATE = 3_500  # writes a second of each of two loads
-LEAST_RATE = 2_500
 # A Secret comes into pods within a minute and a half; then each Sentinel has its turn once in a minute and a half.
 RENEWED = 400
 
