@@ -34,7 +34,8 @@ done | "$client" | awk '{ sum += $NF } END { print sum + 0 }'
 """
 
 
-@scenario("redis-cluster-kills", needs_power=True)
+# The hook program stands still while its journal is read: beside other work for so long that its calls to servers time out.
+@scenario("redis-cluster-kills", needs_power=True, alone=True)
 def kills(trial: Trial) -> None:
     """7.0: the hook program is killed with -9 at every boundary of scaling out and in and in the middle of moving slots, under load."""
     with trial.bed.namespace("accept-redis-kills") as namespace:
