@@ -13,6 +13,7 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+from .delay import delayed
 from .measure import CACHE, ROOT, Failed, built, given_inside, measure_apart
 
 sys.path.insert(0, str(ROOT / "ci/testbed-parts"))
@@ -22,6 +23,8 @@ import images  # noqa: E402 (the parts of the test bed are in another directory)
 # Where servers keep their files. Each writes down who has which slots at every change, so that a disk, which every cluster of the chart has,
 # costs most to who changes one slot at a time; in memory the programs alone are compared.
 PLACES = {"on a disk": CACHE, "in memory": Path("/dev/shm")}
+# Milliseconds that are added to a round trip, as within one zone. It costs most to who waits for each answer.
+DELAY = 0.3
 SERVERS, NEWEST = "redis:7.0", "redis:8.0"
 ATOMIC = "valkey:9.1"  # its servers move slots by themselves
 MASTERS = 4
@@ -163,13 +166,15 @@ def inside(runs: int, mover: Path, load: Path) -> None:
     head = ["servers", "values", "clients", "way", "program", "median", "beside midships", "p99.9 of a write", "failed writes", "runs"]
     print(f"{row(head)}\n{row(['---'] * len(head))}", flush=True)
     for place in PLACES:
-        measure_at(place, runs, mover, load)
+        measure_at(place, PLACES[place], runs, mover, load)
+    with delayed(DELAY):
+        measure_at(f"on a disk, {DELAY} ms apart", CACHE, runs, mover, load)
 
 
-def measure_at(place: str, runs: int, mover: Path, load: Path) -> None:
+def measure_at(place: str, files: Path, runs: int, mover: Path, load: Path) -> None:
     """Measures all with the servers' files at one place."""
     with ExitStack() as stack:
-        root, newest, atomic = (stack.enter_context(images.unpacked(image, PLACES[place])) for image in (SERVERS, NEWEST, ATOMIC))
+        root, newest, atomic = (stack.enter_context(images.unpacked(image, files)) for image in (SERVERS, NEWEST, ATOMIC))
         of_redis = {"redis-cli of 7.0": [root], "redis-cli of 8.0": [newest]}
         of_valkey = {"valkey-cli of 9.1, atomic": [atomic, "--cluster-use-atomic-slot-migration"]}
         for image, where, others in ((SERVERS, root, of_redis), (ATOMIC, atomic, of_valkey)):
