@@ -10,12 +10,17 @@ from typing import NamedTuple
 
 from .bed import output
 from .release import Release
+from .rocketmq_kills import kill_name_server_restarts, kill_restarts
+from .rocketmq_transfer import within
+from .rocketmq_volumes import grow
 from .trial import Trial, scenario
 
 ACCOUNT = re.compile(r"^system:serviceaccount:(accept-[^:]+):(.+)-(before|after|transfer)$")
 # One right names each pod, claim or StatefulSet that a release may have, and no release has all of them.
 SERVER = re.compile(r"-(broker|name-server)(?:-\d+)?(?:-(?:master|replica-\d+))?(?:-0)?$")
 ANY = "*"  # whatever the object's name
+# Together they use every right. What has passed on another test bed has left nothing in this one's log.
+WITNESSES = (kill_name_server_restarts, grow, kill_restarts, within)
 
 
 class Right(NamedTuple):
@@ -39,6 +44,20 @@ def name_of(full_name: str, name: str) -> str:
 @scenario("audit-rights", needs_power=True, last=True)
 def audit_rights(trial: Trial) -> None:
     """The audit log of the scenarios before: no request of a hook Job was refused, and every right granted was used."""
+    rights = granted(trial)
+    for phase in rights:
+        trial.figure(f"rights of the {phase} Job", ", ".join(map(str, sorted(rights[phase]))))
+    for witness in WITNESSES:
+        left = unused(trial, rights)
+        if not left:
+            return
+        trial.note(f"{len(left)} rights are not used yet: {witness.__doc__}")
+        witness(Trial(trial.bed, witness.__name__))
+    trial.equal(unused(trial, rights), [], "rights that were granted and never used")
+
+
+def unused(trial: Trial, rights: dict[str, set[Right]]) -> list[str]:
+    """The rights of each Job that no request of the audit log has used; fails if one was refused."""
     used: dict[str, set[Right]] = {"before": set(), "after": set(), "transfer": set()}
     refused: set[str] = set()
     requests = 0
@@ -54,13 +73,9 @@ def audit_rights(trial: Trial) -> None:
         used[account.group(3)] |= {Right(verb, group, resource, name), Right(verb, group, resource, ANY)}
         if event["responseStatus"]["code"] in (401, 403):
             refused.add(f"{event['verb']} {resource} {reference.get('name', '')} by {event['user']['username']}")
-    trial.check(requests, "the audit log has no request of a hook Job; run the other scenarios first")
     trial.figure("requests of hook Jobs", requests)
     trial.equal(sorted(refused), [], "requests of hook Jobs that were refused")
-    for phase, rights in granted(trial).items():
-        trial.figure(f"rights of the {phase} Job", ", ".join(map(str, sorted(rights))))
-        unused = [str(right) for right in sorted(rights - used[phase])]
-        trial.equal(unused, [], f"rights of the {phase} Job that were granted and never used")
+    return [f"{phase}: {right}" for phase in rights for right in sorted(rights[phase] - used[phase])]
 
 
 def granted(trial: Trial) -> dict[str, set[Right]]:
