@@ -55,6 +55,11 @@ configuration=/var/rocketmq/broker.conf
   if [ "${MIDSHIPS_BROKER_ID:-0}" != 0 ]; then
     echo 'brokerRole=SLAVE'
   fi
+  # Told by the pod, whose probe opens it (opening.sh), and not by the configuration, which may be newer.
+  if [ -n "${MIDSHIPS_STARTS_CLOSED:-}" ]; then
+    : >/var/rocketmq/started-closed
+    echo 'brokerPermission=4'
+  fi
   # The file is of this moment, the Secret that of the pod: where the keys are no longer wanted, a broker would not start with them.
   if reads_accounts; then
     sed -n 's/^authenticationEnabled=/aclEnable=/p' /config/brokers/broker.conf

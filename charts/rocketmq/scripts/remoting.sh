@@ -1,6 +1,6 @@
 # Sends one command of RocketMQ's remoting protocol to a server and prints the answer: with what speaks TLS where servers do.
-# Arguments: the server's host, with its port unless that is a broker's, the command's code, and its body. Over TLS each code has one
-# body only: 25 closes a broker.
+# Arguments: the server's host, with its port unless that is a broker's, the command's code, and its body. Over TLS the code 25
+# closes or opens a broker, and can do nothing else.
 set -eu
 
 if [ -z "${MIDSHIPS_TLS:-}" ]; then
@@ -12,7 +12,11 @@ case "$1" in
   *:*) address="$1" ;;
   *) address="$1:10911" ;;
 esac
-set -- "$address" "$2" --tls /config/tls
+command="$2"
+if [ "$3" = brokerPermission=6 ]; then
+  command=open
+fi
+set -- "$address" "$command" --tls /config/tls
 if [ "$MIDSHIPS_TLS" = enforcing ]; then
   set -- "$@" --only-tls
 fi

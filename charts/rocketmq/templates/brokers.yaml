@@ -12,6 +12,7 @@
 {{- $role := include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}
 {{- $label := include "rocketmq.brokerLabel" (dict "root" $ "number" $number) }}
 {{- $port := include "rocketmq.brokerPort" (dict "root" $ "group" $group "number" $number) | int }}
+{{- $startsClosed := and (eq $number 0) (eq $.Values.brokers.replication "Synchronous") (not $.Values.controllers.enabled) }}
     metadata:
       labels:
         {{- include "rocketmq.podLabels" $ | nindent 8 }}
@@ -194,6 +195,10 @@
             - name: MIDSHIPS_BROKER_ID
               value: {{ $number | quote }}
             {{- end }}
+            {{- if $startsClosed }}
+            - name: MIDSHIPS_STARTS_CLOSED
+              value: "yes"
+            {{- end }}
             - name: MIDSHIPS_DRAIN_SECONDS
               value: {{ include "rocketmq.drainSeconds" $ | quote }}
             - name: MIDSHIPS_POD_NAME
@@ -219,10 +224,18 @@
               containerPort: 5557
             {{- end }}
           startupProbe:
+            {{- if $startsClosed }}
+            exec:
+              command: ["sh", "/scripts/opening.sh"]
+            periodSeconds: 2
+            timeoutSeconds: 60
+            failureThreshold: {{ div (add (int $.Values.brokers.pod.startupSeconds) 31) 2 }}
+            {{- else }}
             tcpSocket:
               port: {{ $port }}
             periodSeconds: 5
             failureThreshold: {{ div (add (int $.Values.brokers.pod.startupSeconds) 4) 5 }}
+            {{- end }}
           readinessProbe:
             tcpSocket:
               port: {{ $port }}

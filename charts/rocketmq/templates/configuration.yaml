@@ -62,6 +62,8 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 data:
+  asking.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/asking.sh" | trimSuffix "\n") "    ${1}" }}
   broker.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/broker.sh" | trimSuffix "\n") "    ${1}" }}
   controller.sh: |
@@ -74,6 +76,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/java.sh" | trimSuffix "\n") "    ${1}" }}
   name-server.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/name-server.sh" | trimSuffix "\n") "    ${1}" }}
+  opening.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/opening.sh" | trimSuffix "\n") "    ${1}" }}
   proxy.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/proxy.sh" | trimSuffix "\n") "    ${1}" }}
   remoting.bash: |

@@ -149,6 +149,8 @@ pub enum Command {
     /// Close a broker for writing
     #[value(name = "25")]
     Close,
+    /// Open a broker for writing, which has the same code
+    Open,
     /// A broker's configuration
     #[value(name = "26")]
     BrokerConfiguration,

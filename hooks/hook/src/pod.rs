@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use midships_client_rocketmq::{CallError, Client, Reply, Request, Timeouts};
 use midships_engine::step::Problem;
-use midships_operations_rocketmq::view::{PERMISSION_SETTING, READ_ONLY};
+use midships_operations_rocketmq::view::{OPEN, PERMISSION_SETTING, READ_ONLY};
 use tokio::time::Instant;
 
 use crate::arguments::{Access, Command, Encrypted, Place, Send};
@@ -140,10 +140,12 @@ fn within(access: &Access, only_tls: bool, work: impl AsyncFnOnce(&Client) -> Ex
 
 /// The request of a command.
 fn request(command: Command) -> Request {
+    let permit = |permission: &str| Request::UpdateBrokerConfiguration {
+        properties: [(PERMISSION_SETTING.to_owned(), permission.to_owned())].into(),
+    };
     match command {
-        Command::Close => Request::UpdateBrokerConfiguration {
-            properties: [(PERMISSION_SETTING.to_owned(), READ_ONLY.to_owned())].into(),
-        },
+        Command::Close => permit(READ_ONLY),
+        Command::Open => permit(OPEN),
         Command::BrokerConfiguration => Request::BrokerConfiguration,
         Command::ClusterInfo => Request::ClusterInfo,
     }

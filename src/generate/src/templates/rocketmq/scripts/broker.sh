@@ -1,4 +1,5 @@
 # Starts a broker when its name is known, with the name server list of this moment.
+<% from "macros" import closedMark %>
 . /scripts/java.sh
 . /scripts/credentials.sh
 
@@ -54,6 +55,11 @@ configuration=/var/rocketmq/broker.conf
   fi
   if [ "${MIDSHIPS_BROKER_ID:-0}" != 0 ]; then
     echo 'brokerRole=SLAVE'
+  fi
+  # Told by the pod, whose probe opens it (opening.sh), and not by the configuration, which may be newer.
+  if [ -n "${MIDSHIPS_STARTS_CLOSED:-}" ]; then
+    : ><< closedMark >>
+    echo 'brokerPermission=4'
   fi
   # The file is of this moment, the Secret that of the pod: where the keys are no longer wanted, a broker would not start with them.
   if reads_accounts; then

@@ -1,31 +1,12 @@
 # Before a master stops: has producers move to other groups, and waits until they have seen it.
 set -u
+. /scripts/asking.sh
+# What goes wrong with a question is told in the container's log too.
+exec 2>/proc/1/fd/1
 
 # To the container's log.
 say() {
   echo "drain: $1" >/proc/1/fd/1
-}
-
-own="127.0.0.1:${MIDSHIPS_PORT:-<< brokerPort >>}"
-
-# Sends a command and its body to the broker of a host, with its port unless that is the usual one; prints the answer. The
-# administration tool, which stands in where there is no bash, ends well whatever happens: its words count.
-ask() {
-  if [ -n "${MIDSHIPS_TLS:-}" ] || command -v bash >/dev/null; then
-    sh /scripts/remoting.sh "$1" "$2" "$3" 2>/proc/1/fd/1
-  else
-    (
-      . /scripts/java.sh
-      case "$1" in
-        *:*) address="$1" ;;
-        *) address="$1:<< brokerPort >>" ;;
-      esac
-      case "$2" in
-        26) run_tool getBrokerConfig -b "$address" | sed 's/ *= */=/' ;;
-        25) run_tool updateBrokerConfig -b "$address" -k brokerPermission -v 4 | grep -q success && echo '"code":0' ;;
-      esac
-    )
-  fi
 }
 
 # What the broker of a host may do: 6 to take and to give messages, 4 to give them only; nothing where it does not answer.
@@ -92,7 +73,7 @@ until another_takes; do
   sleep 1
 done
 
-if ask "$own" 25 'brokerPermission=4' | grep -a -q '"code":0'; then
+if permit 4; then
   say "producers move to other groups; waiting $MIDSHIPS_DRAIN_SECONDS s until they have seen it"
   sleep "$MIDSHIPS_DRAIN_SECONDS"
   say 'drained'

@@ -14,6 +14,7 @@
 {{- $role := include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}
 {{- $label := include "rocketmq.brokerLabel" (dict "root" $ "number" $number) }}
 {{- $port := include "rocketmq.brokerPort" (dict "root" $ "group" $group "number" $number) | int }}
+{{- $startsClosed := and (eq $number 0) (eq $.Values.brokers.replication "Synchronous") (not $.Values.controllers.enabled) }}
     metadata:
       labels:
         {{- include "rocketmq.podLabels" $ | nindent 8 }}
@@ -83,6 +84,10 @@
             {{- else }}
             - name: MIDSHIPS_BROKER_ID
               value: {{ $number | quote }}
+            {{- end }}
+            {{- if $startsClosed }}
+            - name: MIDSHIPS_STARTS_CLOSED
+              value: "yes"
             {{- end }}
             - name: MIDSHIPS_DRAIN_SECONDS
               value: {{ include "rocketmq.drainSeconds" $ | quote }}

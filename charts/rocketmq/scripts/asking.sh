@@ -1,0 +1,28 @@
+# How the scripts of a broker ask it and others. Read by those scripts.
+
+own="127.0.0.1:${MIDSHIPS_PORT:-10911}"
+
+# Sends a command and its body to the broker of a host, with its port unless that is the usual one; prints the answer. The
+# administration tool, which stands in where there is no bash, ends well whatever happens: its words count.
+ask() {
+  if [ -n "${MIDSHIPS_TLS:-}" ] || command -v bash >/dev/null; then
+    sh /scripts/remoting.sh "$1" "$2" "$3"
+  else
+    (
+      . /scripts/java.sh
+      case "$1" in
+        *:*) address="$1" ;;
+        *) address="$1:10911" ;;
+      esac
+      case "$2" in
+        26) run_tool getBrokerConfig -b "$address" | sed 's/ *= */=/' ;;
+        25) run_tool updateBrokerConfig -b "$address" -k "${3%=*}" -v "${3#*=}" | grep -q success && echo '"code":0' ;;
+      esac
+    )
+  fi
+}
+
+# Tells this pod's broker what it may do: 6 to take and to give messages, 4 to give them only.
+permit() {
+  ask "$own" 25 "brokerPermission=$1" | grep -a -q '"code":0'
+}

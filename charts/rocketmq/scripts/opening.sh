@@ -1,0 +1,41 @@
+# The startup probe of a master whose sends wait for a replica: it starts closed, and is opened here when a replica is connected.
+# A replica looks for its master every five seconds, and clients wait three for an answer.
+set -u
+. /scripts/asking.sh
+
+# Whether this pod has a socket of its own port in a state: 0A listens, 01 is connected.
+has_socket() {
+  cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep -q "^ *[0-9]*: [0-9A-F]*:$(printf '%04X' "$1") [0-9A-F:]* $2 "
+}
+
+port="${own#*:}"
+if ! has_socket "$port" 0A; then
+  echo "the broker does not listen at port $port yet"
+  exit 1
+fi
+
+# Only now is it certain that the start has left its mark. A kubelet that was restarted probes again, and must not open a master that an
+# operation has closed since.
+[ -e /var/rocketmq/started-closed ] || exit 0
+
+now="$(date +%s)"
+[ -s /var/rocketmq/started-closed ] || echo $((now + 30)) >/var/rocketmq/started-closed
+why='no replica has come within 30 s'
+if has_socket $((port + 1)) 01; then
+  why='a replica is connected'
+  # Before 5.0 it is sent nothing until its first heartbeat, which comes five to six seconds after it has connected.
+  [ "$(cat /var/rocketmq/started-closed)" -le $((now + 7)) ] || echo $((now + 7)) >/var/rocketmq/started-closed
+fi
+if [ "$now" -lt "$(cat /var/rocketmq/started-closed)" ]; then
+  echo 'the master takes no messages until a replica follows it, for 30 s at most'
+  exit 1
+fi
+
+# Twice: a first registration that is under way may tell the new version of the topics with the permission of before, and name
+# servers pass over a version that they know.
+if ! { permit 6 && permit 6; }; then
+  echo 'the master does not take the command to open: see that it knows the keys of accessControl.secretName, and that the certificate of tls.secretName is valid'
+  exit 1
+fi
+rm /var/rocketmq/started-closed
+echo "the master takes messages: $why" >/proc/1/fd/1
