@@ -265,7 +265,8 @@ def make_successor(release: Release, keys: dict[str, str]) -> None:
 def check_replica_asks(release: Release) -> None:
     """A topic that the administration tool makes on a master is known to its replica, which asks for it."""
     topic = "made-by-hand"
-    in_pod(release, "broker-1-master", f". /scripts/java.sh; run_tool updateTopic -b 127.0.0.1:10911 -t {topic}")
+    said = in_pod(release, "broker-1-master", f". /scripts/java.sh; run_tool updateTopic -b 127.0.0.1:10911 -t {topic} 2>&1")
+    release.trial.equal(said.count("success"), 1, f"brokers that took the topic: {said}")
 
     def known() -> bool:
         return topic in in_pod(release, "broker-1-replica-1", "cat /data/store/config/topics.json")

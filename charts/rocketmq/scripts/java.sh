@@ -105,6 +105,9 @@ run_tool() {
     (umask 077 && printf 'accessKey: "%s"\nsecretKey: "%s"\n' "$access_key" "$secret_key" >/var/rocketmq/tool/conf/tools.yml)
     flags="$flags -Drocketmq.home.dir=/var/rocketmq/tool"
   fi
+  # A tool that knows no name server asks a host in the internet for one, even where it needs none.
+  NAMESRV_ADDR="$(cat /config/brokers/name-servers)"
+  export NAMESRV_ADDR
   # shellcheck disable=SC2086
   "$java" $flags -Xmx64m -cp "$home/conf:$home/lib/*" org.apache.rocketmq.tools.command.MQAdminStartup "$@"
 }

@@ -1,6 +1,6 @@
 {{/* The brokers: a headless Service and a PodDisruptionBudget for all, a Service and a StatefulSet for each of them. */}}
 <% from "shared/macros" import metadata, container_security, pod_start, prefer, require, claims %>
-<% from "macros" import before, environment, mounts, probes, volumes, metered, metrics_port %>
+<% from "macros" import before, environment, mounts, listens, probes, replicaWait, volumes, metered, metrics_port %>
 {{/* A digest of what a broker's pod is made of, by which the hook program knows whether an upgrade changes it. */}}
 {{- define "rocketmq.brokerTemplateDigest" -}}
 {{- include "rocketmq.brokerTemplate" (merge (dict "group" 0 "number" 0) .) | sha256sum }}
@@ -100,7 +100,18 @@
             - name: fast
               containerPort: {{ sub $port << fastBelow >> }}
 << metrics_port() >>
-<< probes("brokers", "{{ $port }}") >>
+<% set startup %>
+            {{- if $startsClosed }}
+            exec:
+              command: ["sh", "/scripts/opening.sh"]
+            periodSeconds: 2
+            timeoutSeconds: 60
+            failureThreshold: {{ div (add (int $.Values.brokers.pod.startupSeconds) << replicaWait + 1 >>) 2 }}
+            {{- else }}
+<< listens("brokers", "{{ $port }}") >>
+            {{- end }}
+<%- endset %>
+<< probes("brokers", "{{ $port }}", startup) >>
           resources:
             {{- include "rocketmq.resources" $.Values.brokers.resources | nindent 12 }}
 << container_security(10) >>
