@@ -28,7 +28,8 @@ NODES = ("node1", "node2", "node3")
 SUFFIX = "-outside"
 
 
-@scenario("redis-cluster-outside-7-0", needs_power=True)
+# Alone, as the one with TLS: they take the same ports of nodes as that of 5.0.6.
+@scenario("redis-cluster-outside-7-0", needs_power=True, alone=True)
 def outside_newer(trial: Trial) -> None:
     """7.0: ports of nodes come, change and go under load, and no server restarts; meanwhile the cluster grows and shrinks."""
     with trial.bed.namespace("accept-redis-outside") as namespace:
@@ -87,7 +88,7 @@ def balanced(trial: Trial) -> None:
         inside.finish(repeated=0, least_rate=LEAST_RATE)
 
 
-@scenario("redis-cluster-outside-tls", needs_power=True)
+@scenario("redis-cluster-outside-tls", needs_power=True, alone=True)
 def with_tls(trial: Trial) -> None:
     """7.0 with TLS alone: clients compare certificates with addresses of nodes, then with names that lead to load balancers."""
     with trial.bed.namespace("accept-redis-outside-tls") as namespace, TemporaryDirectory() as directory:
