@@ -25,6 +25,13 @@ HEALED = 120
 ON_THE_WAY = 5_000
 # Asks a Sentinel as its own scripts do.
 ASK_SENTINEL = '. /scripts/server.sh; . /scripts/sentinels.sh; . /scripts/this-sentinel.sh; greet; ask "$@"'
+# Has a Sentinel forget the master and tells it of that one again, with time to connect after each command, as on a busy node.
+TEACH_SLOWLY = """. /scripts/server.sh; . /scripts/sentinels.sh; . /scripts/this-sentinel.sh; greet
+master="$(ask sentinel get-master-addr-by-name "$master_name" | sed -n 1p)"
+{
+  echo "sentinel remove $master_name"
+  lesson "$master" | while read -r command; do printf '%s\\n' "$command"; sleep 0.3; done
+} | ask"""
 
 
 class Set(RedisRelease):
@@ -141,6 +148,7 @@ def losses(trial: Trial, version: str) -> None:
     """Its Jobs run again; the master's pod is deleted, which loses nothing; its server crashes, which loses what was on its way at most."""
     with trial.bed.namespace(f"accept-{trial.scenario}") as namespace:
         release = install(trial, namespace, version)
+        check_taught_slowly(release)
         target = release.target()
         load = RedisLoad(trial, target)
         for _ in range(3):
@@ -160,6 +168,14 @@ def losses(trial: Trial, version: str) -> None:
         load.go_on()
         release.await_master()
         check_gone(load, "with the server that crashed")
+
+
+def check_taught_slowly(release: Set) -> None:
+    """A Sentinel that has connected to the master before it was told the password still gets to watch it."""
+    pod = release.pod_names("sentinel")[0]
+    release.run(pod, TEACH_SLOWLY, container="sentinel")
+    # Only a master that has taken the password tells of its replicas.
+    until(f"{pod} knows the replicas again", lambda: len(release.priorities(pod)) == 2 and release.flags(pod) == "master", 30)
 
 
 def check_gone(load: RedisLoad, when: str, most: int = ON_THE_WAY) -> None:

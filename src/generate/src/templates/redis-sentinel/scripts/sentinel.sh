@@ -62,7 +62,7 @@ master="$(sed -n "s/^sentinel monitor $master_name \([^ ]*\) .*$/\1/p" "$remembe
     fi
   fi
   if [ -n "$master" ]; then
-    lesson "$master" | sed "s/^sentinel set $master_name \([a-z-]*\) /sentinel \1 $master_name /; s/^sentinel config set /sentinel /"
+    monitoring "$master" | sed "s/^sentinel set $master_name \([a-z-]*\) /sentinel \1 $master_name /; s/^sentinel config set /sentinel /"
     grep -E "^sentinel (config-epoch|leader-epoch) " "$remembered" || true
     # Only whom the release has: others would be asked and counted for ever.
     grep -E "^sentinel known-(replica|slave) " "$remembered" | while read -r word kind name address rest; do

@@ -285,11 +285,22 @@ show_password() {
   fi
 }
 
-# The commands by which a Sentinel is told of a master at an address.
-lesson() {
+# What a Sentinel must know of a master at an address, as commands.
+monitoring() {
   printf 'sentinel monitor %s %s %s %s\n' "$master_name" "$1" "$server_port" "$(cat "$settings/quorum")"
   while read -r key value; do
     printf 'sentinel set %s %s %s\n' "$master_name" "$key" "$value"
   done <"$settings/watching"
   show_password
+}
+
+# The commands by which a Sentinel that runs is told of a master at an address.
+#
+# It may connect before it is told the password, and then keeps that connection and holds the master to be down for good (seen with 5.0.6
+# and 6.2). A reset has it connect anew, and it knows nobody yet whom it could forget.
+lesson() {
+  monitoring "$1"
+  if [ -n "$(quoted_password)" ]; then
+    printf 'sentinel reset %s\n' "$master_name"
+  fi
 }
