@@ -26,6 +26,9 @@ PORTS_OF_SHARD = 5
 OTHERS = 25  # by how much other ports are above
 NODES = ("node1", "node2", "node3")
 SUFFIX = "-outside"
+# Once all servers are known by other addresses, dozens of the load's clients connect to each of them at the same time, in one thread. A
+# client of redis-rs 1.8.1 whose connections all take too long then has none, and never asks the servers that it began with again.
+TIME_FOR_HANDSHAKES = ("--connection-timeout", "3000")
 
 
 # Alone, as the one with TLS: they take the same ports of nodes as that of 5.0.6.
@@ -101,7 +104,7 @@ def with_tls(trial: Trial) -> None:
         trial.bed.api.create("secrets", namespace, {"metadata": {"name": "certificates"}, "stringData": authority.secret()})
         release.install()
         known = dataclasses.replace(release.target(), authority=authority.certificate())
-        inside = RedisLoad(trial, dataclasses.replace(known, servers=[f"{own}:{TLS_PORT}"]), rate=RATE)
+        inside = RedisLoad(trial, dataclasses.replace(known, servers=[f"{own}:{TLS_PORT}"], more=TIME_FOR_HANDSHAKES), rate=RATE)
         at_node = dataclasses.replace(reached(trial, release, FIRST_TLS), authority=authority.certificate())
         outside = RedisLoad(trial, at_node, rate=RATE)
         evict_master(release)
