@@ -24,14 +24,15 @@ HEALED = 120
 # What an unplanned loss of the master may cost: what was on its way to the replicas.
 ON_THE_WAY = 5_000
 # Asks a Sentinel as its own scripts do.
-ASK_SENTINEL = '. /scripts/server.sh; . /scripts/sentinels.sh; . /scripts/this-sentinel.sh; greet; ask "$@"'
+BESIDE_SENTINEL = ". /scripts/server.sh; . /scripts/sentinels.sh; . /scripts/this-sentinel.sh; greet"
+ASK_SENTINEL = f'{BESIDE_SENTINEL}; ask "$@"'
 # Has a Sentinel forget the master and tells it of that one again, with time to connect after each command, as on a busy node.
-TEACH_SLOWLY = """. /scripts/server.sh; . /scripts/sentinels.sh; . /scripts/this-sentinel.sh; greet
-master="$(ask sentinel get-master-addr-by-name "$master_name" | sed -n 1p)"
+TEACH_SLOWLY = """master="$(ask sentinel get-master-addr-by-name "$master_name" | sed -n 1p)"
 {
   echo "sentinel remove $master_name"
   lesson "$master" | while read -r command; do printf '%s\\n' "$command"; sleep 0.3; done
 } | ask"""
+TELL_PASSWORD = "show_password | ask"
 
 
 class Set(RedisRelease):
@@ -148,7 +149,7 @@ def losses(trial: Trial, version: str) -> None:
     """Its Jobs run again; the master's pod is deleted, which loses nothing; its server crashes, which loses what was on its way at most."""
     with trial.bed.namespace(f"accept-{trial.scenario}") as namespace:
         release = install(trial, namespace, version)
-        check_taught_slowly(release)
+        check_password_comes_late(release)
         target = release.target()
         load = RedisLoad(trial, target)
         for _ in range(3):
@@ -170,12 +171,20 @@ def losses(trial: Trial, version: str) -> None:
         check_gone(load, "with the server that crashed")
 
 
-def check_taught_slowly(release: Set) -> None:
-    """A Sentinel that has connected to the master before it was told the password still gets to watch it."""
+def check_password_comes_late(release: Set) -> None:
+    """A Sentinel that has connected to the master without the password, or with a wrong one, gets to watch it once it is told."""
     pod = release.pod_names("sentinel")[0]
-    release.run(pod, TEACH_SLOWLY, container="sentinel")
-    # Only a master that has taken the password tells of its replicas.
-    until(f"{pod} knows the replicas again", lambda: len(release.priorities(pod)) == 2 and release.flags(pod) == "master", 30)
+
+    def watches_after(script: str, seconds: int) -> None:
+        release.run(pod, f"{BESIDE_SENTINEL}\n{script}", container="sentinel")
+        # Only a master that has taken the password tells of its replicas.
+        until(f"{pod} knows the replicas again", lambda: len(release.priorities(pod)) == 2 and release.flags(pod) == "master", seconds)
+
+    watches_after(TEACH_SLOWLY, 20)
+    release.sentinel(pod, "SENTINEL", "set", MASTER, "auth-pass", "wrong")
+    release.sentinel(pod, "SENTINEL", "reset", MASTER)
+    until(f"{pod} misses the master", lambda: "s_down" in release.flags(pod), 30)
+    watches_after(TELL_PASSWORD, 120)
 
 
 def check_gone(load: RedisLoad, when: str, most: int = ON_THE_WAY) -> None:

@@ -199,6 +199,28 @@ impl Pod {
             .unwrap()
     }
 
+    /// What the script beside the Sentinel `w0` does by some of its parts after one look, in each shell.
+    fn watches(&self, parts: &str) -> String {
+        let program = format!(
+            "sed '/^await_announced$/,$d' scripts/watch.sh >scripts/parts.sh; . scripts/parts.sh
+            look_at_sentinels
+            its_master=\"$(named_of w0)\"
+            {parts}"
+        );
+        let acts = self.root.path().join("done");
+        let mut all: Vec<String> = shells()
+            .iter()
+            .map(|shell| {
+                _ = fs::remove_file(&acts);
+                let output = self.run(shell, "w0", 0, &program);
+                assert!(output.status.success(), "{shell:?}: {output:?}");
+                fs::read_to_string(&acts).unwrap_or_default()
+            })
+            .collect();
+        all.dedup();
+        all.join("or ")
+    }
+
     /// What the server `s0` does in so many looks, with what it has known until, in each shell.
     fn does(&self, known: u32, looks: u32) -> String {
         let acts = self.root.path().join("done");
@@ -419,36 +441,43 @@ fn a_sentinel_is_who_it_was_and_knows_whom_the_release_has() {
     }
 }
 
+/// What a Sentinel tells of the master `s1`.
+fn thought(flags: &str) -> String {
+    format!("s1.s1-pods.domain\n6379\nflags\n{flags}\nconfig-epoch\n3\n")
+}
+
+#[test]
+fn a_sentinel_connects_anew_when_it_goes_on_missing_a_master_that_answers() {
+    let pod = Pod::new();
+    let does = |flags: &str, since: &str, looks: usize| {
+        pod.has("127/sentinel", &thought(flags));
+        pod.has("127/sentinel master mymaster", &thought(since));
+        pod.watches(&"reconnect\n".repeat(looks))
+    };
+    let (down, failover) = ("s_down,master", "s_down,o_down,master,failover_in_progress");
+    pod.master("s1");
+    assert_eq!(does(down, down, 5), "127 sentinel reset mymaster\n");
+    assert_eq!(does(down, down, 4), "");
+    assert_eq!(does("master", down, 5), "");
+    assert_eq!(does(down, failover, 5), "");
+    // It is right, and needs all that it knows for a failover.
+    pod.starting("s1", 0);
+    pod.master("s2");
+    assert_eq!(does(down, down, 5), "");
+}
+
 #[test]
 fn a_sentinel_forgets_pods_that_are_gone_unless_another_master_is_being_made() {
     let pod = Pod::new();
-    let [all_well, failover] = ["master", "master,failover_in_progress"]
-        .map(|flags| format!("s1.s1-pods.domain\n6379\nflags\n{flags}\nconfig-epoch\n3\n"));
+    let [all_well, failover] = ["master", "master,failover_in_progress"].map(thought);
     for sentinel in ["127", "w1", "w2"] {
         pod.has(&format!("{sentinel}/sentinel"), &all_well);
     }
-    let program =
-        "sed '/^await_announced$/,$d' scripts/watch.sh >scripts/parts.sh; . scripts/parts.sh
-        has_turn() { true; }
-        look_at_sentinels
-        its_master=\"$(named_of w0)\"
-        forget";
-    let acts = pod.root.path().join("done");
     let does = |replica: &str, flags: &str, since: &str| {
         let known = format!("name\nx\nip\n{replica}.{replica}-pods.domain\nflags\n{flags}\n");
         pod.has("127/slaves", &known);
         pod.has("127/sentinel master mymaster", since);
-        let mut all: Vec<String> = shells()
-            .iter()
-            .map(|shell| {
-                _ = fs::remove_file(&acts);
-                let output = pod.run(shell, "w0", 0, program);
-                assert!(output.status.success(), "{shell:?}: {output:?}");
-                fs::read_to_string(&acts).unwrap_or_default()
-            })
-            .collect();
-        all.dedup();
-        all.join("or ")
+        pod.watches("has_turn() { true; }; forget")
     };
     let gone = "s_down,slave,disconnected";
     assert_eq!(does("s7", gone, &all_well), "127 sentinel reset mymaster\n");

@@ -1,8 +1,8 @@
 # Sees that a Sentinel knows what the others know. It runs beside the Sentinel, as long as that answers.
 #
 # A Sentinel hears of others only by servers that both watch. So one that knows no master asks the others, one that watches a master of
-# its own takes the one of most others, and one that remembers pods that have left forgets them, which nothing else makes it do. And one
-# whose certificate was renewed starts again, since it reads that at its start only.
+# its own takes the one of most others, and one that remembers pods that have left forgets them, which nothing else makes it do. One that
+# misses a master that is there connects anew. And one whose certificate was renewed starts again, since it reads that at its start only.
 set -eu
 . /scripts/server.sh
 . /scripts/sentinels.sh
@@ -11,7 +11,7 @@ set -eu
 watching=yes
 # How often a Sentinel may fail to answer in a row.
 most_misses=600
-# In how many looks most others must name another master before it is taken.
+# In how many looks in a row the Sentinel must be seen to be wrong before it is put right.
 most_doubts=5
 
 ask_itself() {
@@ -78,9 +78,23 @@ has_turn() {
   [ $((now / 30 % all_sentinels)) -eq "${me##*-}" ] && [ $((now % 30)) -lt 20 ]
 }
 
-# Whether the Sentinel tells, on the standard input, of a master that is well and whose place no other one is taking.
+# What the Sentinel thinks of the master, by what it tells on the standard input.
+flags() {
+  tr -d '\r' | sed -n '/^flags$/{n;p;}'
+}
+
+# Whether it tells of a master that is well and whose place no other one is taking.
 is_at_rest() {
-  [ "$(tr -d '\r' | sed -n '/^flags$/{n;p;}')" = master ]
+  [ "$(flags)" = master ]
+}
+
+# Whether it tells of a master that is down and whose place no other one is taking.
+is_missed() {
+  case "$(flags)" in
+    *failover_in_progress*) return 1 ;;
+    *s_down*) return 0 ;;
+    *) return 1 ;;
+  esac
 }
 
 # Whether all Sentinels answer and name the same master, which is well.
@@ -137,6 +151,22 @@ mend_password() {
   fi
 }
 
+# Has the Sentinel connect anew when it misses a master that answers this script. Before 7.0 it keeps a connection on which a password was
+# refused, whichever one it is told since, and only a reset ends that. What it forgets by that, the master tells it again.
+false_alarms=0
+reconnect() {
+  if [ "$named" = "$its_master" ] && is_missed <"$looked/$me" && look_at_servers && is_among "${named_pod:-nobody}" "$masters"; then
+    false_alarms=$((false_alarms + 1))
+  else
+    false_alarms=0
+  fi
+  if [ "$false_alarms" -ge "$most_doubts" ] && ask sentinel master "$master_name" | is_missed; then
+    false_alarms=0
+    echo 'this Sentinel holds a master to be down that answers: it connects anew'
+    printf 'sentinel reset %s\n' "$master_name" | tell
+  fi
+}
+
 await_announced
 read="$(certificate)"
 since=
@@ -158,6 +188,7 @@ while [ "$misses" -lt "$most_misses" ]; do
   else
     misses=0
     compare
+    reconnect
     forget
     sleep 5
   fi
