@@ -45,5 +45,5 @@ annotations:
   catalog.cattle.io/os: linux
   catalog.cattle.io/upstream-version: "7.0"
   # What the servers, the Sentinels and one hook Job ask for with the default values.
-  catalog.cattle.io/requests-cpu: "380m"
+  catalog.cattle.io/requests-cpu: "620m"
   catalog.cattle.io/requests-memory: "1664Mi"

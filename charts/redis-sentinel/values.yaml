@@ -68,7 +68,7 @@ sentinels:
     requests:
       # CPU that is kept free for the container: cores (`2`) or thousandths (`500m`). Empty: none. Allowed:
       # cores such as 2, thousandths such as 500m, or empty.
-      cpu: "20m"
+      cpu: "100m"
       # Memory that is kept free for the container. Allowed: a whole number with Mi, Gi or Ti, such as 512Mi.
       memory: "32Mi"
     # What the container may use at most.

@@ -15,7 +15,7 @@ from .trial import Failed, Trial, scenario, until
 
 VALUES = {
     "server": {"resources": {"requests": {"cpu": "50m", "memory": "64Mi"}, "limits": {"memory": "128Mi"}}},
-    "sentinels": {"resources": {"requests": {"cpu": "10m", "memory": "16Mi"}, "limits": {"memory": "64Mi"}}},
+    "sentinels": {"resources": {"requests": {"memory": "16Mi"}, "limits": {"memory": "64Mi"}}},
 }
 # How often all pods are deleted.
 ROUNDS = int(os.environ.get("MIDSHIPS_ROUNDS", "20"))

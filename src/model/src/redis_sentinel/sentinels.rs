@@ -119,7 +119,8 @@ impl Default for Sentinels {
             down_after_milliseconds: 5000,
             failover_timeout_milliseconds: 60_000,
             parallel_syncs: 1,
-            resources: resources("20m", "32Mi", "64Mi"),
+            // Far more CPU than one uses: on a busy node the request is its share, and writers wait for it in a failover.
+            resources: resources("100m", "32Mi", "64Mi"),
             storage: Storage {
                 mode: StorageMode::StorageClass,
                 size: Bytes("64Mi".to_owned()),
