@@ -23,8 +23,9 @@ ROUNDS = int(os.environ.get("MIDSHIPS_ROUNDS", "20"))
 HEALED = 120
 # What an unplanned loss of the master may cost: what was on its way to the replicas.
 ON_THE_WAY = 5_000
-# Asks a Sentinel as its own scripts do.
+# Begins a script in the container of a Sentinel, with what its own scripts have.
 BESIDE_SENTINEL = ". /scripts/server.sh; . /scripts/sentinels.sh; . /scripts/this-sentinel.sh; greet"
+# Asks a Sentinel as its own scripts do.
 ASK_SENTINEL = f'{BESIDE_SENTINEL}; ask "$@"'
 # Has a Sentinel forget the master and tells it of that one again, with time to connect after each command, as on a busy node.
 TEACH_SLOWLY = """master="$(ask sentinel get-master-addr-by-name "$master_name" | sed -n 1p)"
@@ -32,6 +33,7 @@ TEACH_SLOWLY = """master="$(ask sentinel get-master-addr-by-name "$master_name" 
   echo "sentinel remove $master_name"
   lesson "$master" | while read -r command; do printf '%s\\n' "$command"; sleep 0.3; done
 } | ask"""
+# Tells a Sentinel the right password, and does not reset it.
 TELL_PASSWORD = "show_password | ask"
 
 
