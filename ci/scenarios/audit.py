@@ -9,9 +9,9 @@ from itertools import product
 from typing import NamedTuple
 
 from .bed import output
+from .console import page_transfer
 from .release import Release
 from .rocketmq_kills import kill_name_server_restarts, kill_restarts
-from .rocketmq_transfer import within
 from .rocketmq_volumes import grow
 from .trial import Trial, scenario
 
@@ -19,8 +19,12 @@ ACCOUNT = re.compile(r"^system:serviceaccount:(accept-[^:]+):(.+)-(before|after|
 # One right names each pod, claim or StatefulSet that a release may have, and no release has all of them.
 SERVER = re.compile(r"-(broker|name-server)(?:-\d+)?(?:-(?:master|replica-\d+))?(?:-0)?$")
 ANY = "*"  # whatever the object's name
-# Together they use every right. What has passed on another test bed has left nothing in this one's log.
-WITNESSES = (kill_name_server_restarts, grow, kill_restarts, within)
+# Together they use every right of these Jobs. What has passed on another test bed has left nothing in this one's log.
+WITNESSES = {
+    ("before", "after"): (kill_name_server_restarts, grow, kill_restarts),
+    # The Job that a person asks for; a release of the operation chart has an account of its own.
+    ("transfer",): (page_transfer,),
+}
 
 
 class Right(NamedTuple):
@@ -47,12 +51,14 @@ def audit_rights(trial: Trial) -> None:
     rights = granted(trial)
     for phase in rights:
         trial.figure(f"rights of the {phase} Job", ", ".join(map(str, sorted(rights[phase]))))
-    for witness in WITNESSES:
-        left = unused(trial, rights)
-        if not left:
-            return
-        trial.note(f"{len(left)} rights are not used yet: {witness.__doc__}")
-        witness(Trial(trial.bed, witness.__name__))
+    for phases, witnesses in WITNESSES.items():
+        for witness in witnesses:
+            left = unused(trial, {phase: rights[phase] for phase in phases})
+            if not left:
+                break
+            trial.note(f"{len(left)} rights are not used yet: {witness.__doc__}")
+            # Namespaces are named after a trial.
+            witness(Trial(trial.bed, witness.__name__.replace("_", "-")))
     trial.equal(unused(trial, rights), [], "rights that were granted and never used")
 
 
