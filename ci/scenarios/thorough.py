@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import subprocess
 
 from .bed import CI, ROOT
@@ -12,14 +11,14 @@ from .trial import Trial, scenario
 def ends_well(trial: Trial, *command: object) -> None:
     """Runs a command that takes long, with what it says shown as it comes; fails unless it exits with 0."""
     words = [str(word) for word in command]
-    ended = subprocess.run(words, cwd=ROOT, env={**os.environ, "MIDSHIPS_EVERY_CASE": "1"}, check=False)
+    ended = subprocess.run(words, cwd=ROOT, check=False)
     trial.equal(ended.returncode, 0, f"exit code of `{' '.join(words)}`")
 
 
 @scenario("every-case", alone=True)
 def every_case(trial: Trial) -> None:
     """Every command and answer of every step of all operations is disturbed in the simulator, and every schedule tried."""
-    ends_well(trial, "cargo", "test", "--release", "--workspace", "--test", "harness")
+    ends_well(trial, "env", "MIDSHIPS_EVERY_CASE=1", "cargo", "test", "--release", "--workspace", "--test", "harness")
 
 
 @scenario("charts-clean", alone=True)
@@ -31,5 +30,4 @@ def charts_clean(trial: Trial) -> None:
 @scenario("every-mutant", alone=True)
 def every_mutant(trial: Trial) -> None:
     """The tests notice each listed way to break the engine and its guards."""
-    # With every case, the tests of crates that are hardly optimised outlast the limit of a mutant.
-    ends_well(trial, "env", "-u", "MIDSHIPS_EVERY_CASE", CI / "mutants")
+    ends_well(trial, CI / "mutants")
