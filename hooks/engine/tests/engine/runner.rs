@@ -82,6 +82,8 @@ struct Watched<'a> {
     ground: Shared<Product>,
     /// Whether somebody else renews the lease at each pause.
     renewing: bool,
+    /// What the store tells of its keys the first time that it alone is asked, whatever it has.
+    former_keys: Option<Vec<String>>,
     told: Vec<(Moment, Report)>,
     performed: Vec<Command>,
 }
@@ -92,6 +94,7 @@ impl Watched<'_> {
             world: ToyWorld::new(ground, "watched"),
             ground: Arc::clone(ground),
             renewing: false,
+            former_keys: None,
             told: Vec::new(),
             performed: Vec::new(),
         }
@@ -123,7 +126,10 @@ impl World for Watched<'_> {
     }
 
     fn ask(&mut self, queries: &[Query]) -> Result<Vec<Result<Answer, Unanswered>>, Interrupted> {
-        self.world.ask(queries)
+        match self.former_keys.take_if(|_| queries == [Query::Keys]) {
+            Some(keys) => Ok(vec![Ok(Answer::Keys(keys))]),
+            None => self.world.ask(queries),
+        }
     }
 
     fn perform(&mut self, command: &Command, permit: &Permit) -> Result<(), CommandFault> {
@@ -498,6 +504,20 @@ fn a_step_past_the_point_of_no_return_is_stuck_at_its_limit_and_retried_later() 
         Ok(Outcome::Done { changed: true })
     );
     assert_eq!(endings(&ground), [Ending::Done]);
+}
+
+#[test]
+fn one_view_in_which_a_step_holds_is_not_believed() {
+    let ground = ground();
+    let keys = ["first", "second"].map(str::to_owned).to_vec();
+    let mut world = Watched::new(&ground);
+    world.former_keys = Some(keys.clone());
+    assert_eq!(
+        run(&mut world, &ChangeSetting::to(2), "w"),
+        Ok(Outcome::Done { changed: true })
+    );
+    assert_eq!(world.former_keys, None, "the stale view was given");
+    assert_eq!(locked(&ground).simulation.keys, keys);
 }
 
 #[test]
