@@ -1,11 +1,11 @@
 //! Logs of containers, while they are written, as they were, and those of the container before.
 
-use axum::body::Body;
+use axum::body::{Body, Bytes};
 use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
-use futures::{StreamExt, TryStreamExt};
+use futures::{Stream, StreamExt, TryStreamExt};
 use jiff::Timestamp;
 use kube::api::LogParams;
 use midships_questions_releases::api::path;
@@ -101,12 +101,15 @@ impl Lines {
 }
 
 /// A log as events `lines`, whose ids are times. They end after a while: who comes back with the last one is admitted anew.
-fn as_events(log: Body, seen: Option<Timestamp>) -> Response {
+fn as_events(
+    log: impl Stream<Item = Result<Bytes, axum::Error>> + Send + 'static,
+    seen: Option<Timestamp>,
+) -> Response {
     let mut lines = Lines {
         seen,
         rest: Vec::new(),
     };
-    let events = log.into_data_stream().try_filter_map(move |piece| {
+    let events = log.try_filter_map(move |piece| {
         let (text, last) = lines.take(&piece);
         let event = last.map(|last| {
             Event::default()
@@ -120,6 +123,44 @@ fn as_events(log: Body, seen: Option<Timestamp>) -> Response {
     Sse::new(admitted)
         .keep_alive(KeepAlive::default())
         .into_response()
+}
+
+/// Ends when a caller may not read a pod's log any more: the API server itself asks only when a stream begins.
+async fn refused(shared: Shared, caller: Caller, whose: Whose, container: Option<String>) {
+    let nothing = LogParams {
+        container,
+        tail_lines: Some(0),
+        ..LogParams::default()
+    };
+    loop {
+        tokio::time::sleep(ADMISSION).await;
+        let answer = opened(&shared, &caller, &whose, &nothing).await;
+        if answer.is_err_and(|problem| matches!(problem.status, 401 | 403)) {
+            return;
+        }
+    }
+}
+
+/// Asks the API server for a log.
+async fn opened(
+    shared: &Shared,
+    caller: &Caller,
+    whose: &Whose,
+    parameters: &LogParams,
+) -> Result<Body> {
+    let resource =
+        kube::core::Request::new(path("/api/v1", Some(whose.namespace.as_str()), "pods"));
+    let request = resource
+        .logs(whose.pod.as_str(), parameters)
+        .map_err(|error| Problem::malformed(error.to_string()))?;
+    let object = format!("log of the pod {}", whose.pod);
+    let answer = shared.cluster().send(caller, &object, request).await;
+    // The names are good ones, so that what the API server cannot use is a container, or a log, that is not there.
+    let answer = answer.map_err(|problem| match problem.status {
+        400 => Problem::absent(problem.detail),
+        _ => problem,
+    })?;
+    Ok(Body::new(answer.into_body()))
 }
 
 /// Hands on a container's log, each line with its time: as plain text, or to who asks for them as server-sent events.
@@ -154,34 +195,23 @@ pub async fn log(
         timestamps: true,
         ..LogParams::default()
     };
-    let resource =
-        kube::core::Request::new(path("/api/v1", Some(whose.namespace.as_str()), "pods"));
-    let request = resource
-        .logs(whose.pod.as_str(), &parameters)
-        .map_err(|error| Problem::malformed(error.to_string()))?;
     let watcher = if part.follow {
         Some(shared.watcher()?)
     } else {
         None
     };
-    let object = format!("log of the pod {}", whose.pod);
-    let answer = shared.cluster().send(&caller, &object, request).await;
-    // The names are good ones, so that what the API server cannot use is a container, or a log, that is not there.
-    let answer = answer.map_err(|problem| match problem.status {
-        400 => Problem::absent(problem.detail),
-        _ => problem,
-    })?;
-    let body = http_body_util::BodyExt::map_frame(answer.into_body(), move |frame| {
+    let log = opened(&shared, &caller, &whose, &parameters).await?;
+    let log = log.into_data_stream().inspect(move |_| {
         // Its place is free again when the caller has gone.
         let _ = &watcher;
-        frame
     });
     if live::is_wanted(&headers) {
-        return Ok(as_events(Body::new(body), seen));
+        return Ok(as_events(log, seen));
     }
+    let admitted = log.take_until(refused(shared, caller, whose, parameters.container));
     Ok((
         [(header::CONTENT_TYPE, "text/plain; charset=utf-8")],
-        Body::new(body),
+        Body::from_stream(admitted),
     )
         .into_response())
 }

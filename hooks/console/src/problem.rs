@@ -51,6 +51,12 @@ impl Problem {
     pub fn absent(detail: impl Into<String>) -> Self {
         Self::new(StatusCode::NOT_FOUND, detail)
     }
+
+    /// Whether an answer is a problem document.
+    pub(crate) fn is_told_by(response: &Response) -> bool {
+        let media = response.headers().get(header::CONTENT_TYPE);
+        media.is_some_and(|media| media == MEDIA_TYPE)
+    }
 }
 
 impl From<Refusal> for Problem {

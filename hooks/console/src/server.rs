@@ -531,6 +531,10 @@ pub fn application(shared: Shared) -> Router {
         .route("/metrics", get(measures::metrics))
         .layer(body)
         .layer(time)
+        .layer(axum::middleware::map_response_with_state(
+            shared.clone(),
+            limit_told,
+        ))
         .layer(axum::middleware::from_fn_with_state(
             shared.clone(),
             measures::measure,
@@ -543,6 +547,24 @@ pub fn application(shared: Shared) -> Router {
         router = router.layer(SetResponseHeaderLayer::if_not_present(name, value));
     }
     router.with_state(shared)
+}
+
+/// Says which limit a request has run into: the layers that keep them answer without a problem document.
+async fn limit_told(State(shared): State<Shared>, response: Response) -> Response {
+    let limits = &shared.configuration().limits;
+    let detail = match response.status() {
+        _ if Problem::is_told_by(&response) => return response,
+        StatusCode::GATEWAY_TIMEOUT => format!(
+            "the request took longer than {} s (`console.limits.requestSeconds`); what it asked for may have begun, so look before you ask again",
+            limits.request_seconds
+        ),
+        StatusCode::PAYLOAD_TOO_LARGE => format!(
+            "the body is larger than {} MiB (`console.limits.bodyMebibytes`); send less at a time",
+            limits.body_mebibytes
+        ),
+        _ => return response,
+    };
+    Problem::new(response.status(), detail).into_response()
 }
 
 async fn openapi(State(shared): State<Shared>) -> Response {

@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 use axum::Json;
 use axum::body::Body;
@@ -16,8 +17,10 @@ use midships_console::charts::Catalogue;
 use midships_console::cluster::Cluster;
 use midships_console::configuration::Configuration;
 use midships_console::policies::Policies;
-use midships_console::server::{Shared, application, description};
+use midships_console::server::{Shared, application, description, serve};
 use serde_json::{Value, json};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 use tower::ServiceExt;
 
 /// An application whose API server nobody is.
@@ -44,10 +47,14 @@ fn shared_at(address: &str, configuration: Configuration) -> Shared {
 
 /// An application whose API server answers so.
 async fn shared_with(router: axum::Router) -> Shared {
+    configured_with(router, Configuration::default()).await
+}
+
+async fn configured_with(router: axum::Router, configuration: Configuration) -> Shared {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(async { axum::serve(listener, router).await });
-    shared_at(&address, Configuration::default())
+    shared_at(&address, configuration)
 }
 
 async fn answer(shared: &Shared, request: Request<Body>) -> (StatusCode, HeaderMap, Vec<u8>) {
@@ -109,6 +116,59 @@ async fn a_flood_is_turned_away_while_others_and_probes_are_served() {
         status(2, 0, "/api/v1/releases").await,
         StatusCode::UNAUTHORIZED
     );
+}
+
+#[tokio::test]
+async fn a_body_that_is_too_slow_or_too_large_is_a_problem_that_names_the_limit() {
+    let mut configuration = Configuration::default();
+    configuration.limits.request_seconds = 1;
+    configuration.limits.body_mebibytes = 1;
+    let somebody = json!({"status": {"userInfo": {"username": "somebody"}}});
+    let router = axum::Router::new().fallback(async move || Json(somebody));
+    let shared = configured_with(router, configuration).await;
+    let never = futures::stream::pending::<std::io::Result<Vec<u8>>>();
+    for (body, expected, limit) in [
+        (Body::from_stream(never), 504, "requestSeconds"),
+        (Body::from(vec![b'a'; 2 << 20]), 413, "bodyMebibytes"),
+    ] {
+        let request = Request::post("/api/v1/post-render/strict");
+        let request = request.header(header::AUTHORIZATION, "Bearer a");
+        let (status, headers, body) = answer(&shared, request.body(body).unwrap()).await;
+        let told: Value = serde_json::from_slice(&body).unwrap();
+        assert_eq!(status, expected, "{told}");
+        assert_eq!(headers[header::CONTENT_TYPE], "application/problem+json");
+        assert!(told["detail"].as_str().unwrap().contains(limit), "{told}");
+    }
+}
+
+#[tokio::test]
+async fn a_connection_beyond_the_limit_waits_for_a_place() {
+    let mut configuration = Configuration::default();
+    configuration.limits.connections = 1;
+    let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = free.local_addr().unwrap();
+    drop(free);
+    let asking = async || {
+        let mut stream = TcpStream::connect(address).await.unwrap();
+        let head = b"GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n";
+        stream.write_all(head).await.unwrap();
+        stream
+    };
+    let callers = async {
+        let mut first = asking().await;
+        assert_eq!(first.read_u8().await.unwrap(), b'H');
+        let mut second = asking().await;
+        let early = tokio::time::timeout(Duration::from_millis(300), second.read_u8()).await;
+        assert!(early.is_err(), "{early:?}");
+        drop(first);
+        assert_eq!(second.read_u8().await.unwrap(), b'H');
+    };
+    // The server is polled first, and so listens before anybody calls.
+    tokio::select! {
+        biased;
+        ended = serve(address, None, shared(configuration), std::future::pending()) => panic!("{ended:?}"),
+        () = callers => {}
+    }
 }
 
 #[tokio::test]
