@@ -2,15 +2,17 @@
 //
 //   node console-failures.mjs ADDRESS RELEASE DIRECTORY
 //
-// The token is the first line of the input. Each line of the output says that the next thing may fail, or be mended.
+// The token is the first line of the input. Each line of the output says that the next thing may fail, or be mended; after
+// `hold the pod` it goes on when a line comes.
 import { createInterface } from "node:readline";
 import { browse, signIn } from "./browsing.mjs";
 
 const [address, release, directory] = process.argv.slice(2);
-const { value: token } = await createInterface({ input: process.stdin })[Symbol.asyncIterator]().next();
+const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
+const { value: token } = await lines.next();
 const timeout = 60_000;
 
-await browse(directory, async ({ page, judge, tab }) => {
+await browse(directory, async ({ page, judge, tab, surely }) => {
   const server = page.getByText(`${release}-server-0`, { exact: true });
   const silence = page.getByText(/did not answer within \d+ s/);
   const fault = page.getByRole("alert");
@@ -21,6 +23,7 @@ await browse(directory, async ({ page, judge, tab }) => {
   console.log("silence the API server");
   await silence.first().waitFor({ timeout });
   await server.waitFor();
+  await page.getByText("What is shown is as of").waitFor();
   await judge("silence");
   console.log("let the API server speak");
   await silence.first().waitFor({ state: "detached", timeout });
@@ -39,6 +42,29 @@ await browse(directory, async ({ page, judge, tab }) => {
   await judge("torn-journal");
   console.log("mend the journal");
   await fault.first().waitFor({ state: "detached", timeout });
+
+  console.log("hold the pod");
+  await lines.next();
+  const left = page.getByText("No Job works on this plan");
+  const start = async () => {
+    await page.getByRole("button", { name: "Start", exact: true }).click();
+    await left.waitFor({ state: "detached", timeout });
+  };
+  await tab("Overview");
+  await surely(`Restart the pods of ${release}-server`);
+  await tab("Operations");
+  await page.getByText(/: begun$/).waitFor({ timeout });
+  await left.waitFor({ state: "detached", timeout });
+  await surely("Stop");
+  await left.waitFor({ timeout });
+  await start();
+  console.log("delete the Job");
+  await left.waitFor({ timeout });
+  await judge("job-deleted");
+  console.log("let the pod go");
+  await start();
+  await page.getByText("No operation runs.").waitFor({ timeout: 2 * timeout });
+  await page.getByRole("row", { name: /^restart.* Done/ }).waitFor();
 
   console.log("delete the journal");
   await page.getByText(/^journal: /).waitFor({ timeout });

@@ -65,8 +65,10 @@ await browse(directory, async ({ page, judge, tab, surely, faults }) => {
 
   await tab("Topics");
   await page.getByRole("table").waitFor();
+  await judge("topics");
   await tab("Groups");
   await page.getByRole("table").waitFor();
+  await judge("groups");
   await tab("Servers");
   await page.getByRole("figure", { name: "Who copies whom" }).getByText(`${release}-broker-0-master`).waitFor();
   await page.getByRole("figure", { name: "Rates a second" }).waitFor();

@@ -8,23 +8,43 @@ import { browse, signIn } from "./browsing.mjs";
 
 const [address, release, directory] = process.argv.slice(2);
 const GROWTH = 600_000;
+const MANY = 500;
+/** How often the key Tab is pressed at most to get somewhere. */
+const MOST_TABS = 20;
 const { value: token } = await createInterface({ input: process.stdin })[Symbol.asyncIterator]().next();
+
+/** Presses the key Tab until something has the focus. */
+async function reach(page, wanted) {
+  for (let pressed = 0; !(await wanted.evaluate((element) => element === document.activeElement)); pressed += 1) {
+    if (pressed === MOST_TABS) {
+      throw new Error(`the keyboard does not reach ${wanted}`);
+    }
+    await page.keyboard.press("Tab");
+  }
+}
 
 await browse(directory, async ({ page, judge, tab }) => {
   await page.goto(address);
   await page.getByLabel("Token").fill("wrong");
-  await page.getByRole("button", { name: "Sign in" }).click();
+  await page.keyboard.press("Enter");
   await page.getByRole("alert").waitFor();
   await judge("sign-in");
   await signIn(page, token);
   await judge("releases");
-  await page.locator(`a[href$="/${release}"]`).click();
+  // By the keyboard alone: to the release, and on to its second view.
+  await reach(page, page.locator(`a[href$="/${release}"]`));
+  await page.keyboard.press("Enter");
   await page.getByText(`${release}-shard-0-0`, { exact: true }).waitFor();
+  await page.getByRole("row", { name: `${release}-shard-0 StatefulSet 1/1` }).waitFor();
   await judge("overview");
+  await reach(page, page.getByRole("tab", { name: "Overview" }));
+  await page.keyboard.press("ArrowRight");
+  await page.keyboard.press("Enter");
+  await page.getByText("No operation runs.").waitFor();
 
-  await tab("Operations");
   console.log("watching");
-  await page.getByText("rebalance_slots (after)").first().waitFor({ timeout: GROWTH });
+  await page.getByRole("heading", { name: "rebalance_slots (after)" }).waitFor({ timeout: GROWTH });
+  await page.getByText(/: begun$/).waitFor({ timeout: GROWTH });
   await judge("operation");
   await page.getByRole("row", { name: /rebalance_slots \(after\) Done/ }).waitFor({ timeout: GROWTH });
   await judge("operation-done");
@@ -43,9 +63,10 @@ await browse(directory, async ({ page, judge, tab }) => {
   await page.getByText("three apples").waitFor();
   await judge("keys");
 
-  await tab("Settings");
+  await tab("Overview");
+  await page.getByRole("button", { name: "Scale or change" }).click();
   await page.getByLabel("Shards", { exact: true }).fill("6");
-  await page.getByText("rebalance_slots", { exact: true }).waitFor();
+  await page.locator('[data-path="root.shards.count"]').getByText("rebalance_slots was 4").waitFor();
   // The release is of an offering that shows this field alone.
   await page.getByText("REPOSITORY/trial-cache --version 1.0.0").waitFor();
   // A file of values that named the image of the operations would hold it fast in later versions.
@@ -77,4 +98,25 @@ await browse(directory, async ({ page, judge, tab }) => {
   await page.setViewportSize({ width: 390, height: 844 });
   await tab("概览");
   await judge("chinese-dark-phone");
+  await tab("操作");
+  await page.getByRole("row", { name: "rebalance_slots (应用后) 完成" }).waitFor();
+  await judge("chinese-operations");
+
+  // As many releases as a platform has, made of the one that is there.
+  await page.route("**/api/v1/releases", async (route) => {
+    const answer = await (await route.fetch()).json();
+    const releases = Array.from({ length: MANY }, (_, number) => ({ ...answer.releases[0], name: `cache-${number}`, fullName: `cache-${number}` }));
+    await route.fulfill({ json: { ...answer, releases } });
+  });
+  await page.setViewportSize({ width: 1280, height: 900 });
+  await page.getByRole("button", { name: "English" }).click();
+  await page.getByRole("link", { name: "All releases" }).click();
+  await page.getByText(`1–50 of ${MANY}`).waitFor();
+  await judge("many-releases");
+  await page.getByLabel("Search").fill(`cache-${MANY - 1}`);
+  await page.getByRole("link", { name: `cache-${MANY - 1}` }).waitFor();
+
+  const plain = await page.context().browser().newPage({ javaScriptEnabled: false, ignoreHTTPSErrors: true });
+  await plain.goto(address);
+  await plain.locator("noscript code").waitFor();
 });

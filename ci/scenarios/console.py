@@ -13,6 +13,7 @@ import sys
 import tarfile
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -25,7 +26,7 @@ from .kubernetes import ready
 from .programs import python_programs
 from .load import TOPIC
 from .offerings import publish
-from .redis_release import CLUSTER, RedisRelease
+from .redis_release import ASK, CLUSTER, RedisRelease
 from .release import Release
 from .rocketmq_transfer import both, check_moved, kept
 from .sabotage import PodProcess, pod_processes
@@ -44,6 +45,8 @@ HOSTILE = (
     *("{{7*7}}", "${7*7}", "<script>alert(1)</script>", "'\"><img src=x onerror=alert(1)>", "javascript:alert(1)", "' OR 1=1 --"),
     *("%", "%zz", "é", "漢字", "\u202e", "🚀", "A", "a" * 254, "a" * 5_000, "-", ".", "-a", "a-", "null", "0x7f", "-1", "1e999"),
 )
+# The letters that RocketMQ allows in names (`Validators` of the product), and the dot of those of Kubernetes.
+PLAIN_NAME = r"[A-Za-z0-9_%|.-]{0,127}"
 
 
 @dataclass
@@ -71,10 +74,10 @@ class Console(ChartRelease):
         """Where it is reached inside the cluster."""
         return f"{self.full_name}.{self.namespace}.svc.cluster.local"
 
-    def answers(self, requests: list[dict]) -> list[dict]:
-        """Sends requests to it and returns the answers."""
+    def answers(self, requests: list[dict], host: str = "") -> list[dict]:
+        """Sends requests to it, or to the host and port of one of its pods, and returns the answers."""
         by_tls = [self.authority.directory / "authority.crt"] if self.authority else []
-        command = self.bed.net(sys.executable, "-B", ASKER, self.host, *by_tls)
+        command = self.bed.net(sys.executable, "-B", ASKER, host or self.host, *by_tls)
         return json.loads(output(command, input=json.dumps(requests)))
 
 
@@ -255,12 +258,31 @@ def rights(trial: Trial) -> None:
         requests = endpoints(names)
         (known,) = console.answers([{"path": "/api/v1/releases", "headers": bearer(signed(trial, good, 600))}])
         trial.equal(known["status"], 200, f"status with a token signed here that lasts: {known['body'][:300]}")
-        check_refused(trial, console, requests, bad_headers(trial, shop, good))
-        check_reader(trial, console, release, good)
-        check_stranger(trial, console, release, token(trial, place, "stranger"))
+        with revoked_meanwhile(trial, console, release):
+            check_refused(trial, console, requests, bad_headers(trial, shop, good))
+            check_reader(trial, console, release, good)
+            check_stranger(trial, console, release, token(trial, place, "stranger"))
         with confined(trial, console, release):
             check_hostile(trial, console, names, token(trial, shop, "editor"))
         check_itself(trial, console, good)
+
+
+@contextmanager
+def revoked_meanwhile(trial: Trial, console: Console, release: RedisRelease) -> Iterator[None]:
+    """Somebody watches a release and follows a log, and loses the right to: both streams end when rights are asked for again."""
+    account(trial, release.namespace, "leaver", "view")
+    place, headers = f"/api/v1/namespaces/{release.namespace}", bearer(token(trial, release.namespace, "leaver"))
+    paths = (f"{place}/releases/{release.full_name}/events", f"{place}/pods/{release.pod_names()[0]}/log?follow=true")
+    pod = console.pods()[0]
+    host = f"{pod['status']['podIP']}:{pod['spec']['containers'][0]['ports'][0]['containerPort']}"
+    with ThreadPoolExecutor() as callers:
+        streams = [callers.submit(console.answers, [{"path": path, "headers": headers, "seconds": 90}], host) for path in paths]
+        until("both watch", lambda: "watchers 2\n" in console.answers([{"path": "/metrics", "seconds": 30}], host)[0]["body"], 30)
+        trial.bed.api.delete("rolebindings", release.namespace, "leaver")
+        yield
+        [watched], [followed] = (stream.result() for stream in streams)
+    trial.equal((watched["status"], followed["status"]), (200, 200), f"status of streams that have ended: {watched}, {followed}")
+    trial.check('"status":403' in watched["body"], f"the last event does not say that the right is gone: {watched['body'][-300:]}")
 
 
 def check_refused(trial: Trial, console: Console, requests: list[dict], headers: dict[str, list[tuple[str, str]]]) -> None:
@@ -275,6 +297,12 @@ def check_refused(trial: Trial, console: Console, requests: list[dict], headers:
         if found["status"] not in (0, 400, 401, 431)
     }
     trial.equal(let_in, {}, "bad tokens that were not refused")
+    # The same few sentences whatever the endpoint and the token have nothing of either in them.
+    said = {found["body"] for found in answers if found["status"]}
+    trial.note(f"what is said to them: {sorted(said)}")
+    for body in filter(None, said):
+        trial.equal(sorted(json.loads(body)), ["detail", "status", "title"], f"members of a refusal: {body[:300]}")
+        trial.check(not re.search(r"[\w-]{60}|\d+\.\d+\.\d+\.\d+", body), f"a refusal has a part of a token or an address in it: {body[:300]}")
     told = [found["status"] for (kind, _), found in zip(sent, answers, strict=True) if kind in ("none", "a token revoked", "a token cut off")]
     trial.equal(set(told), {401}, "status without a token, and with one that was good")
     trial.note(f"{len(headers)} kinds of bad tokens were refused at {len(requests)} endpoints")
@@ -345,6 +373,13 @@ def check_hostile(trial: Trial, console: Console, names: dict[str, str], good: s
         f"{release}/value?key={{}}",
         place + "/pods/{}/log",
         place + f"/pods/{names['pod']}/log?container={{}}",
+        place + f"/pods/{names['pod']}/log?since={{}}",
+        place + f"/pods/{names['pod']}/log?lines={{}}",
+        place + f"/pods/{names['pod']}?uid={{}}",
+        place + "/pods/{}?uid=a",
+        f"{release}/keys?limit={{}}",
+        f"{release}/offsets?group={{}}",
+        "/api/v1/post-render/strict?namespace={}",
         place + f"/pods/{names['pod']}/rotated-logs/{{}}",
         place + f"/pods/{names['pod']}/rotated-logs/server/{{}}",
         "/api/v1/releases?namespace={}",
@@ -357,12 +392,12 @@ def check_hostile(trial: Trial, console: Console, names: dict[str, str], good: s
         # As it is where HTTP can say it, and written as it would be in an address.
         quoted = "".join(letter if letter.isalnum() and letter.isascii() else "".join(f"%{byte:02X}" for byte in letter.encode()) for letter in text)
         for template in templates:
-            method = "POST" if re.search("post-render|changes|operations", template) else "GET"
+            method = "POST" if re.search("post-render|changes|operations", template) else "DELETE" if "?uid=" in template else "GET"
             sent.append({"method": method, "path": template.format(quoted), "headers": bearer(good)})
-        edited = json.dumps({"old": "", "new": text})
+        sent.append({"path": f"{place}/pods/{names['pod']}/log", "headers": [*bearer(good), ("Last-Event-ID", text)]})
         headers = [*bearer(good), ("Content-Type", "application/json")]
-        sent.append({"method": "POST", "path": "/api/v1/charts/redis/changes", "headers": headers, "body": edited})
-        sent.append({"method": "POST", "path": "/api/v1/charts/redis/changes", "headers": headers, "body": text})
+        for edited in (json.dumps({"old": "", "new": text}), json.dumps({"old": text, "new": ""}), text):
+            sent.append({"method": "POST", "path": "/api/v1/charts/redis/changes", "headers": headers, "body": edited})
         for end, asked in (("operations/bring_about", {"act": "Start", "values": {text: text}}), ("restart", {"workloads": [text]})):
             sent.append({"method": "POST", "path": f"{release}/{end}", "headers": headers, "body": json.dumps(asked)})
         sent.append({"method": "POST", "path": "/api/v1/post-render/strict", "headers": bearer(good), "body": text})
@@ -452,6 +487,25 @@ def signal_console(console: Console, number: int) -> list[bool]:
     return [process.signal(number) for process in servers_of(console)]
 
 
+def check_hostile_transfers(trial: Trial, console: Console, source: Release, target: Release) -> None:
+    """Of hostile texts in the fields of a transfer, only plain names would reach a Job. A reader asks, for whom none is made."""
+    account(trial, source.namespace, "reader", "view")
+    headers = [*bearer(token(trial, source.namespace, "reader")), ("Content-Type", "application/json")]
+    path = f"/api/v1/namespaces/{source.namespace}/releases/{source.full_name}/operations/transfer_topic"
+    good = {"topic": TOPIC, "target": {"release": target.name}}
+    cases = [("", good)]
+    for text in HOSTILE:
+        changes = [{"topic": text}, {"source": {"groups": [text]}}, {"afterwards": text}, {"messages": {"retry": text}}, {"drainMinutes": text}]
+        changes += [{"target": {**good["target"], **own}} for own in ({"release": text}, {"namespace": text}, {"cluster": text}, {"groups": [text]})]
+        cases += [(text, good | change) for change in changes]
+    sent = [{"method": "POST", "path": path, "headers": headers, "body": json.dumps({"act": "Start", "values": values})} for _, values in cases]
+    statuses = [got["status"] for got in console.answers(sent)]
+    trial.equal((statuses[0], set(statuses)), (403, {400, 403}), "status of a good transfer, and of all")
+    passed = [values for (text, values), status in zip(cases, statuses, strict=True) if status == 403 and not re.fullmatch(PLAIN_NAME, text)]
+    trial.equal(passed, [], "hostile values that would have reached a Job")
+    trial.figure("hostile transfers", len(cases) - 1)
+
+
 @scenario("console-transfer", product="rocketmq")
 def page_transfer(trial: Trial) -> None:
     """In Chromium: a topic of RocketMQ 5.5.0 moves by its form, under load: planned, taken back half way, then done.
@@ -462,6 +516,7 @@ def page_transfer(trial: Trial) -> None:
     with both(trial, "5.5.0") as (source, target, _):
         before, empty = kept(source), kept(target)
         console = reached(trial, source.namespace)
+        check_hostile_transfers(trial, console, source, target)
         account(trial, source.namespace, "operator", "edit")
         words = (f"http://{console.host}/", source.full_name, target.name, TOPIC, pictures)
         with browsing(trial, "console-transfer.mjs", *words) as (browser, tell):
@@ -499,7 +554,7 @@ class OfferedCluster(RedisRelease):
 
 @scenario("console-failures", needs_power=True, alone=True)
 def page_failures(trial: Trial) -> None:
-    """In Chromium: API server and console fall silent, the journal is torn and deleted, a release goes: the page says so, and what it knew."""
+    """In Chromium: API server and console fall silent, a Job is stopped and deleted, the journal is torn, a release goes: the page says so."""
     pictures = screenshots("failures")
     with trial.bed.namespace("accept-console-failures") as namespace:
         release = RedisRelease(trial, namespace, "Redis 7.0")
@@ -508,7 +563,11 @@ def page_failures(trial: Trial) -> None:
         account(trial, namespace, "operator", "edit")
         journal = f"{release.full_name}-journal"
         seal = release.journal().get("seal")
+        [pod] = release.pod_names()
         acts = {
+            "hold the pod": lambda: (hold(release, pod, ["midships.test/held"]), tell("go on")),
+            "delete the Job": lambda: output([*trial.bed.kubectl, "delete", "job", f"{release.full_name}-after", "--namespace", namespace]),
+            "let the pod go": lambda: hold(release, pod, []),
             "silence the API server": lambda: signal_api_server(trial, signal.SIGSTOP),
             "let the API server speak": lambda: signal_api_server(trial, signal.SIGCONT),
             "silence the console": lambda: signal_console(console, signal.SIGSTOP),
@@ -526,6 +585,7 @@ def page_failures(trial: Trial) -> None:
                     acts.get(line.strip(), lambda: None)()
             finally:
                 signal_api_server(trial, signal.SIGCONT)
+                hold(release, pod, [])
         trial.note(f"screenshots: {pictures}")
 
 
@@ -558,6 +618,12 @@ def signal_api_server(trial: Trial, number: int) -> None:
     pids = output(["pgrep", "--exact", "kube-apiserver"]).split()
     trial.equal(len(pids), 1, "API servers on this machine")
     os.kill(int(pids[0]), number)
+
+
+def hold(release: RedisRelease, pod: str, finalizers: list[str]) -> None:
+    """Sets the finalizers of a pod: with one it never goes, so that an operation that renews it stays at that step."""
+    change = json.dumps({"metadata": {"finalizers": finalizers}})
+    output([*release.bed.kubectl, "patch", "pod", pod, "--namespace", release.namespace, "--type", "merge", "--patch", change])
 
 
 def seal_journal(release: RedisRelease, seal: str | None) -> None:
@@ -601,8 +667,9 @@ def page(trial: Trial) -> None:
         publish(trial, OFFERING)
         release = OfferedCluster(trial, namespace, "Redis 7.0", values={"shards": {"replicasPerShard": 0}})
         release.install()
+        first = release.pod_names()
         # Only the server that has the slot takes it; the others say where that is.
-        said = [release.cli(pod, "SET", "cart:{1}", "three apples").strip() for pod in release.pod_names()]
+        said = [release.cli(pod, "SET", "cart:{1}", "three apples").strip() for pod in first]
         trial.equal(said.count("OK"), 1, f"servers that took the key ({said})")
         trial.bed.api.create("configmaps", namespace, {"metadata": {"name": "offerings"}, "data": {"offering.yaml": json.dumps(OFFERING)}})
         console = encrypted(trial, namespace, Path(directory, "authority"), offerings="offerings")
@@ -615,7 +682,14 @@ def page(trial: Trial) -> None:
             for line in browser.stdout or ():
                 said = line.strip()
                 trial.note(said)
+                if said == "seen: operation":
+                    for pod in first:
+                        release.cli(pod, "CLIENT", "UNPAUSE")
                 if said == "watching":
+                    # Slots with keys cannot leave a server that takes no writes: the operation is there to be seen until they may.
+                    for pod in first:
+                        release.run(pod, f"seq -f 'SET filler:%g a' 300 | ({ASK})")
+                        release.cli(pod, "CLIENT", "PAUSE", 300_000, "WRITE")
                     growth = release.begin("upgrade", {"shards": {"count": 4}})
                     # Helm may need long until the Job begins.
                     patient = ["--wait-seconds", 90]
@@ -633,4 +707,11 @@ def page(trial: Trial) -> None:
         # What is going on is told first, and then what became of it.
         trial.check(re.search(r"\d of \d+ .*Done, \d+ steps", followed, re.S), f"`midships-hook watch` told of no operation: {followed}")
         trial.note(f"midships-hook watch told {len(followed.splitlines())} lines, the last one: {followed.splitlines()[-1]}")
+        for words, expected in (
+            (["releases"], rf"{release.name} +{CLUSTER} +Serving +4/4"),
+            (["operations"], r"rebalance_slots.* Done"),
+            (["topology", release.name], r"4 masters and 0 replicas; 16384 of 16384 slots"),
+        ):
+            told = output(trial.bed.net(program("midships-hook"), *words, "--namespace", namespace))
+            trial.check(re.search(expected, told), f"`midships-hook {words[0]}` does not tell `{expected}`: {told}")
         trial.note(f"screenshots: {pictures}")

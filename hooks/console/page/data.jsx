@@ -113,8 +113,8 @@ export function Data({ release, place, view }) {
 }
 
 function Told({ path, onChoose }) {
-  const { answer, problem } = useRenewed(path, 10000);
-  return <><Wrong problem={problem} />{answer ? <Answer answer={answer} onChoose={onChoose} /> : !problem && <LinearProgress aria-label={path} />}</>;
+  const { answer, seen, problem } = useRenewed(path, 10000);
+  return <><Wrong problem={problem} seen={seen} />{answer ? <Answer answer={answer} onChoose={onChoose} /> : !problem && <LinearProgress aria-label={path} />}</>;
 }
 
 /** Groups, and where the one that is chosen is in each queue. */
@@ -130,10 +130,10 @@ function Groups({ place }) {
 }
 
 function Servers({ release, path }) {
-  const { answer, problem } = useRenewed(path, 5000);
+  const { answer, seen, problem } = useRenewed(path, 5000);
   return (
     <>
-      <Wrong problem={problem} />
+      <Wrong problem={problem} seen={seen} />
       {!answer && !problem && <LinearProgress aria-label={path} />}
       {answer && <><Drawing answer={answer} pods={release.pods} /><Rates answer={answer} /><Answer answer={answer} /></>}
     </>

@@ -8,10 +8,10 @@ import { Language, useWords } from "./words.js";
 export function Events({ place }) {
   const word = useWords();
   const language = useContext(Language);
-  const { answer, problem } = useWatched(`${place}/kubernetes-events`);
+  const { answer, seen, problem } = useWatched(`${place}/kubernetes-events`);
   return (
     <>
-      <Wrong problem={problem} />
+      <Wrong problem={problem} seen={seen} />
       {!answer && !problem && <LinearProgress aria-label={word("events")} />}
       {answer && (
         <Rows label={word("events")} rows={answer.map((event, index) => ({ ...event, index }))} keyOf={(event) => event.index} columns={[

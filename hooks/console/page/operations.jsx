@@ -3,7 +3,7 @@ import { useContext } from "react";
 import { Alert, Box, LinearProgress, Paper, Typography } from "@mui/material";
 import { Rows, when } from "./parts.jsx";
 import { Starting } from "./starting.jsx";
-import { Language, useWords } from "./words.js";
+import { Language, useStates, useWords } from "./words.js";
 
 /** How far each state of a step is; any other is shown as it is told. */
 const marks = { holds: "✓", begun: "▶", failed: "✗", "not begun": "○" };
@@ -24,16 +24,26 @@ function Obstacle({ problem }) {
   return problem ? <Alert severity="error" sx={{ my: 2 }}>{problem.object}: {problem.why}<br />{problem.remedy}</Alert> : null;
 }
 
+/** Whether it is known that no Job works on what a journal has open: it has failed, or somebody has stopped or deleted it. */
+function isLeft({ jobs, transfers, fullName }, journal) {
+  const isOfTransfers = ({ name }) => Boolean(transfers) && name === `${fullName}-transfer`;
+  const works = (job) => job.state === "Running" && !job.name.endsWith("-plan") && isOfTransfers(job) === (journal === transfers);
+  return Boolean(jobs) && !jobs.some(works);
+}
+
 /** What runs or has been left open. */
-function Open({ open }) {
+function Open({ open, isUnattended }) {
   const word = useWords();
+  const state = useStates();
+  const language = useContext(Language);
   return (
     <Paper variant="outlined" sx={{ p: 2, mb: 3 }}>
-      <Typography variant="subtitle1" component="h3">{open.operation} ({open.phase}), {word(open.isReversible ? "reversible" : "forwardOnly")}</Typography>
-      {open.last && <Progress last={open.last} />}
+      <Typography variant="subtitle1" component="h3">{open.operation} ({state(open.phase)}), {word(open.isReversible ? "reversible" : "forwardOnly")}</Typography>
+      {isUnattended && <Alert severity="warning" sx={{ my: 2 }}>{word("left")} {when(open.last?.seen ?? open.made, language)}</Alert>}
+      {!isUnattended && open.last && <Progress last={open.last} />}
       <Obstacle problem={open.problem} />
       <Box component="ol" sx={{ listStyle: "none", p: 0, m: 0 }}>
-        {open.steps.map((step) => <li key={step.name}><span aria-hidden="true">{marks[step.state] ?? "·"}</span> {step.name}: {step.state}</li>)}
+        {open.steps.map((step) => <li key={step.name}><span aria-hidden="true">{marks[step.state] ?? "·"}</span> {step.name}: {state(step.state)}</li>)}
       </Box>
     </Paper>
   );
@@ -41,23 +51,24 @@ function Open({ open }) {
 
 export function Operations({ release, place }) {
   const word = useWords();
+  const state = useStates();
   const language = useContext(Language);
   // Topics that were moved because a person asked for it have a journal of their own.
   const journals = [release.operations, release.transfers].filter(Boolean);
-  const open = journals.map((journal) => journal.open).filter(Boolean);
+  const open = journals.filter((journal) => journal.open);
   const finished = journals.flatMap((journal) => journal.finished).sort((one, other) => other.ended.localeCompare(one.ended));
   return (
     <>
       {journals.filter((journal) => journal.unreadable).map(({ unreadable }) => <Alert key={unreadable} severity="error">{unreadable}</Alert>)}
       <Typography variant="h6" component="h2">{word("open")}</Typography>
-      {open.map((one) => <Open key={one.operation} open={one} />)}
+      {open.map((journal) => <Open key={journal.open.operation} open={journal.open} isUnattended={isLeft(release, journal)} />)}
       {open.length === 0 && <Typography color="text.secondary" sx={{ mb: 3 }}>{word("noneOpen")}</Typography>}
       <Typography variant="h6" component="h2">{word("finished")}</Typography>
       <Rows label={word("finished")} rows={finished} keyOf={(past) => past.made + past.operation} columns={[
-        [word("operations"), (past) => `${past.operation} (${past.phase})`],
-        [word("state"), (past) => past.ending],
+        [word("operations"), (past) => `${past.operation} (${state(past.phase)})`],
+        [word("state"), (past) => state(past.ending)],
         [word("asOf"), (past) => when(past.ended, language)],
-        ["s", (past) => Math.round((new Date(past.ended) - new Date(past.made)) / 1000)],
+        [word("seconds"), (past) => Math.round((new Date(past.ended) - new Date(past.made)) / 1000)],
         [word("problems"), (past) => past.problem && `${past.problem.object}: ${past.problem.why}`],
       ]} />
       <Starting release={release} place={place} />

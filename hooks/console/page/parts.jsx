@@ -1,7 +1,7 @@
 // Parts that several views have: tables, states, what went wrong.
-import { useState } from "react";
+import { useContext, useState } from "react";
 import { Alert, Button, Chip, Dialog, DialogActions, DialogContent, DialogContentText, DialogTitle, Paper, Table, TableBody, TableCell, TableContainer, TableHead, TableRow, Typography } from "@mui/material";
-import { useWords } from "./words.js";
+import { Language, useWords } from "./words.js";
 
 const colours = { Serving: "success", Operating: "primary", Degraded: "warning", Failed: "error", Unknown: "default" };
 
@@ -48,9 +48,16 @@ export function Missing({ unknown }) {
   );
 }
 
-export function Wrong({ problem }) {
+/** What went wrong, and how old that is which is still shown. */
+export function Wrong({ problem, seen }) {
   const word = useWords();
-  return problem ? <Alert severity="error" sx={{ my: 2 }}>{problem.message || word("unreached")}</Alert> : null;
+  const language = useContext(Language);
+  return problem ? (
+    <Alert severity="error" sx={{ my: 2 }}>
+      {problem.message || word("unreached")}
+      {seen && <div>{word("lastKnown")} {when(seen, language)}</div>}
+    </Alert>
+  ) : null;
 }
 
 export function when(instant, language) {

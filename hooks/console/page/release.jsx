@@ -1,6 +1,6 @@
 // One release, as it changes: its pods on their nodes, its operations, and what else can be asked.
 import { useContext, useState } from "react";
-import { Box, Card, CardContent, Chip, Link, Tab, Tabs, Typography } from "@mui/material";
+import { Box, Button, Card, CardContent, Chip, Link, Tab, Tabs, Typography } from "@mui/material";
 import { ask, order } from "./api.js";
 import { Data } from "./data.jsx";
 import { Events } from "./events.jsx";
@@ -9,7 +9,7 @@ import { Operations } from "./operations.jsx";
 import { Missing, Rows, Sure, Wrong, when } from "./parts.jsx";
 import { Settings } from "./settings.jsx";
 import { useWatched } from "./watched.js";
-import { Language, useWords } from "./words.js";
+import { Language, useStates, useWords } from "./words.js";
 
 /** Pods by the nodes that they run on: what is lost with a node is seen at once. */
 function Nodes({ pods, onRestart }) {
@@ -38,29 +38,54 @@ function Nodes({ pods, onRestart }) {
   );
 }
 
-function Overview({ release, place }) {
+/** A table under its title, where it has rows. */
+function Section({ title, rows, columns }) {
+  return rows?.length > 0 && (
+    <>
+      <Typography variant="h6" component="h2" sx={{ mt: 3 }}>{title}</Typography>
+      <Rows label={title} rows={rows} keyOf={(row) => row.name} columns={columns} />
+    </>
+  );
+}
+
+function Overview({ release, place, onView }) {
   const word = useWords();
+  const state = useStates();
+  const language = useContext(Language);
   const [problem, setProblem] = useState();
   const asked = (answer) => answer.then(() => setProblem(undefined), setProblem);
   const restart = ({ name, uid }) => asked(ask(`namespaces/${release.namespace}/pods/${name}?${new URLSearchParams({ uid })}`, { method: "DELETE" }));
+  const renewal = ({ name }) => (
+    <Sure size="small" label={`${word("restartWorkload")} ${name}`} aria-label={`${word("restartWorkload")} ${name}`} what={word("restartAllHelp")}
+      onSure={() => asked(order(`${place}/restart`, { workloads: [name] }))} sx={{ minWidth: 0 }}>⟳</Sure>
+  );
   return (
     <>
       <Wrong problem={problem} />
       {release.pods && <Nodes pods={release.pods} onRestart={restart} />}
-      {release.operations && (
-        <Sure variant="outlined" label={word("restartAll")} what={word("restartAllHelp")} onSure={() => asked(order(`${place}/restart`, {}))} />
-      )}
-      {release.volumes?.length > 0 && (
-        <>
-          <Typography variant="h6" component="h2" sx={{ mt: 3 }}>{word("volumes")}</Typography>
-          <Rows label={word("volumes")} rows={release.volumes} keyOf={(volume) => volume.name} columns={[
-            [word("name"), (volume) => volume.name],
-            [word("state"), (volume) => volume.phase],
-            [word("size"), ({ size, wanted }) => (size === wanted ? size : `${size ?? "?"} → ${wanted}`)],
-            [word("storageClass"), (volume) => volume.storageClass],
-          ]} />
-        </>
-      )}
+      <Box sx={{ display: "flex", flexWrap: "wrap", gap: 1 }}>
+        {release.operations && (
+          <Sure variant="outlined" label={word("restartAll")} what={word("restartAllHelp")} onSure={() => asked(order(`${place}/restart`, {}))} />
+        )}
+        <Button variant="outlined" onClick={() => onView("settings")}>{word("scale")}</Button>
+      </Box>
+      <Section title={word("workloads")} rows={release.workloads} columns={[
+        [word("name"), (workload) => workload.name],
+        [word("kind"), (workload) => workload.kind],
+        [word("pods"), ({ pods }) => `${pods.ready}/${pods.wanted}`],
+        ...(release.operations ? [[word("restartPod"), renewal]] : []),
+      ]} />
+      <Section title={word("jobs")} rows={release.jobs} columns={[
+        [word("name"), (job) => job.name],
+        [word("state"), (job) => state(job.state)],
+        [word("started"), (job) => when(job.started, language)],
+      ]} />
+      <Section title={word("volumes")} rows={release.volumes} columns={[
+        [word("name"), (volume) => volume.name],
+        [word("state"), (volume) => volume.phase],
+        [word("size"), ({ size, wanted }) => (size === wanted ? size : `${size ?? "?"} → ${wanted}`)],
+        [word("storageClass"), (volume) => volume.storageClass],
+      ]} />
     </>
   );
 }
@@ -93,14 +118,14 @@ export function Release({ namespace, fullName }) {
           {release.comingRevision && `, ${word("coming")} ${release.comingRevision}`} · {word("asOf")} {when(seen, language)}
         </Typography>
       )}
-      <Wrong problem={problem} />
+      <Wrong problem={problem} seen={seen} />
       <Missing unknown={release?.unknown} />
       {release && (
         <>
           <Tabs value={view} onChange={(_, next) => setView(next)} variant="scrollable" allowScrollButtonsMobile sx={{ mb: 2 }}>
             {Object.keys(views).map((name) => <Tab key={name} value={name} label={word(name)} />)}
           </Tabs>
-          <View key={view} release={release} view={view} place={`namespaces/${namespace}/releases/${fullName}`} />
+          <View key={view} release={release} view={view} onView={setView} place={`namespaces/${namespace}/releases/${fullName}`} />
         </>
       )}
     </>

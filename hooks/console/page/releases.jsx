@@ -16,7 +16,7 @@ export function useRenewed(path, every) {
     let timer;
     const renew = async () => {
       try {
-        setFound({ answer: await ask(path, { signal: ending.signal }) });
+        setFound({ answer: await ask(path, { signal: ending.signal }), seen: new Date().toISOString() });
       } catch (problem) {
         if (ending.signal.aborted) {
           return;
@@ -38,7 +38,7 @@ export function useRenewed(path, every) {
 
 export function Releases() {
   const word = useWords();
-  const { answer, problem } = useRenewed("releases", RENEWED_EVERY);
+  const { answer, seen, problem } = useRenewed("releases", RENEWED_EVERY);
   const [search, setSearch] = useState("");
   const [page, setPage] = useState(0);
   const wanted = search.toLowerCase().split(" ").filter(Boolean);
@@ -52,7 +52,7 @@ export function Releases() {
         <Typography variant="h5" component="h1" sx={{ flexGrow: 1 }}>{word("releases")}</Typography>
         <TextField type="search" size="small" label={word("search")} value={search} onChange={(event) => setSearch(event.target.value)} />
       </Box>
-      <Wrong problem={problem} />
+      <Wrong problem={problem} seen={seen} />
       <Missing unknown={answer?.unknown} />
       {answer && (
         <Rows

@@ -1,11 +1,11 @@
 // The values of a release in its form, with what a change of them will do before anybody does it.
 import { useContext, useEffect, useMemo, useState } from "react";
-import { Alert, Box, Button, Chip, LinearProgress, Paper, Typography } from "@mui/material";
+import { Alert, Box, Button, Chip, LinearProgress, Paper, Portal, Typography } from "@mui/material";
 import yaml from "js-yaml";
 import { preview, save } from "./api.js";
 import { RjsfPage, useForm } from "./form.jsx";
 import { Wrong } from "./parts.jsx";
-import { Language, useWords } from "./words.js";
+import { Language, useStates, useWords } from "./words.js";
 
 const colours = { refused: "error", online: "success", restart: "warning", rollout: "warning", operation: "primary", nothing: "default" };
 /** So long after the last letter it is asked what a change takes. */
@@ -39,6 +39,31 @@ function within(values, schema) {
   return Object.fromEntries(entries);
 }
 
+/** What a change takes, in a word. */
+function Taken({ change }) {
+  const state = useStates();
+  return <Chip size="small" color={colours[change.effect]} label={change.operation ?? state(change.effect)} />;
+}
+
+/** The field of the form that has a value: its own, or that of the mapping or list which it is in. */
+function fieldOf(path) {
+  const parts = `root.${path}`.split(/[.[]/);
+  const ways = parts.map((_, left) => parts.slice(0, parts.length - left).join("."));
+  return ways.map((way) => document.querySelector(`[data-path="${CSS.escape(way)}"]`)).find(Boolean);
+}
+
+/** The same beside each field that was changed, with the value that it had. */
+function BesideFields({ changes }) {
+  const word = useWords();
+  return changes.map((change) => (
+    <Portal key={change.path} container={() => fieldOf(change.path)}>
+      <Typography variant="body2" component="div" sx={{ mt: 1, overflowWrap: "anywhere" }}>
+        <Taken change={change} /> {word("was")} {JSON.stringify(change.old)}
+      </Typography>
+    </Portal>
+  ));
+}
+
 function Effect({ answer }) {
   const word = useWords();
   const language = useContext(Language);
@@ -53,10 +78,11 @@ function Effect({ answer }) {
     <>
       {changes.map((change) => (
         <Box key={change.path} sx={{ my: 1 }}>
-          <Chip size="small" color={colours[change.effect]} label={change.operation ?? change.effect} /> <code>{change.path}</code>: {JSON.stringify(change.old)} → {JSON.stringify(change.new)}
+          <Taken change={change} /> <code>{change.path}</code>: {JSON.stringify(change.old)} → {JSON.stringify(change.new)}
           <Typography variant="body2" color="text.secondary">{language === "en" ? change.text : change.textZh}</Typography>
         </Box>
       ))}
+      <BesideFields changes={changes} />
       {operations.length > 0 && <Typography variant="body2">{word("operationsRun")}: {operations.join(", ")}</Typography>}
     </>
   );

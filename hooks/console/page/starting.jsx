@@ -86,11 +86,11 @@ function Offer({ offer, open, place }) {
 
 export function Starting({ release, place }) {
   const word = useWords();
-  const { answer, problem } = useRenewed(`${place}/operations`, RENEWED_EVERY);
+  const { answer, seen, problem } = useRenewed(`${place}/operations`, RENEWED_EVERY);
   return (
     <>
       <Typography variant="h6" component="h2" sx={{ mt: 3 }}>{word("startable")}</Typography>
-      <Wrong problem={problem} />
+      <Wrong problem={problem} seen={seen} />
       {answer?.map((offer) => <Offer key={offer.operation} offer={offer} open={release.transfers?.open} place={place} />)}
     </>
   );

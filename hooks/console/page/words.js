@@ -25,6 +25,7 @@ const words = {
   none: ["None that you may see.", "没有您可以查看的内容。"],
   missing: ["Not everything could be looked at", "部分内容无法查看"],
   unreached: ["The server cannot be reached. What is shown may be older.", "无法连接服务器，显示的内容可能已过时。"],
+  lastKnown: ["What is shown is as of", "显示的内容截至"],
   asOf: ["as of", "截至"],
   overview: ["Overview", "概览"],
   operations: ["Operations", "操作"],
@@ -39,6 +40,18 @@ const words = {
   notScheduled: ["On no node yet", "尚未调度"],
   state: ["State", "状态"],
   restarts: ["Restarts", "重启次数"],
+  workloads: ["Workloads", "工作负载"],
+  kind: ["Kind", "类型"],
+  jobs: ["Jobs", "Job"],
+  started: ["Started", "启动时间"],
+  scale: ["Scale or change", "扩缩容或更改"],
+  restartWorkload: ["Restart the pods of", "重启 Pod："],
+  seconds: ["Seconds", "耗时（秒）"],
+  was: ["was", "原值"],
+  left: [
+    "No Job works on this plan: it has failed, or was stopped or deleted. Start it again below, or run the upgrade again. Last heard of:",
+    "没有 Job 在执行此计划：它已失败、被停止或被删除。请在下方再次启动，或再次执行升级。最后更新时间：",
+  ],
   volumes: ["Volumes", "卷"],
   size: ["Size", "容量"],
   storageClass: ["Storage class", "存储类"],
@@ -133,10 +146,24 @@ export const fields = {
   unlinkedSeconds: "断开时长（秒）", updated: "更新时间", uptimeSeconds: "运行时长（秒）", usedMemoryBytes: "已用内存（字节）", version: "版本", writeQueues: "写队列数",
 };
 
+/** States of steps, plans and Jobs, and what changes take, in Chinese; in English the server's own words say it. */
+const states = {
+  "not begun": "未开始", begun: "进行中", holds: "已完成", failed: "失败", "taken back": "已撤回", "being taken back": "正在撤回", "to be taken back": "待撤回",
+  "taken back or not begun": "已撤回或未开始", "could not be taken back": "无法撤回", before: "应用前", after: "应用后", Done: "完成", Unwound: "已回退",
+  Superseded: "已被取代", Running: "运行中", Complete: "已完成", Failed: "失败", refused: "拒绝", online: "在线生效", restart: "重启", rollout: "滚动更新",
+  operation: "操作", nothing: "无影响",
+};
+
 export const Language = createContext("en");
 
 /** The words of the page in the language that is chosen. */
 export function useWords() {
   const index = useContext(Language) === "en" ? 0 : 1;
   return (key) => words[key]?.[index] ?? key;
+}
+
+/** A state that the server tells, in the language that is chosen. */
+export function useStates() {
+  const isEnglish = useContext(Language) === "en";
+  return (state) => (isEnglish ? state : states[state] ?? state);
 }
