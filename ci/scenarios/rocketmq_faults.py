@@ -121,8 +121,19 @@ def node_drain(trial: Trial) -> None:
 @scenario("rocketmq-broker-killed", needs_power=True)
 def broker_killed(trial: Trial) -> None:
     """5.5.0, nothing waits for disk or replica: each master is killed with -9 in turn under load; what was acknowledged stays."""
+    check_killed(trial, {"replicasPerGroup": 0})
+
+
+@scenario("rocketmq-broker-killed-synchronous", needs_power=True)
+def synchronous_broker_killed(trial: Trial) -> None:
+    """5.5.0: the same where sends wait for the disk and for a replica."""
+    check_killed(trial, {"flush": "Synchronous", "replication": "Synchronous"})
+
+
+def check_killed(trial: Trial, brokers: dict) -> None:
+    """Kills the masters of two groups, one after the other."""
     with trial.bed.namespace("accept-broker-killed") as namespace:
-        release = Release(trial, namespace, "5.5.0", values={"brokers": {"replicasPerGroup": 0}})
+        release = Release(trial, namespace, "5.5.0", values={"brokers": brokers})
         release.install()
         load = Load(release, watched=1)
         for group in range(2):

@@ -35,6 +35,13 @@ def add_groups_of_four(trial: Trial) -> None:
     check_added(trial, "4.9.7", ordered, f" --order {','.join(sorted(ordered))}")
 
 
+@scenario("rocketmq-add-groups-4-5-0")
+def add_groups_of_the_oldest(trial: Trial) -> None:
+    """4.5.0: the same."""
+    ordered = {f"more-{number:03}" for number in range(0, MORE_TOPICS, 5)}
+    check_added(trial, "4.5.0", ordered, f" --order {','.join(sorted(ordered))}")
+
+
 def check_added(trial: Trial, version: str, ordered: set[str], order: str = "") -> None:
     """Grows a release of one group to three under load, with ordered topics among others."""
     with trial.bed.namespace(f"accept-add-groups-{version.replace('.', '-')}") as namespace:
@@ -121,8 +128,25 @@ def asked(release: Release, number: int, code: int) -> dict:
 @scenario("rocketmq-remove-groups")
 def remove_groups(trial: Trial) -> None:
     """5.4.0: 3 to 2 groups under load: nothing that was sent to the third is lost, its volume stays, and is used again when told."""
-    with trial.bed.namespace("accept-remove-groups") as namespace:
-        release = Release(trial, namespace, "5.4.0", values={"brokers": THREE})
+    check_removed(trial, "5.4.0")
+
+
+@scenario("rocketmq-remove-groups-4-9-3")
+def remove_groups_of_four(trial: Trial) -> None:
+    """4.9.3: the same."""
+    check_removed(trial, "4.9.3")
+
+
+@scenario("rocketmq-remove-groups-4-5-0")
+def remove_groups_of_the_oldest(trial: Trial) -> None:
+    """4.5.0: the same."""
+    check_removed(trial, "4.5.0")
+
+
+def check_removed(trial: Trial, version: str) -> None:
+    """Takes the third group of a release away under load, and brings it back."""
+    with trial.bed.namespace(f"accept-remove-groups-{version.replace('.', '-')}") as namespace:
+        release = Release(trial, namespace, version, values={"brokers": THREE})
         release.install()
         load = Load(release, watched=1, queues=15)
         before = release.broker_lives()

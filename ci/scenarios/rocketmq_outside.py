@@ -5,9 +5,10 @@ from __future__ import annotations
 import itertools
 import json
 import subprocess
+from ipaddress import ip_address
 from pathlib import Path
 
-from .bed import CI, TESTBED, output
+from .bed import CI, TESTBED, output, program
 from .load import Load
 from .release import ROUTE_REFRESH_SECONDS, Release
 from .rocketmq_proxy import BROKERS, GRPC, change, check_metrics
@@ -133,6 +134,21 @@ def evict_master(release: Release, client: Outside) -> None:
     until("the client outside has sent on", lambda: client.acknowledged() > sent + RATE, 60)
 
 
+def readdress(release: Release, service: str, address: object) -> str:
+    """Gives a Service another address, as a load balancer may; returns it."""
+    change = json.dumps({"status": {"loadBalancer": {"ingress": [{"ip": str(address)}]}}})
+    words = ["patch", "service", service, "--namespace", release.namespace, "--subresource", "status", "--type", "merge", "--patch", change]
+    output([*release.bed.kubectl, *words])
+    return str(address)
+
+
+def offsets_at(release: Release, topic: str, group: int) -> int:
+    """How many messages of a topic a group of brokers has got."""
+    ask = [program("midships-hook"), "rocketmq", "offsets", "--name-servers", release.name_server(0), "--output", "json"]
+    queues = json.loads(output(release.bed.net(*ask, "--group", f"{topic}-a", "--topic", topic)))["queues"]
+    return sum(queue["brokerOffset"] for queue in queues if queue["broker"].endswith(f"-broker-{group}"))
+
+
 def check_followed(release: Release) -> None:
     """Checks that replicas follow: each has all that its master has when nobody sends any more."""
     replicas = [broker for broker in cluster(release) if broker["id"] > 0]
@@ -146,7 +162,7 @@ def check_followed(release: Release) -> None:
 
 @scenario("rocketmq-brokers-outside", needs_power=True)
 def brokers_outside(trial: Trial) -> None:
-    """5.5.0: brokers get balanced addresses under load without a restart; a client outside goes on when a master is evicted."""
+    """5.5.0: brokers get balanced addresses under load without a restart; a client outside follows a master to another address."""
     with trial.bed.namespace("accept-brokers-outside") as namespace:
         release = Release(trial, namespace, "5.5.0")
         release.install()
@@ -160,8 +176,13 @@ def brokers_outside(trial: Trial) -> None:
         }
         known = f"{addresses[f'{release.full_name}-name-server']}:{NAME_SERVERS}"
         client = Outside(release, "balanced-brokers", "--name-servers", known, broker_hosts(release, addresses))
+        master = f"{release.full_name}-broker-0-master"
+        addresses[master] = readdress(release, f"{master}{SUFFIX}", max(map(ip_address, addresses.values())) + 1)
+        client.know(broker_hosts(release, addresses))
         trial.equal(release.broker_lives(), lives, "uid and restarts of each broker")
         evict_master(release, client)
+        first = offsets_at(release, client.topic, 0)
+        until("the client outside sends to the new address", lambda: offsets_at(release, client.topic, 0) > first, 90)
         client.finish()
         release.succeed("upgrade", {"outside": {"loadBalancers": False}})
         trial.equal(reached_servers(release), [], "Services for clients outside when they are closed")

@@ -165,6 +165,12 @@ def transfer_of_four(trial: Trial) -> None:
     check_transfer(trial, "4.5.0", 1)
 
 
+@scenario("rocketmq-transfer-4-9-7")
+def transfer_of_the_last_four(trial: Trial) -> None:
+    """4.9.7: the same to another namespace."""
+    check_transfer(trial, "4.9.7", 2)
+
+
 def check_transfer(trial: Trial, version: str, namespaces: int) -> None:
     """Moves the topic, and sees that a second run has nothing to do."""
     with both(trial, version, namespaces) as (source, target, load):
