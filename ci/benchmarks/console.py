@@ -8,7 +8,6 @@ import os
 import re
 import shutil
 import socket
-import ssl
 import subprocess
 import sys
 import time
@@ -94,7 +93,7 @@ def run(runs: int) -> None:
             file = Path(directory, "place.json")
             file.touch(mode=0o600)
             file.write_text(json.dumps(asdict(place)), encoding="utf-8")
-            command = bed.net(sys.executable, "-B", Path(__file__).resolve().parents[1] / "bench", "console", str(runs))
+            command = bed.net(sys.executable, "-B", Path(__file__).resolve().parents[1] / "bench", "server", str(runs))
             if subprocess.run(command, env={**os.environ, INSIDE: str(file)}, check=False).returncode != 0:
                 raise Failed("the measurement did not come to its end; the lines above say why")
     finally:
@@ -144,49 +143,42 @@ def asked(place: Place, address: str, seconds: int, *more: str) -> tuple[float, 
     return float(rate[1]), float(slowest[1]) * 1000
 
 
-def touch(place: Place) -> None:
-    """Changes something that everybody who watches the release is told."""
-    address = f"{place.api}/api/v1/namespaces/{place.namespace}/configmaps/{place.release}-after"
-    headers = {"Authorization": f"Bearer {place.token}", "Content-Type": "application/merge-patch+json"}
-    body = json.dumps({"data": {"revision": "1000"}}).encode()
-    request = urllib.request.Request(address, data=body, headers=headers, method="PATCH")
-    with urllib.request.urlopen(request, context=ssl.create_default_context(cafile=place.authorities)):
+def restart(place: Place) -> None:
+    """Starts an operation: the restart of the release's pod."""
+    address = f"http://127.0.0.1:{PORT}/api/v1/namespaces/{place.namespace}/releases/{place.release}/restart"
+    headers = {"Authorization": f"Bearer {place.token}", "Content-Type": "application/json"}
+    with urllib.request.urlopen(urllib.request.Request(address, data=b"{}", headers=headers)):
         pass
 
 
-async def watched(place: Place, server: subprocess.Popen) -> tuple[float, float, float]:
-    """Seconds until all who watch were told of the release, seconds until all were told of a change, and the memory then."""
+async def watched(place: Place, server: subprocess.Popen) -> tuple[list[float], float]:
+    """Seconds from the first to the last who is told of the release, of an operation that runs and of its end; and the memory then."""
     path = f"/api/v1/namespaces/{place.namespace}/releases/{place.release}/events"
     head = f"GET {path} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {place.token}\r\n\r\n".encode()
-    changed = asyncio.Event()
+    marks = (b'"open":null', b'"open":{', b'"open":null')
+    moments: list[list[float]] = [[] for _ in marks]
+    everybody = asyncio.Barrier(WATCHERS + 1)
 
     async def watch() -> None:
         reader, writer = await asyncio.open_connection("127.0.0.1", PORT, limit=2**20)
         writer.write(head)
-        for _ in range(2):
-            while not (line := await reader.readline()).startswith(b"data: "):
+        for mark, told in zip(marks, moments, strict=True):
+            while mark not in (line := await reader.readline()):
                 if not line:
                     raise Failed("a stream of events has ended")
-            told.release()
-            await changed.wait()
+            told.append(time.monotonic())
+            await everybody.wait()
         writer.close()
 
-    async def everybody() -> float:
-        begun = time.monotonic()
-        for _ in range(WATCHERS):
-            await told.acquire()
-        return time.monotonic() - begun
-
-    told = asyncio.Semaphore(0)
-    async with asyncio.timeout(4 * PATIENCE_SECONDS), asyncio.TaskGroup() as group:
+    async with asyncio.timeout(6 * PATIENCE_SECONDS), asyncio.TaskGroup() as group:
         for _ in range(WATCHERS):
             group.create_task(watch())
-        first = await everybody()
-        changed.set()
-        await asyncio.to_thread(touch, place)
-        second = await everybody()
+        await everybody.wait()
+        await asyncio.to_thread(restart, place)
+        await everybody.wait()
         used = megabytes(server)
-    return first, second, used
+        await everybody.wait()
+    return [max(told) - min(told) for told in moments], used
 
 
 def measure(place: Place, seconds: int) -> None:
@@ -212,6 +204,7 @@ def measure(place: Place, seconds: int) -> None:
             rate, slowest = asked(place, address, seconds, *more)
             direct = direct or rate
             print(f"| {title} | {rate:.0f} | {slowest:.0f} ms | {rate / direct:.2f} times |", flush=True)
-        first, second, used = asyncio.run(watched(place, server))
+        (first, running, ended), used = asyncio.run(watched(place, server))
         print(f"\nIt listens {started * 1000:.0f} ms after its start, and has {rest:.0f} MB in use then.")
-        print(f"{WATCHERS:,} callers who watch one release were told of it within {first:.1f} s, of a change within {second:.1f} s; {used:.0f} MB then.")
+        print(f"{WATCHERS:,} callers who watch one release were told of it within {first:.1f} s of each other, of an operation that runs")
+        print(f"within {running:.1f} s, and of its end within {ended:.1f} s; {used:.0f} MB were in use meanwhile.")
