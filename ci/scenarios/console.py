@@ -45,8 +45,8 @@ HOSTILE = (
     *("{{7*7}}", "${7*7}", "<script>alert(1)</script>", "'\"><img src=x onerror=alert(1)>", "javascript:alert(1)", "' OR 1=1 --"),
     *("%", "%zz", "é", "漢字", "\u202e", "🚀", "A", "a" * 254, "a" * 5_000, "-", ".", "-a", "a-", "null", "0x7f", "-1", "1e999"),
 )
-# The letters that RocketMQ allows in names (`Validators` of the product), and the dot of those of Kubernetes.
-PLAIN_NAME = r"[A-Za-z0-9_%|.-]{0,127}"
+# The letters that RocketMQ allows in names (`Validators` of the product) and the dot, as many as the name of a group may have.
+PLAIN_NAME = r"[A-Za-z0-9_%|.-]{0,255}"
 
 
 @dataclass
