@@ -20,6 +20,12 @@ def scale_newer(trial: Trial) -> None:
     scale(trial, "Redis 7.0", 200)
 
 
+@scenario("redis-cluster-scale-7-0-gigabyte")
+def scale_newer_with_more(trial: Trial) -> None:
+    """7.0: the same with 1 GB."""
+    scale(trial, "Redis 7.0", 1_000)
+
+
 @scenario("redis-cluster-scale-5-0-6")
 def scale_older(trial: Trial) -> None:
     """5.0.6: a cluster of three shards gets five and has three again, under load with 1 GB."""
@@ -76,14 +82,39 @@ def node_drain(trial: Trial) -> None:
     with trial.bed.namespace("accept-redis-drain") as namespace:
         release = installed(trial, namespace, "Redis 7.0")
         load = RedisLoad(trial, release.target())
-        for node in sorted({pod["spec"]["nodeName"] for pod in release.pods()}):
-            only = f"--pod-selector=midships/cluster={release.full_name}"
-            trial.bed.testbed("kubectl", "drain", node, only, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=300s")
-            trial.bed.testbed("kubectl", "uncordon", node)
-            until(f"the pods of {node} are back", lambda: len(release.pods()) == 6 and all(map(ready, release.pods())), 180)
-            trial.note(f"{node} was drained")
-            load.go_on()
+        drain_in_turn(release, load)
         load.finish(repeated=0, longest_gap=LONGEST_GAP)
+
+
+def drain_in_turn(release: RedisRelease, load: RedisLoad) -> None:
+    """Drains each node of the release's pods, and waits until they are back and the load has written on."""
+    trial, count = release.trial, len(release.pods())
+    for node in sorted({pod["spec"]["nodeName"] for pod in release.pods()}):
+        only = f"--pod-selector=midships/cluster={release.full_name}"
+        trial.bed.testbed("kubectl", "drain", node, only, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=300s")
+        trial.bed.testbed("kubectl", "uncordon", node)
+        until(f"the pods of {node} are back", lambda: len(release.pods()) == count and all(map(ready, release.pods())), 180)
+        trial.note(f"{node} was drained")
+        load.go_on()
+
+
+@scenario("redis-cluster-installed-again")
+def installed_again(trial: Trial) -> None:
+    """7.0: a cluster that is uninstalled and installed again has all its keys and slots."""
+    with trial.bed.namespace("accept-redis-again") as namespace:
+        release = installed(trial, namespace, "Redis 7.0")
+        check_kept_over_uninstall(release)
+        check_slots(release, 3)
+
+
+def check_kept_over_uninstall(release: RedisRelease) -> None:
+    """Writes keys, uninstalls, installs under the same name, and reads them back with the password of before."""
+    trial = release.trial
+    filling = Filling(trial, release.target(), 20, (100, 16_384))
+    trial.equal(release.helm("uninstall").returncode, 0, "exit code of helm uninstall")
+    until("the servers are gone", lambda: not release.pods(), 180)
+    release.install()
+    filling.check()
 
 
 def installed(trial: Trial, namespace: str, version: str) -> RedisRelease:

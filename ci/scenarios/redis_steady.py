@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import signal
+
+from .kubernetes import lives
+from .redis_cluster import check_kept_over_uninstall, drain_in_turn
 from .redis_cluster_changes import TOLD, check_growth, check_settings, told
+from .redis_cluster_faults import server_of
 from .redis_load import RedisLoad
 from .redis_release import RedisRelease
 from .redis_sentinel import install
-from .trial import Trial, scenario
+from .trial import Trial, scenario, until
 
 MORE_MEMORY = {"server": {"resources": {"limits": {"memory": "288Mi"}}}}
 # The longest time in milliseconds for which no write may be acknowledged where another server takes the place of the master: Sentinels
@@ -34,6 +39,25 @@ def single(trial: Trial) -> None:
             trial.equal(told(release, pod), TOLD, f"settings of {pod} after it was renewed")
 
 
+@scenario("redis-killed-7-0", needs_power=True)
+def killed(trial: Trial) -> None:
+    """7.0 with `flush: Always`: one server is killed with -9 under load, and then brought to 8.0; no acknowledged write is lost."""
+    with trial.bed.namespace("accept-redis-killed") as namespace:
+        release = RedisRelease(trial, namespace, "Redis 7.0", values={"persistence": {"flush": "Always"}})
+        release.install()
+        trial.bed.images("redis:8.0")
+        load = RedisLoad(trial, release.target())
+        load.go_on()
+        [pod], before = release.pod_names(), lives(release.pods())
+        trial.check(server_of(release, pod).signal(signal.SIGKILL), f"the server of {pod} was gone before it was killed")
+        until("the server has started again", lambda: lives(release.pods()) != before, 120)
+        release.await_ready()
+        load.go_on()
+        release.renew("Redis 8.0", {"version": "Redis 8.0"})
+        load.go_on()
+        load.finish(failed=None, has_outages=True)
+
+
 @scenario("redis-sentinel-steady")
 def watched(trial: Trial) -> None:
     """7.0: a set takes settings and larger volumes as it runs; for more memory its servers are renewed in turn, and no write is lost."""
@@ -53,11 +77,42 @@ def watched(trial: Trial) -> None:
 @scenario("redis-sentinel-upgrade")
 def upgrade(trial: Trial) -> None:
     """7.0 to 8.0 under load: replicas first, the master after another one has taken its place, then the Sentinels; no write is lost."""
+    check_upgrade(trial, "Redis 8.0")
+
+
+@scenario("redis-sentinel-to-valkey")
+def to_valkey(trial: Trial) -> None:
+    """Redis 7.0 to Valkey 8.1: the same."""
+    check_upgrade(trial, "Valkey 8.1")
+
+
+def check_upgrade(trial: Trial, version: str) -> None:
+    """Brings a set from Redis 7.0 to a version."""
     with trial.bed.namespace("accept-redis-sentinel-upgrade") as namespace:
         release = install(trial, namespace, "Redis 7.0")
-        trial.bed.images("redis:8.0")
+        trial.bed.images(version.lower().replace(" ", ":"))
         load = RedisLoad(trial, release.target())
-        release.renew("Redis 8.0", {"version": "Redis 8.0"})
+        release.renew(version, {"version": version})
         trial.note(f"the master is {release.await_master()}")
         load.go_on()
         load.finish(failed=None, longest_gap=LONGEST_GAP)
+
+
+@scenario("redis-sentinel-node-drain", needs_power=True, alone=True)
+def node_drain(trial: Trial) -> None:
+    """7.0: each node is drained in turn under load; the master hands over as its pod stops, and no write is lost."""
+    with trial.bed.namespace("accept-redis-sentinel-drain") as namespace:
+        release = install(trial, namespace, "Redis 7.0")
+        load = RedisLoad(trial, release.target())
+        drain_in_turn(release, load)
+        release.await_master()
+        load.finish(failed=None, longest_gap=LONGEST_GAP)
+
+
+@scenario("redis-sentinel-installed-again")
+def installed_again(trial: Trial) -> None:
+    """7.0: a set that is uninstalled and installed again has one master with all its keys."""
+    with trial.bed.namespace("accept-redis-sentinel-again") as namespace:
+        release = install(trial, namespace, "Redis 7.0")
+        check_kept_over_uninstall(release)
+        release.await_master()
