@@ -137,7 +137,9 @@ def asked(place: Place, address: str, seconds: int, *more: str) -> tuple[float, 
     command = ["hey", "-z", f"{seconds}s", "-c", str(CALLERS), "-H", f"Authorization: Bearer {place.token}", *more, address]
     said = output(command)
     statuses = set(re.findall(r"\[(\d+)\]\s+\d+ responses", said))
-    rate, slowest = re.search(r"Requests/sec:\s+([\d.]+)", said), re.search(r"99% in ([\d.]+) secs", said)
+    rate = re.search(r"Requests/sec:\s+([\d.]+)", said)
+    # Of fewer than 100 answers only the slowest is told.
+    slowest = re.search(r"99% in ([\d.]+) secs", said) or re.search(r"Slowest:\s+([\d.]+) secs", said)
     if statuses != {"200"} or not rate or not slowest:
         raise Failed(f"{address}: not every answer was good: {said[-800:]}")
     return float(rate[1]), float(slowest[1]) * 1000
