@@ -11,6 +11,7 @@ use axum::response::{IntoResponse, Response};
 use midships_generate::{Answer, Changes, Finding, Offering};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use tokio::sync::OnceCell;
 
 use crate::problem::{Problem, Result};
 use crate::request::{At, Given, Known, Name};
@@ -32,21 +33,35 @@ pub struct Chart {
     pub files: Vec<String>,
 }
 
-/// The charts of this project, those of offerings, and their files, made when the server starts.
+/// The files that forms are made of, by their names.
+type Files = BTreeMap<String, Bytes>;
+
+/// The charts of this project, those of offerings, and their files.
 #[derive(Clone, Debug)]
 pub struct Catalogue {
+    /// Without the names of their files.
     charts: Vec<Chart>,
-    files: BTreeMap<String, Bytes>,
+    /// Made when the server starts, so that it refuses an offering that cannot be made.
+    files_of_offerings: Files,
+    /// Those and the files of this project's charts. Made when they are first asked for: it takes longer than all the rest of a start.
+    files: OnceCell<Files>,
     offerings: BTreeMap<String, Arc<Offering>>,
 }
 
+/// Of all that is generated, what forms are made of.
+fn of_forms(made: impl IntoIterator<Item = (String, Vec<u8>)>) -> Files {
+    let files = made.into_iter().filter_map(|(path, bytes)| {
+        Some((path.strip_prefix(SCHEMAS)?.to_owned(), Bytes::from(bytes)))
+    });
+    files.collect()
+}
+
 impl Catalogue {
-    /// Makes the charts.
+    /// Lists the charts, and makes those of offerings.
     ///
     /// # Errors
     /// When a template is at fault: a bug.
     pub fn new(offerings: Vec<Offering>) -> Result<Self, midships_generate::Error> {
-        let mut made = midships_generate::outputs()?;
         let models = midships_generate::models();
         let mut charts: Vec<Chart> = models
             .map(|model| Chart {
@@ -56,8 +71,9 @@ impl Catalogue {
                 files: Vec::new(),
             })
             .collect();
+        let mut files_of_offerings = Files::new();
         for offering in &offerings {
-            made.extend(offering.outputs()?);
+            files_of_offerings.extend(of_forms(offering.outputs()?));
             charts.push(Chart {
                 name: offering.name().to_owned(),
                 version: offering.version().to_owned(),
@@ -65,23 +81,31 @@ impl Catalogue {
                 files: Vec::new(),
             });
         }
-        let files = made.into_iter().filter_map(|(path, bytes)| {
-            Some((path.strip_prefix(SCHEMAS)?.to_owned(), Bytes::from(bytes)))
-        });
-        let files: BTreeMap<String, Bytes> = files.collect();
-        for chart in &mut charts {
-            let beginning = format!("{}.", chart.name);
-            let own = files.keys().filter(|name| name.starts_with(&beginning));
-            chart.files = own.cloned().collect();
-        }
         let offerings = offerings
             .into_iter()
             .map(|offering| (offering.name().to_owned(), Arc::new(offering)));
         Ok(Self {
             charts,
-            files,
+            files_of_offerings,
+            files: OnceCell::new(),
             offerings: offerings.collect(),
         })
+    }
+
+    async fn files(&self) -> Result<&Files> {
+        let make = async || {
+            let own = || {
+                midships_generate::outputs()
+                    .map(of_forms)
+                    .map_err(Problem::bug)
+            };
+            let mut files = tokio::task::spawn_blocking(own)
+                .await
+                .map_err(Problem::bug)??;
+            files.extend(self.files_of_offerings.clone());
+            Ok(files)
+        };
+        self.files.get_or_try_init(make).await
     }
 }
 
@@ -142,7 +166,14 @@ impl From<&Finding> for Wrong {
 /// # Errors
 /// When the token is not accepted.
 pub async fn charts(State(shared): State<Shared>, _: Known) -> Result<Json<Vec<Chart>>> {
-    Ok(Json(shared.catalogue().charts.clone()))
+    let files = shared.catalogue().files().await?;
+    let mut charts = shared.catalogue().charts.clone();
+    for chart in &mut charts {
+        let beginning = format!("{}.", chart.name);
+        let own = files.keys().filter(|name| name.starts_with(&beginning));
+        chart.files = own.cloned().collect();
+    }
+    Ok(Json(charts))
 }
 
 /// Hands out a file that forms are made of.
@@ -154,7 +185,7 @@ pub async fn file(
     _: Known,
     At(File { file }): At<File>,
 ) -> Result<Response> {
-    let bytes = shared.catalogue().files.get(&file).cloned();
+    let bytes = shared.catalogue().files().await?.get(&file).cloned();
     let bytes = bytes.ok_or_else(|| {
         Problem::absent("no such file; a chart's `files` name those that there are")
     })?;
