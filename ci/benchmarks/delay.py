@@ -23,7 +23,6 @@ CONFIGURE, VERDICT_UP_TO = 0x302, 0x303
 CONFIGURATION = {1: struct.pack("!BxH", 1, 0), 2: struct.pack("!IB", 0, 1), 4: struct.pack("!I", 4), 5: struct.pack("!I", 4)}
 VERDICT, ACCEPT = 2, struct.pack("!I", 1)
 PACKET_NUMBER = slice(24, 28)  # the first attribute begins with it
-RULE = ["OUTPUT", "-o", "lo", "-j", "NFQUEUE"]
 
 
 def message(kind: int, attributes: dict[int, bytes]) -> bytes:
@@ -47,17 +46,19 @@ def hold(queue: socket.socket, seconds: float) -> None:
 
 
 @contextmanager
-def delayed(milliseconds: float) -> Iterator[None]:
-    """Adds to each round trip on loopback. Only for a network namespace of one's own."""
+def delayed(milliseconds: float, ports: range | None = None) -> Iterator[None]:
+    """Adds to each round trip on loopback, or to those of some ports. Only for a network namespace of one's own."""
+    only = ["-p", "tcp", "-m", "multiport", "--ports", f"{ports[0]}:{ports[-1]}"] if ports else []
+    rule = ["OUTPUT", "-o", "lo", *only, "-j", "NFQUEUE"]
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, NETLINK_NETFILTER) as queue:
         queue.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 8 << 20)
         queue.send(message(CONFIGURE, CONFIGURATION))
         holder = multiprocessing.get_context("fork").Process(target=hold, args=(queue, milliseconds / 2_000), daemon=True)
         holder.start()
-        subprocess.run(["iptables", "-w", "-A", *RULE], check=True)
+        subprocess.run(["iptables", "-w", "-A", *rule], check=True)
         try:
             yield
         finally:
-            subprocess.run(["iptables", "-w", "-D", *RULE], check=True)
+            subprocess.run(["iptables", "-w", "-D", *rule], check=True)
             holder.kill()
             holder.join()

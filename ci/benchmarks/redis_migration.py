@@ -222,13 +222,18 @@ def measure(servers: str, root: Path, ways: list[Program], load: Path | None, da
             print(row(shown), flush=True)
 
 
+def prepared(*names: str) -> tuple[Path, Path]:
+    """Builds some images, the program that moves slots and that of the load; where these two are."""
+    mover = built("--workspace", "--example", "place-slots")
+    built_load = subprocess.run([ROOT / "ci/load-redis/build"], stdout=subprocess.PIPE, text=True, check=True)
+    for name in names:
+        images.built(name)
+    return mover, Path(built_load.stdout.strip(), "load-redis")
+
+
 def run(runs: int) -> None:
     """Prepares all outside, and measures in a network and with processes of its own. Needs root."""
     if given := given_inside():
         inside(runs, *given)
         return
-    mover = built("--workspace", "--example", "place-slots")
-    built_load = subprocess.run([ROOT / "ci/load-redis/build"], stdout=subprocess.PIPE, text=True, check=True)
-    for image in (SERVERS, NEWEST, ATOMIC):
-        images.built(image)
-    measure_apart("redis-migration", runs, mover, Path(built_load.stdout.strip(), "load-redis"))
+    measure_apart("redis-migration", runs, *prepared(SERVERS, NEWEST, ATOMIC))

@@ -17,6 +17,7 @@ use snafu::Snafu;
 use crate::batches::{Batches, Key};
 use crate::connection::{Answer, CallError, Client, Connection, Credentials, Refusal, add};
 use crate::copies;
+use crate::information::Information;
 use crate::nodes::NodeId;
 use crate::request::nodes;
 use crate::slots::{Slot, Slots};
@@ -37,6 +38,9 @@ const UNDER_WAY: usize = 2;
 /// replace what they have written. So it is as long as it can be: less than after which other masters take the source for lost, which is
 /// 15 s unless set.
 const GIVE_UP: u64 = 10_000;
+/// How long a source may take to hear from the target that slots are the target's, and how often it is asked meanwhile.
+const HEARING: Duration = Duration::from_secs(10);
+const HEARING_PAUSE: Duration = Duration::from_millis(1);
 /// How many names of keys an error tells.
 const NAMES_TOLD: usize = 5;
 
@@ -124,6 +128,19 @@ pub enum MoveError {
         /// The first of them.
         names: Vec<String>,
     },
+    /// The target has taken slots, and the source, which must not be told, has not heard of it. It sends clients on for them meanwhile.
+    #[snafu(display(
+        "{from} has not heard from {to} within {} s that this has the slots {slots} now; they must reach each other at the port of their bus",
+        HEARING.as_secs()
+    ))]
+    Unheard {
+        /// The source's address.
+        from: String,
+        /// The target's address.
+        to: String,
+        /// The slots.
+        slots: String,
+    },
 }
 
 /// Moves as many slots of some tasks as the time allows, and leaves none of them half moved unless something fails or it is given up.
@@ -183,10 +200,35 @@ async fn carry_one(
     Ok(moved)
 }
 
-/// Tells another master who has slots now, unless it has heard it. The target has told everybody since version 6.2; whom neither reaches
+/// Whether a server has to hear from the new master of slots that they are this one's, and must not be told so before.
+async fn has_to_hear(server: &mut Connection) -> Result<bool, CallError> {
+    let program = Information::of(&server.text(&["INFO", "server"]).await?);
+    let version = program.text("redis_version");
+    Ok(keeps_marks(
+        version.ok_or_else(|| server.malformed("its version"))?,
+    ))
+}
+
+/// Whether a version keeps its mark on a slot whose master has not claimed it, when the slot becomes its own.
+///
+/// A server that is told of a new master, and then reads a message which that one sent before, marks the slots as unclaimed. When they come
+/// to it, however much later, a message of their source that is still on its way takes them back, and it deletes their keys. Source:
+/// `owner_not_claiming_slot` in `cluster.c`, since 7.0.13; `clusterDelSlot` clears it since 7.2.2.
+fn keeps_marks(version: &str) -> bool {
+    let numbers: Vec<u32> = version
+        .split('.')
+        .map_while(|part| part.parse().ok())
+        .collect();
+    matches!(numbers[..], [7, 0, (13..)] | [7, 2, 0 | 1])
+}
+
+/// Tells another master who has slots now, unless it has heard it or has to. The target has told everybody since version 6.2; whom neither reaches
 /// hears of it as of everything else.
 async fn tell(client: &Client, address: &str, to: &NodeId, slots: &Slots) -> Result<(), CallError> {
     let mut other = client.connect(address).await?;
+    if has_to_hear(&mut other).await? {
+        return Ok(());
+    }
     let nodes = nodes(&mut other).await?;
     let known = nodes.others.get(to).map(|node| node.slots.clone());
     let unheard = slots.without(&known.unwrap_or_default());
@@ -201,6 +243,8 @@ struct Carrier<'a> {
     tally: &'a Tally,
     from: Connection,
     to: Connection,
+    /// Whether the source has to hear from the target that slots are this one's.
+    has_to_hear: bool,
     batches: Batches,
     /// How many slots are opened together, and how many keys they have at most, unless one has more.
     slots: usize,
@@ -209,11 +253,13 @@ struct Carrier<'a> {
 
 impl<'a> Carrier<'a> {
     async fn new(client: &'a Client, task: &'a Task, tally: &'a Tally) -> Result<Self, CallError> {
+        let mut from = client.connect(&task.from.address).await?;
         Ok(Self {
             task,
             credentials: client.credentials.as_ref(),
             tally,
-            from: client.connect(&task.from.address).await?,
+            has_to_hear: has_to_hear(&mut from).await?,
+            from,
             to: client.connect(&task.to.address).await?,
             batches: Batches::default(),
             slots: FIRST_SLOTS,
@@ -294,11 +340,15 @@ impl<'a> Carrier<'a> {
         }
         // The target first: should it fail before another one is told, the source still has the slots.
         self.to.send_all(&closed(slots, to)).await?;
+        // Fewer slots would not be heard of sooner.
+        let took = begun.elapsed();
+        if self.has_to_hear {
+            self.heard(slots).await?;
+        }
         let told = self.from.send(&set(slots, &["NODE", to])).await?;
         if let Some(refusal) = told.into_iter().filter_map(Answer::err).find(is_refused) {
             return Err(self.from.refused(refusal).into());
         }
-        let took = begun.elapsed();
         if took > OPEN {
             self.slots = (self.slots / 2).max(FIRST_SLOTS);
             self.open_keys = (self.open_keys / 2).max(1);
@@ -311,6 +361,29 @@ impl<'a> Carrier<'a> {
         }
         let slots = slots.clone();
         Ok(Moved { slots, keys, bytes })
+    }
+
+    /// Waits until the source has heard that slots are not its own any more.
+    async fn heard(&mut self, slots: &Slots) -> Result<(), MoveError> {
+        let end = Instant::now() + HEARING;
+        while Instant::now() < end {
+            if nodes(&mut self.from)
+                .await?
+                .myself
+                .slots
+                .and(slots)
+                .is_empty()
+            {
+                return Ok(());
+            }
+            tokio::time::sleep(HEARING_PAUSE).await;
+        }
+        UnheardSnafu {
+            from: self.from.address(),
+            to: self.to.address(),
+            slots: slots.to_string(),
+        }
+        .fail()
     }
 
     /// Keys that the source has of each slot, with their sizes.
@@ -546,6 +619,17 @@ pub async fn counts(server: &mut Connection, slots: &Slots) -> Result<Vec<(Slot,
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn marks_are_kept_from_7_0_13_to_7_2_1() {
+        for version in ["7.0.13", "7.0.15", "7.2.0", "7.2.1"] {
+            assert!(keeps_marks(version), "{version}");
+        }
+        // Valkey says 7.2.4.
+        for version in ["5.0.6", "6.2.14", "7.0.12", "7.2.2", "7.2.4", "8.0.2"] {
+            assert!(!keeps_marks(version), "{version}");
+        }
+    }
 
     #[test]
     fn only_the_first_and_the_last_slot_are_told_to_everybody() {

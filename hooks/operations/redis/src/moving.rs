@@ -281,6 +281,15 @@ fn disagreement(landscape: &Landscape<'_>, holders: &[Holder<'_>]) -> Option<Str
         }
         taken = taken.or(holder.has());
     }
+    let believed = landscape
+        .servers()
+        .flat_map(|one| one.nodes.owners().into_values());
+    let unclaimed = believed.collect::<Slots>().without(&landscape.owned());
+    if !unclaimed.is_empty() {
+        return Some(format!(
+            "the slots {unclaimed} are claimed by no master, though servers send clients to one"
+        ));
+    }
     let masters: BTreeMap<&NodeId, &Slots> = holders
         .iter()
         .filter(|holder| !holder.has().is_empty())

@@ -13,11 +13,12 @@ mod recorded;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
+use midships_client_redis::Request;
 use midships_engine::harness::{Counts, Scenario, exercise};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::simulation::{Ground, Obstacle, SimulatedWorld, locked};
-use midships_engine::step::{Direction, Operation, Phase};
+use midships_engine::step::{Direction, Memory, Operation, Phase, Seen, Step, Verdict};
 use midships_model::redis::version::Version;
 use midships_operations_redis::announce_addresses::AnnounceAddresses;
 use midships_operations_redis::change_replicas::ChangeReplicas;
@@ -32,7 +33,7 @@ use midships_operations_redis::restart_servers::RestartServers;
 use midships_operations_redis::rotate_passwords::RotatePasswords;
 use midships_operations_redis::simulation::{Cluster, desired, single, watched, watched_waiting};
 use midships_operations_redis::steps::RedisStep;
-use midships_operations_redis::{Desired, Outside, Shown};
+use midships_operations_redis::{Answer, Desired, Outside, Query, Shown};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -1041,4 +1042,36 @@ fn a_cluster_is_never_made_over_data() {
         );
         assert!(told.iter().any(|line| line.contains(expected)), "{told:#?}");
     }
+}
+
+#[test]
+fn slots_that_two_masters_leave_to_each_other_are_named() {
+    let shards = desired(2, 0).shards;
+    let line = |number: usize, flags: &str, slots: &str| {
+        let id = number.to_string().repeat(40);
+        format!("{id} 10.0.0.{number}:6379@16379 {flags} - 0 0 {number} connected {slots}\n")
+    };
+    let views = [
+        line(1, "myself,master", "0-99") + &line(2, "master", "100-16383"),
+        line(2, "myself,master", "200-16383") + &line(1, "master", "0-199"),
+    ];
+    let mut seen = Seen::new(0, Memory::new());
+    for (shard, view) in shards.iter().zip(views) {
+        let query = Query::redis(&shard.servers[0].address, Request::Nodes);
+        let nodes = midships_client_redis::Answer::Nodes(view.parse().unwrap());
+        seen.answers.insert(query, Ok(Answer::Redis(nodes)));
+    }
+    let step = RedisStep::SlotsPlaced {
+        shards,
+        before: Vec::new(),
+        after: Vec::new(),
+    };
+    let verdict = step.assess(Direction::Doing, &seen);
+    let Verdict::Wait { why, .. } = verdict else {
+        panic!("{verdict:?}");
+    };
+    assert!(
+        why.contains("the slots 100-199 are claimed by no master"),
+        "{why}"
+    );
 }
