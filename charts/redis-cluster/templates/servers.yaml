@@ -156,6 +156,15 @@
                     midships/cluster: {{ include "redis-cluster.fullName" $ }}
                     midships/component: server
 
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels:
+                    midships/cluster: {{ include "redis-cluster.fullName" $ }}
+                    midships/component: server
+                    midships/shard: {{ $.shard | quote }}
+
       {{- end }}
       terminationGracePeriodSeconds: {{ default (include "redis-cluster.stopSeconds" . | int) (int .Values.server.pod.terminationGracePeriodSeconds) }}
       containers:

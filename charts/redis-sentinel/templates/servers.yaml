@@ -141,6 +141,14 @@
                     midships/cluster: {{ include "redis-sentinel.fullName" $ }}
                     midships/component: server
 
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels:
+                    midships/cluster: {{ include "redis-sentinel.fullName" $ }}
+                    midships/component: server
+
       {{- end }}
       terminationGracePeriodSeconds: {{ default (include "redis-sentinel.stopSeconds" . | int) (int .Values.server.pod.terminationGracePeriodSeconds) }}
       containers:
