@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import dataclasses
+from contextlib import ExitStack
 
+from .bed import CI, output
 from .kubernetes import lives, ready
 from .redis_load import LEAST_ACKNOWLEDGED, Filling, RedisLoad
 from .redis_release import CLUSTER, RedisRelease
 from .trial import Trial, scenario, until
 
 SLOTS = 16_384
+ZONE = "topology.kubernetes.io/zone"
 # The longest time in milliseconds for which no write of a sixteenth of the slots may be acknowledged where nothing is lost by force.
 LONGEST_GAP = 1_000
 
@@ -36,6 +39,25 @@ def scale_older(trial: Trial) -> None:
 def scale_valkey(trial: Trial) -> None:
     """Valkey 9.1: a cluster of three shards gets five and has three again, under load with 1 GB."""
     scale(trial, "Valkey 9.1", 1_000)
+
+
+@scenario("redis-cluster-slow-bus", needs_power=True)
+def slow_bus(trial: Trial) -> None:
+    """7.0: slots go to a master and back eleven times while servers hear late of each other; no key goes missing."""
+    trial.note(output([CI / "bench", "redis-slow-bus"]))
+
+
+@scenario("redis-cluster-zones", needs_power=True, alone=True)
+def zones(trial: Trial) -> None:
+    """7.0: with two nodes in one zone and the third in another one, each shard has a server in both, without being told to."""
+    of_nodes = {"node1": "east", "node2": "east", "node3": "west"}
+    with trial.bed.namespace("accept-redis-zones") as namespace, ExitStack() as labels:
+        for node, zone in of_nodes.items():
+            trial.bed.testbed("kubectl", "label", "node", node, f"{ZONE}={zone}")
+            labels.callback(trial.bed.testbed, "kubectl", "label", "node", node, f"{ZONE}-")
+        release = installed(trial, namespace, "Redis 7.0")
+        places = {(pod["metadata"]["labels"]["midships/shard"], of_nodes[pod["spec"]["nodeName"]]) for pod in release.pods()}
+        trial.equal(len(places), 6, f"zones of each shard ({sorted(places)})")
 
 
 @scenario("redis-cluster-upgrade")
@@ -112,7 +134,7 @@ def check_kept_over_uninstall(release: RedisRelease) -> None:
     trial = release.trial
     filling = Filling(trial, release.target(), 20, (100, 16_384))
     trial.equal(release.helm("uninstall").returncode, 0, "exit code of helm uninstall")
-    until("the servers are gone", lambda: not release.pods(), 180)
+    until("the servers are gone", lambda: not release.pods(), 120)
     release.install()
     filling.check()
 

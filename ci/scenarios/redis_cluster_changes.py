@@ -118,9 +118,37 @@ def check_replicas(release: RedisRelease, number: int) -> None:
 @scenario("redis-cluster-certificates")
 def certificates(trial: Trial) -> None:
     """7.0: the certificate of servers that speak TLS only is renewed under load; all present the new one, and no pod restarts."""
-    with trial.bed.namespace("accept-redis-certificates") as namespace, TemporaryDirectory() as directory:
-        tls = {"tls": {"secretName": "certificates", "enforced": True}}
-        release = RedisRelease(trial, namespace, "Redis 7.0", chart_name=CLUSTER, values=tls)
+    check_certificates(trial, "Redis 7.0")
+
+
+@scenario("redis-cluster-certificates-valkey-9-1")
+def certificates_of_valkey(trial: Trial) -> None:
+    """Valkey 9.1: the same."""
+    check_certificates(trial, "Valkey 9.1")
+
+
+def check_certificates(trial: Trial, version: str) -> None:
+    """Renews the certificate of a cluster, and then one pod."""
+    with trial.bed.namespace("accept-redis-certificates") as namespace:
+        release = RedisRelease(trial, namespace, version, chart_name=CLUSTER)
+        load, before = with_renewed_certificate(release)
+        # Servers that meet anew show each other the new one.
+        pod = release.pod_names()[-1]
+        trial.bed.api.delete("pods", namespace, pod)
+        until(f"{pod} is made anew", lambda: lives(release.pods()).get(pod, before[pod]) != before[pod], 120)
+        release.await_ready()
+        after = {name: life for name, life in lives(release.pods()).items() if name != pod}
+        trial.equal(after, {name: life for name, life in before.items() if name != pod}, "uid and restarts of each other server")
+        load.go_on()
+        load.finish(repeated=0)
+
+
+def with_renewed_certificate(release: RedisRelease) -> tuple[RedisLoad, dict[str, tuple[str, int]]]:
+    """Installs with TLS only, and renews the certificate under load; returns that, and uid and restarts of each pod before."""
+    trial, namespace = release.trial, release.namespace
+    trial.bed.images(release.image)
+    release.change({"tls": {"secretName": "certificates", "enforced": True}})
+    with TemporaryDirectory() as directory:
         names = (release.host(release.full_name), f"*.{release.host(f'{release.full_name}-servers')}")
         authority = Authority(Path(directory, "own"), names)
         api, secret = trial.bed.api, {"metadata": {"name": "certificates"}}
@@ -135,16 +163,8 @@ def certificates(trial: Trial) -> None:
         begun = time.monotonic()
         until("all servers present the new certificate", lambda: all_presented(release) == {authority.serial()}, 180, every=2)
         trial.figure("seconds until all servers present the new certificate", round(time.monotonic() - begun, 1))
-        load.go_on()
-        # Servers that meet anew show each other the new one.
-        pod = release.pod_names()[-1]
-        api.delete("pods", namespace, pod)
-        until(f"{pod} is made anew", lambda: lives(release.pods()).get(pod, before[pod]) != before[pod], 120)
-        release.await_ready()
-        after = {name: life for name, life in lives(release.pods()).items() if name != pod}
-        trial.equal(after, {name: life for name, life in before.items() if name != pod}, "uid and restarts of each other server")
-        load.go_on()
-        load.finish(repeated=0)
+    load.go_on()
+    return load, before
 
 
 def all_presented(release: RedisRelease) -> set[str]:

@@ -127,9 +127,10 @@ def install(trial: Trial) -> None:
         with trial.bed.namespace("accept-redis-install") as namespace:
             release = installed(trial, namespace, version)
             check_by_product(release)
-            before = standing(release)
+            load, before = RedisLoad(trial, release.target()), standing(release)
             for _ in range(3):
                 release.succeed("upgrade")
+            load.finish(repeated=0)
             trial.equal(standing(release), before, f"pods, nodes and journal of {version} after three more upgrades")
             trial.figure(f"seconds of the install of {version}", trial.figures.pop("install seconds"))
 
@@ -381,6 +382,7 @@ def repairs(trial: Trial) -> None:
         release = installed(trial, namespace, "Redis 7.0")
         owners = masters(release)
         source, target = owners[:2]
+        load = RedisLoad(trial, release.target())
         ids = {pod: release.cli(pod, "CLUSTER", "MYID").strip() for pod in owners}
         own = next(line.split() for line in release.cli(source, "CLUSTER", "NODES").splitlines() if "myself" in line)
         first = int(own[8].partition("-")[0])
@@ -403,11 +405,16 @@ def repairs(trial: Trial) -> None:
         release.succeed("upgrade")
         trial.figure("seconds of the upgrade that mends it", round(time.monotonic() - begun, 1))
         check_slots(release, 3)
+        load.finish(repeated=0)
         check_keys(release)
         check_by_product(release)
-        found = {pod: release.cli(pod, "CLUSTER", "GETKEYSINSLOT", first, 10).split() for pod in owners}
+
+        def copies_of(key: str, pod: str) -> list[str]:
+            return [one for one in release.cli(pod, "CLUSTER", "GETKEYSINSLOT", slot_of(key), 1_000).split() if key in one]
+
+        found = {pod: copies_of(name, pod) for pod in owners}
         trial.equal(sorted(found.values()), [[], [], [name]], "masters that have the key")
-        copies = [(pod, key) for pod in owners for key in release.cli(pod, "CLUSTER", "GETKEYSINSLOT", first + 1, 10).split()]
+        copies = [(pod, key) for pod in owners for key in copies_of(written, pod)]
         values = {release.cli(pod, "GET", key).strip(): key for pod, key in copies}
         trial.equal(sorted(values), ["former", "served"], "copies of the key that was written anew")
         trial.equal(values["served"], written, "the copy that has the key's name")

@@ -8,6 +8,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from .bed import command_result, output, program
+from .redis_cluster import check_kept_over_uninstall
 from .redis_haproxy import NODE, reached
 from .redis_load import Filling, RedisLoad
 from .redis_release import PORT, RedisRelease
@@ -133,10 +134,7 @@ def everyday(trial: Trial) -> None:
         for mode in ("Snapshots", "Both"):
             release.renew(f"persistence {mode}", {"persistence": {"mode": mode}})
             filling.check()
-        trial.equal(release.helm("uninstall").returncode, 0, "exit code of helm uninstall")
-        until("the server is gone", lambda: not release.pods(), 120)
-        release.install()
-        filling.check()
+        check_kept_over_uninstall(release)
 
 
 def check_questions(release: RedisRelease) -> None:

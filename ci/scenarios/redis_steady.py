@@ -5,8 +5,8 @@ from __future__ import annotations
 import signal
 
 from .kubernetes import lives
-from .redis_cluster import check_kept_over_uninstall, drain_in_turn
-from .redis_cluster_changes import TOLD, check_growth, check_settings, told
+from .redis_cluster import LONGEST_GAP, check_kept_over_uninstall, drain_in_turn
+from .redis_cluster_changes import TOLD, check_growth, check_settings, told, with_renewed_certificate
 from .redis_cluster_faults import server_of
 from .redis_load import RedisLoad
 from .redis_release import RedisRelease
@@ -14,9 +14,9 @@ from .redis_sentinel import install
 from .trial import Trial, scenario, until
 
 MORE_MEMORY = {"server": {"resources": {"limits": {"memory": "288Mi"}}}}
-# The longest time in milliseconds for which no write may be acknowledged where another server takes the place of the master: Sentinels
-# look once a second at the one that they promote.
-LONGEST_GAP = 4_000
+# The longest time in milliseconds for which no write may be acknowledged where another server takes the place of the master, beside other
+# scenarios: Sentinels look once a second at the one that they promote, and one that is late has to look again.
+LONGEST_GAP_BESIDE_OTHERS = 4_000
 
 
 @scenario("redis-steady-7-0")
@@ -37,6 +37,29 @@ def single(trial: Trial) -> None:
         load.finish(failed=None, has_outages=True)
         for pod in release.pod_names():
             trial.equal(told(release, pod), TOLD, f"settings of {pod} after it was renewed")
+
+
+@scenario("redis-certificates-8-0")
+def certificates(trial: Trial) -> None:
+    """8.0: the certificate of one server that speaks TLS only is renewed under load, without a restart."""
+    with trial.bed.namespace("accept-redis-certificate") as namespace:
+        release = RedisRelease(trial, namespace, "Redis 8.0")
+        load, before = with_renewed_certificate(release)
+        trial.equal(lives(release.pods()), before, "uid and restarts of the server")
+        load.finish(repeated=0)
+
+
+@scenario("redis-unkept-7-0")
+def unkept(trial: Trial) -> None:
+    """7.0 with `persistence.mode: None`: one server writes no keys to its volume, also when it stops, and begins empty."""
+    with trial.bed.namespace("accept-redis-unkept") as namespace:
+        release = RedisRelease(trial, namespace, "Redis 7.0", values={"persistence": {"mode": "None"}})
+        release.install()
+        RedisLoad(trial, release.target()).finish(repeated=0)
+        release.renew("memory", MORE_MEMORY)
+        [pod] = release.pod_names()
+        trial.equal(release.cli(pod, "DBSIZE").strip(), "0", "keys after a restart")
+        trial.equal(release.run(pod, "find /data -name '*.rdb' -o -name '*.aof'").split(), [], "files with keys")
 
 
 @scenario("redis-killed-7-0", needs_power=True)
@@ -71,16 +94,16 @@ def watched(trial: Trial) -> None:
         release.await_master()
         load.go_on()
         release.check_nothing_changes()
-        load.finish(failed=None, longest_gap=LONGEST_GAP)
+        load.finish(failed=None, longest_gap=LONGEST_GAP_BESIDE_OTHERS)
 
 
-@scenario("redis-sentinel-upgrade")
+@scenario("redis-sentinel-upgrade", alone=True)
 def upgrade(trial: Trial) -> None:
     """7.0 to 8.0 under load: replicas first, the master after another one has taken its place, then the Sentinels; no write is lost."""
     check_upgrade(trial, "Redis 8.0")
 
 
-@scenario("redis-sentinel-to-valkey")
+@scenario("redis-sentinel-to-valkey", alone=True)
 def to_valkey(trial: Trial) -> None:
     """Redis 7.0 to Valkey 8.1: the same."""
     check_upgrade(trial, "Valkey 8.1")
@@ -106,7 +129,7 @@ def node_drain(trial: Trial) -> None:
         load = RedisLoad(trial, release.target())
         drain_in_turn(release, load)
         release.await_master()
-        load.finish(failed=None, longest_gap=LONGEST_GAP)
+        load.finish(failed=None, longest_gap=LONGEST_GAP_BESIDE_OTHERS)
 
 
 @scenario("redis-sentinel-installed-again")
