@@ -21,7 +21,12 @@ RATE = 6_000
 ASK = """client="$(command -v redis-cli || command -v valkey-cli)"
 IFS= read -r REDISCLI_AUTH
 export REDISCLI_AUTH
-exec "$client" -p "$0" "$@" </dev/null
+said="$("$client" -p "$0" "$@" 2>&1 </dev/null)" && code=0 || code=$?
+echo "$said"
+case "$said" in
+  *WRONGPASS*) ;; # an answer too, upon which the client of 6.2 ends with 1
+  *) exit "$code" ;;
+esac
 """
 
 

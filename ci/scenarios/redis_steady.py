@@ -53,7 +53,7 @@ def certificates(trial: Trial) -> None:
 def unkept(trial: Trial) -> None:
     """7.0 with `persistence.mode: None`: one server writes no keys to its volume, also when it stops, and begins empty."""
     with trial.bed.namespace("accept-redis-unkept") as namespace:
-        release = RedisRelease(trial, namespace, "Redis 7.0", values={"persistence": {"mode": "None"}})
+        release = RedisRelease(trial, namespace, "Redis 7.0", values={"persistence": {"mode": "None", "storage": {"mode": "EmptyDir"}}})
         release.install()
         RedisLoad(trial, release.target()).finish(repeated=0)
         release.renew("memory", MORE_MEMORY)

@@ -25,15 +25,20 @@ const VERSIONS: [&str; 4] = [
 const OF_A_TARGET: &str = "ERR Target instance replied with error: ";
 
 /// What else the server says, by how a command begins; else that it is done.
-const ANSWERS: [(&str, &str); 7] = [
+const ANSWERS: [(&str, &str); 9] = [
     (
         "ACL GETUSER",
         "*4\r\n$5\r\nflags\r\n*0\r\n$9\r\npasswords\r\n*0\r\n",
     ),
     ("CLUSTER GETKEYSINSLOT", "*1\r\n$3\r\nkey\r\n"),
     ("CLUSTER GETSLOTMIGRATIONS", "*0\r\n"),
+    (
+        "CLUSTER NODES",
+        "$84\r\n0000000000000000000000000000000000000000 :6379@16379 myself,master - 0 0 1 connected\r\n",
+    ),
     ("CONFIG GET", "*2\r\n$10\r\nmasterauth\r\n$0\r\n\r\n"),
     ("DUMP", "$4\r\ndump\r\n"),
+    ("INFO server", "$20\r\nredis_version:7.0.15\r\n"),
     ("PTTL", ":-1\r\n"),
     ("TIME", "*2\r\n$1\r\n1\r\n$1\r\n0\r\n"),
 ];
