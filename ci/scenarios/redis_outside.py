@@ -26,7 +26,6 @@ PORTS_OF_SHARD = 5
 OTHERS = 25  # by how much other ports are above
 NODES = ("node1", "node2", "node3")
 SUFFIX = "-outside"
-INSIDE = 5_500  # writes a second of the clients inside, who are alone while the way in changes
 # Once all servers are known by other addresses, dozens of the load's clients connect to each of them at the same time, in one thread. A
 # client of redis-rs 1.8.1 whose connections all take too long then has none, and never asks the servers that it began with again.
 TIME_FOR_HANDSHAKES = ("--connection-timeout", "3000")
@@ -38,7 +37,7 @@ def outside_newer(trial: Trial) -> None:
     """7.0: ports of nodes come, change and go under load, and no server restarts; meanwhile the cluster grows and shrinks."""
     with trial.bed.namespace("accept-redis-outside") as namespace:
         release = installed(trial, namespace, "Redis 7.0")
-        inside = RedisLoad(trial, release.target(), rate=INSIDE)
+        inside = RedisLoad(trial, release.target(), rate=RATE)
         opened(release, "ports of nodes", PORTS)
         check_announced(release, FIRST)
         inside.go_on(RATE)
@@ -52,7 +51,7 @@ def outside_newer(trial: Trial) -> None:
         opened(release, "no ports of nodes", {"nodePorts": False})
         check_at_pods(release)
         inside.go_on(RATE)
-        inside.finish(repeated=0)
+        inside.finish(repeated=0, least_rate=LEAST_RATE)
 
 
 @scenario("redis-cluster-outside-5-0-6", needs_power=True)
@@ -60,7 +59,7 @@ def outside_older(trial: Trial) -> None:
     """5.0.6: ports of nodes come with a restart, under load, and cannot be taken away; the cluster grows and shrinks."""
     with trial.bed.namespace("accept-redis-outside-5-0-6") as namespace:
         release = installed(trial, namespace, "Redis 5.0.6")
-        inside = RedisLoad(trial, release.target(), rate=INSIDE)
+        inside = RedisLoad(trial, release.target(), rate=RATE)
         renewed(release, "ports of nodes", {"outside": PORTS})
         check_announced(release, FIRST)
         inside.go_on(RATE)
@@ -69,8 +68,8 @@ def outside_older(trial: Trial) -> None:
         check_kept(release)
         for load in (inside, outside):
             load.go_on(RATE)
-        outside.finish(repeated=0, least_rate=LEAST_RATE)
-        inside.finish(repeated=0)
+        for load in (inside, outside):
+            load.finish(repeated=0, least_rate=LEAST_RATE)
 
 
 @scenario("redis-cluster-balanced", needs_power=True)
@@ -78,7 +77,7 @@ def balanced(trial: Trial) -> None:
     """7.0: each server gets a balanced address under load and loses it again, and none restarts; meanwhile the cluster grows and shrinks."""
     with trial.bed.namespace("accept-redis-balanced") as namespace:
         release = installed(trial, namespace, "Redis 7.0")
-        inside = RedisLoad(trial, release.target(), rate=INSIDE)
+        inside = RedisLoad(trial, release.target(), rate=RATE)
         opened(release, "load balancers", {"loadBalancers": True})
         inside.go_on(RATE)
         hosts = all_names(release)
@@ -89,7 +88,7 @@ def balanced(trial: Trial) -> None:
         opened(release, "no load balancers", {"loadBalancers": False})
         check_at_pods(release)
         inside.go_on(RATE)
-        inside.finish(repeated=0)
+        inside.finish(repeated=0, least_rate=LEAST_RATE)
 
 
 @scenario("redis-cluster-outside-tls", needs_power=True, alone=True)
@@ -105,7 +104,7 @@ def with_tls(trial: Trial) -> None:
         trial.bed.api.create("secrets", namespace, {"metadata": {"name": "certificates"}, "stringData": authority.secret()})
         release.install()
         known = dataclasses.replace(release.target(), authority=authority.certificate())
-        inside = RedisLoad(trial, dataclasses.replace(known, servers=[f"{own}:{TLS_PORT}"], more=TIME_FOR_HANDSHAKES), rate=INSIDE)
+        inside = RedisLoad(trial, dataclasses.replace(known, servers=[f"{own}:{TLS_PORT}"], more=TIME_FOR_HANDSHAKES), rate=RATE)
         at_node = dataclasses.replace(reached(trial, release, FIRST_TLS), authority=authority.certificate())
         outside = RedisLoad(trial, at_node, rate=RATE)
         evict_master(release)
@@ -121,8 +120,8 @@ def with_tls(trial: Trial) -> None:
         evict_master(release)
         for load in (inside, outside):
             load.go_on(RATE)
-        outside.finish(repeated=0, least_rate=LEAST_RATE)
-        inside.finish(repeated=0)
+        for load in (inside, outside):
+            load.finish(repeated=0, least_rate=LEAST_RATE)
 
 
 def opened(release: RedisRelease, what: str, outside: dict) -> None:

@@ -8,7 +8,7 @@ from contextlib import ExitStack, contextmanager
 
 from .redis_haproxy import LEAST_RATE, RATE, replace_master
 from .redis_load import RedisLoad, Target
-from .redis_outside import INSIDE, NODES, from_outside, opened
+from .redis_outside import NODES, from_outside, opened
 from .redis_release import PORT, SENTINEL, SENTINEL_PORT
 from .redis_sentinel import Set
 from .rocketmq_outside import ingress_of, node_address
@@ -25,7 +25,7 @@ def outside(trial: Trial) -> None:
         release = Set(trial, namespace, "Redis 7.0", chart_name=SENTINEL, values={"servers": {"replicas": 1}})
         release.install()
         release.await_master()
-        inside = RedisLoad(trial, release.target(), rate=INSIDE)
+        inside = RedisLoad(trial, release.target(), rate=RATE)
         opened(release, "ports of nodes", {"type": "NodePort", "firstNodePort": FIRST})
         with mapped(release) as target:
             load = RedisLoad(trial, target, rate=RATE)
@@ -40,8 +40,8 @@ def outside(trial: Trial) -> None:
         grow(release, 3)
         load.know(balanced(release))
         replace_master(release, (inside, load))
-        load.finish(least_rate=LEAST_RATE)
-        inside.finish()
+        for each in (inside, load):
+            each.finish(least_rate=LEAST_RATE)
 
 
 def grow(release: Set, replicas: int) -> None:
