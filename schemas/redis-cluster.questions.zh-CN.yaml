@@ -49,7 +49,7 @@ questions:
     max: 4
   - variable: shards.antiAffinity
     label: "反亲和"
-    description: "同一分片的 Pod 分布到不同节点的严格程度。Hard 作用于分片内，一个节点失效时分片不会失去两台服务器；节点数少于分片的服务器数时，将被拒绝。Soft 和 Hard 还会尽量分布到不同可用区。更改会在升级期间逐个重启 Pod，客户端不中断。"
+    description: "同一分片的 Pod 分布到不同节点的严格程度。Hard 作用于分片内，一个节点失效时分片不会失去两台服务器；节点数少于分片的服务器数时，将被拒绝。更改会在升级期间逐个重启 Pod，客户端不中断。"
     group: "分片"
     type: "enum"
     options: ["Soft", "Hard", "None"]

@@ -56,7 +56,7 @@ questions:
     max: 8
   - variable: servers.antiAffinity
     label: "反亲和"
-    description: "服务器分布到不同节点的严格程度。Hard 时一个节点上不会有两台服务器；节点数少于服务器数时，将被拒绝。Soft 和 Hard 还会尽量分布到不同可用区。更改会在升级期间逐个重启 Pod，客户端不中断。"
+    description: "服务器分布到不同节点的严格程度。Hard 时一个节点上不会有两台服务器；节点数少于服务器数时，将被拒绝。更改会在升级期间逐个重启 Pod，客户端不中断。"
     group: "服务器组"
     type: "enum"
     options: ["Soft", "Hard", "None"]

@@ -49,7 +49,7 @@ questions:
     max: 4
   - variable: shards.antiAffinity
     label: "Anti-affinity"
-    description: "How strictly the pods of a shard keep to different nodes. `Hard` holds within a shard, so that a shard never loses two servers with one node; where there are fewer nodes than servers of a shard, that is refused. With `Soft` and `Hard` they also keep to different zones where they can. A change restarts pods one at a time during the upgrade, while clients go on."
+    description: "How strictly the pods of a shard keep to different nodes. `Hard` holds within a shard, so that a shard never loses two servers with one node; where there are fewer nodes than servers of a shard, that is refused. A change restarts pods one at a time during the upgrade, while clients go on."
     group: "Shards"
     type: "enum"
     options: ["Soft", "Hard", "None"]

@@ -38,8 +38,7 @@ shards:
   requireFullCoverage: false
   # How strictly the pods of a shard keep to different nodes. `Hard` holds within a shard, so that a shard
   # never loses two servers with one node; where there are fewer nodes than servers of a shard, that is
-  # refused. With `Soft` and `Hard` they also keep to different zones where they can. Allowed: Soft, Hard,
-  # None.
+  # refused. Allowed: Soft, Hard, None.
   antiAffinity: Soft
   # How evenly the pods of each shard are spread over parts of the cluster, such as zones.
   topologySpread: []

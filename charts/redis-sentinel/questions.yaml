@@ -56,7 +56,7 @@ questions:
     max: 8
   - variable: servers.antiAffinity
     label: "Anti-affinity"
-    description: "How strictly the servers keep to different nodes. With `Hard` a node never has two of them; where there are fewer nodes than servers, that is refused. With `Soft` and `Hard` they also keep to different zones where they can. A change restarts pods one at a time during the upgrade, while clients go on."
+    description: "How strictly the servers keep to different nodes. With `Hard` a node never has two of them; where there are fewer nodes than servers, that is refused. A change restarts pods one at a time during the upgrade, while clients go on."
     group: "Servers"
     type: "enum"
     options: ["Soft", "Hard", "None"]

@@ -40,8 +40,7 @@ servers:
   # Unit: s. Allowed: 2 to 3600.
   minReplicasLagSeconds: 10
   # How strictly the servers keep to different nodes. With `Hard` a node never has two of them; where there
-  # are fewer nodes than servers, that is refused. With `Soft` and `Hard` they also keep to different zones
-  # where they can. Allowed: Soft, Hard, None.
+  # are fewer nodes than servers, that is refused. Allowed: Soft, Hard, None.
   antiAffinity: Soft
   # How evenly the servers are spread over parts of the cluster, such as zones.
   topologySpread: []

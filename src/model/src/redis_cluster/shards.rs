@@ -37,10 +37,9 @@ pub struct Shards {
     #[schemars(extend("x-title-zh" = "要求完整覆盖", "x-help-zh" = "某个分片的键无法访问时，是否所有分片都拒绝命令（cluster-require-full-coverage）；否则只有涉及该分片的命令失败。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub require_full_coverage: bool,
     /// How strictly the pods of a shard keep to different nodes. `Hard` holds within a shard, so that a shard never loses two servers
-    /// with one node; where there are fewer nodes than servers of a shard, that is refused. With `Soft` and `Hard` they also keep to
-    /// different zones where they can.
+    /// with one node; where there are fewer nodes than servers of a shard, that is refused.
     #[schemars(title = "Anti-affinity")]
-    #[schemars(extend("x-title-zh" = "反亲和", "x-help-zh" = "同一分片的 Pod 分布到不同节点的严格程度。Hard 作用于分片内，一个节点失效时分片不会失去两台服务器；节点数少于分片的服务器数时，将被拒绝。Soft 和 Hard 还会尽量分布到不同可用区。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "反亲和", "x-help-zh" = "同一分片的 Pod 分布到不同节点的严格程度。Hard 作用于分片内，一个节点失效时分片不会失去两台服务器；节点数少于分片的服务器数时，将被拒绝。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub anti_affinity: AntiAffinity,
     /// How evenly the pods of each shard are spread over parts of the cluster, such as zones.
     #[schemars(title = "Topology spread")]

@@ -29,9 +29,9 @@ pub struct SentinelServers {
     #[schemars(extend("x-title-zh" = "最大滞后", "x-help-zh" = "副本多少秒没有应答后不再算作跟上主节点（min-replicas-max-lag）。", "x-unit" = "s", "x-level" = "advanced", "x-mutability" = "online"))]
     pub min_replicas_lag_seconds: u32,
     /// How strictly the servers keep to different nodes. With `Hard` a node never has two of them; where there are fewer nodes than
-    /// servers, that is refused. With `Soft` and `Hard` they also keep to different zones where they can.
+    /// servers, that is refused.
     #[schemars(title = "Anti-affinity")]
-    #[schemars(extend("x-title-zh" = "反亲和", "x-help-zh" = "服务器分布到不同节点的严格程度。Hard 时一个节点上不会有两台服务器；节点数少于服务器数时，将被拒绝。Soft 和 Hard 还会尽量分布到不同可用区。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "反亲和", "x-help-zh" = "服务器分布到不同节点的严格程度。Hard 时一个节点上不会有两台服务器；节点数少于服务器数时，将被拒绝。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub anti_affinity: AntiAffinity,
     /// How evenly the servers are spread over parts of the cluster, such as zones.
     #[schemars(title = "Topology spread")]
