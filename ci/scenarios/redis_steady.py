@@ -51,15 +51,17 @@ def certificates(trial: Trial) -> None:
 
 @scenario("redis-unkept-7-0")
 def unkept(trial: Trial) -> None:
-    """7.0 with `persistence.mode: None`: one server writes no keys to its volume, also when it stops, and begins empty."""
+    """7.0 with `persistence.mode: None`: one server writes no keys to its volume, and its next pod begins empty."""
     with trial.bed.namespace("accept-redis-unkept") as namespace:
         release = RedisRelease(trial, namespace, "Redis 7.0", values={"persistence": {"mode": "None", "storage": {"mode": "EmptyDir"}}})
         release.install()
         RedisLoad(trial, release.target()).finish(repeated=0)
+        [pod], find = release.pod_names(), "find /data -name '*.rdb' -o -name '*.aof'"
+        # The volume goes with the pod, so that only this one can have files of what was written.
+        trial.equal(release.run(pod, find).split(), [], "files with keys")
         release.renew("memory", MORE_MEMORY)
-        [pod] = release.pod_names()
         trial.equal(release.cli(pod, "DBSIZE").strip(), "0", "keys after a restart")
-        trial.equal(release.run(pod, "find /data -name '*.rdb' -o -name '*.aof'").split(), [], "files with keys")
+        trial.equal(release.run(pod, find).split(), [], "files with keys after a restart")
 
 
 @scenario("redis-killed-7-0", needs_power=True)
