@@ -187,13 +187,8 @@ pub(crate) fn repair(
 
 /// What gives slots that are nobody's to who has most of their keys; nothing is asked of those whose keys nobody has.
 fn orphans(landscape: &Landscape<'_>, holders: &[Holder<'_>]) -> Vec<Command> {
-    let mut left = Slots::all().without(&landscape.owned());
     // Who other servers say has a slot has it, until they hear otherwise.
-    for one in landscape.servers() {
-        for slots in one.nodes.owners().values() {
-            left = left.without(slots);
-        }
-    }
+    let mut left = Slots::all().without(&landscape.assigned());
     let mut commands = Vec::new();
     let mut by_strays: Vec<&Holder<'_>> = holders.iter().collect();
     by_strays.sort_by_key(|holder| std::cmp::Reverse(holder.strays.len()));
@@ -281,10 +276,7 @@ fn disagreement(landscape: &Landscape<'_>, holders: &[Holder<'_>]) -> Option<Str
         }
         taken = taken.or(holder.has());
     }
-    let believed = landscape
-        .servers()
-        .flat_map(|one| one.nodes.owners().into_values());
-    let unclaimed = believed.collect::<Slots>().without(&landscape.owned());
+    let unclaimed = landscape.assigned().without(&landscape.owned());
     if !unclaimed.is_empty() {
         return Some(format!(
             "the slots {unclaimed} are claimed by no master, though servers send clients to one"

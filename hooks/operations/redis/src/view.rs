@@ -478,6 +478,14 @@ impl<'a> Landscape<'a> {
         slots.collect()
     }
 
+    /// The slots that somebody has, as any server says of itself or of others.
+    #[must_use]
+    pub fn assigned(&self) -> Slots {
+        let owners = self.servers().map(|standing| standing.nodes.owners());
+        let told: Slots = owners.flat_map(BTreeMap::into_values).collect();
+        told.or(&self.owned())
+    }
+
     /// Nodes that some server knows and that are none of these, with the server that knows them.
     pub fn strangers(&self) -> impl Iterator<Item = (&'a Server, &'a Node)> + '_ {
         self.servers().flat_map(|standing| {
