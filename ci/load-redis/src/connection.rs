@@ -200,10 +200,11 @@ impl Cluster {
         let answer = self.connection.req_packed_command(command).await;
         let answer = answer.and_then(Value::extract_error);
         if let Err(error) = &answer
-            && error.is_timeout()
+            && (error.is_timeout() || error.kind() == ErrorKind::ClusterConnectionNotFound)
         {
-            // Clients of version 1.8.1 may wait for themselves for ever after the loss of a server. The error counts; the next
-            // command is for a new client, or for the old one where none can be had.
+            // Clients of version 1.8.1 may wait for themselves for ever after the loss of a server, and one that has lost all
+            // connections never asks the servers that it began with again. The error counts; the next command is for a new client,
+            // or for the old one where none can be had.
             let _ = self.renew().await;
         }
         answer
