@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import multiprocessing
+import os
 import shutil
 import statistics
 import subprocess
@@ -32,6 +34,7 @@ SLOTS = 16_384
 FIRST_PORT = 7_000
 MOST_RUNS = 3  # each program moves for up to a minute
 PATIENCE_SECONDS = 60
+QUIET_SECONDS = 10  # of the load while nothing moves
 
 
 @dataclass(frozen=True)
@@ -107,6 +110,37 @@ def cluster(root: Path) -> Iterator[list[str]]:
         shutil.rmtree(root / "data")  # else the next cluster began with this one's keys
 
 
+@contextmanager
+def filled(load: Path, addresses: list[str], megabytes: int, size: int) -> Iterator[None]:
+    """Writes so many megabytes of values of a size, which must all be there at the end."""
+    words = ["--mode", "cluster", "--servers", ",".join(addresses), "--megabytes", str(megabytes), "--sizes", str(size)]
+    subprocess.run([load, "fill", *words], check=True, stdout=subprocess.DEVNULL)
+    yield
+    subprocess.run([load, "verify", *words], check=True, stdout=subprocess.DEVNULL)
+
+
+def spin(core: int) -> None:
+    """Takes what nobody else wants of a core."""
+    os.sched_setaffinity(0, {core})
+    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+    while True:
+        pass
+
+
+@contextmanager
+def awake() -> Iterator[None]:
+    """Keeps all cores from sleeping. A virtual one may take longer to wake than a write takes while slots move."""
+    spinners = [multiprocessing.get_context("fork").Process(target=spin, args=(core,), daemon=True) for core in os.sched_getaffinity(0)]
+    for spinner in spinners:
+        spinner.start()
+    try:
+        yield
+    finally:
+        for spinner in spinners:
+            spinner.kill()
+            spinner.join()
+
+
 def owned(root: Path) -> list[int]:
     """How many slots each master has, by what the first one says."""
     numbers = {}
@@ -155,6 +189,11 @@ def ended(load: subprocess.Popen) -> dict:
     return summary
 
 
+def noticed(summary: dict) -> list[object]:
+    """What the clients of a load have noticed: the p99.9 of a write, and how many failed."""
+    return [f"{summary['latency']['p999']:.3g} ms", summary["failed"]]
+
+
 def row(words: list[object]) -> str:
     """A row of the table."""
     return f"| {' | '.join(map(str, words))} |"
@@ -165,10 +204,11 @@ def inside(runs: int, mover: Path, load: Path) -> None:
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     head = ["servers", "values", "clients", "way", "program", "median", "beside midships", "p99.9 of a write", "failed writes", "runs"]
     print(f"{row(head)}\n{row(['---'] * len(head))}", flush=True)
-    for place in PLACES:
-        measure_at(place, PLACES[place], runs, mover, load)
-    with delayed(DELAY):
-        measure_at(f"on a disk, {DELAY} ms apart", CACHE, runs, mover, load)
+    with awake():
+        for place in PLACES:
+            measure_at(place, PLACES[place], runs, mover, load)
+        with delayed(DELAY):
+            measure_at(f"on a disk, {DELAY} ms apart", CACHE, runs, mover, load)
 
 
 def measure_at(place: str, files: Path, runs: int, mover: Path, load: Path) -> None:
@@ -179,13 +219,10 @@ def measure_at(place: str, files: Path, runs: int, mover: Path, load: Path) -> N
         of_valkey = {"valkey-cli of 9.1, atomic": [atomic, "--cluster-use-atomic-slot-migration"]}
         for image, where, others in ((SERVERS, root, of_redis), (ATOMIC, atomic, of_valkey)):
             for data in DATA:
-                with cluster(where) as addresses:
-                    words = ["--mode", "cluster", "--servers", ",".join(addresses), "--megabytes", data.megabytes, "--sizes", data.size]
-                    subprocess.run([str(word) for word in (load, "fill", *words)], check=True, stdout=subprocess.DEVNULL)
+                with cluster(where) as addresses, filled(load, addresses, data.megabytes, data.size):
                     ways = programs(mover, where, others, addresses)
                     for is_loaded in (False, True):
                         measure(f"{image} {place}", where, ways, load if is_loaded else None, data, min(runs, MOST_RUNS))
-                    subprocess.run([str(word) for word in (load, "verify", *words)], check=True, stdout=subprocess.DEVNULL)
 
 
 def programs(mover: Path, root: Path, others: dict[str, list[object]], addresses: list[str]) -> list[Program]:
@@ -203,23 +240,25 @@ def programs(mover: Path, root: Path, others: dict[str, list[object]], addresses
 def measure(servers: str, root: Path, ways: list[Program], load: Path | None, data: Data, runs: int) -> None:
     """Has each program move slots out and back, and prints what it took."""
     first: dict[int, float] = {}
+    setting = [servers, f"{data.size} bytes", f"{data.rate:,} writes a second" if load else "none"]
+    if load:
+        # It also writes each of its keys once, so that the first program has as many to move as the last.
+        clients = under_load(load, [f"127.0.0.1:{FIRST_PORT}"], data)
+        time.sleep(QUIET_SECONDS)
+        print(row([*setting, "nothing moves", "", "", "", *noticed(ended(clients)), 1]), flush=True)
     for program in ways:
         took: dict[int, list[float]] = {MASTERS: [], MASTERS - 1: []}
         clients = under_load(load, [f"127.0.0.1:{FIRST_PORT}"], data) if load else None
         for _ in range(runs):
             for masters, command in ((MASTERS, program.out), (MASTERS - 1, program.back)):
                 took[masters].append(moved(root, command, masters))
-        summary = ended(clients) if clients else None
+        of_clients = noticed(ended(clients)) if clients else ["", ""]
         for masters, seconds in took.items():
             median = statistics.median(seconds)
             first.setdefault(masters, median)
             ratio = "" if program is ways[0] else f"{median / first[masters]:.1f} times"
             way = "3 to 4" if masters == MASTERS else "4 to 3"
-            latency = f"{summary['latency']['p999']:.3g} ms" if summary else ""
-            failed = summary["failed"] if summary else ""
-            clients_said = f"{data.rate:,} writes a second" if load else "none"
-            shown = [servers, f"{data.size} bytes", clients_said, way, program.title, f"{median:.3g} s", ratio, latency, failed, runs]
-            print(row(shown), flush=True)
+            print(row([*setting, way, program.title, f"{median:.3g} s", ratio, *of_clients, runs]), flush=True)
 
 
 def prepared(*names: str) -> tuple[Path, Path]:

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from .delay import delayed
 from .measure import Failed, given_inside, measure_apart
-from .redis_migration import FIRST_PORT, MASTERS, PATIENCE_SECONDS, PLACES, SERVERS, ask, cluster, images, prepared, row
+from .redis_migration import FIRST_PORT, MASTERS, PATIENCE_SECONDS, PLACES, SERVERS, ask, cluster, filled, images, prepared, row
 
 DELAY = 300  # milliseconds of a round trip
 BUS_PORTS = range(FIRST_PORT + 10_000, FIRST_PORT + 10_000 + MASTERS)
@@ -27,9 +27,7 @@ def keys(root: Path) -> int:
 def inside(runs: int, mover: Path, load: Path) -> None:
     """Moves slots out and back, and prints what it took, where the network holds nothing but these servers."""
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    with images.unpacked(SERVERS, PLACES["in memory"]) as root, cluster(root) as addresses:
-        words = ["--mode", "cluster", "--servers", ",".join(addresses), "--megabytes", "2", "--sizes", "100"]
-        subprocess.run([load, "fill", *words], check=True, stdout=subprocess.DEVNULL)
+    with images.unpacked(SERVERS, PLACES["in memory"]) as root, cluster(root) as addresses, filled(load, addresses, 2, 100):
         written = keys(root)
         for number in range(MASTERS):
             ask(root, number, "CONFIG", "SET", "cluster-node-timeout", NODE_TIMEOUT)
@@ -44,7 +42,6 @@ def inside(runs: int, mover: Path, load: Path) -> None:
                     if done.returncode != 0 or left != written:
                         raise Failed(f"{way} ended with {done.returncode} and {left} of {written} keys: {(done.stdout + done.stderr)[-300:]}")
                     print(row([number, way, f"{seconds:.3g} s", left]), flush=True)
-        subprocess.run([load, "verify", *words], check=True, stdout=subprocess.DEVNULL)
 
 
 def run(runs: int) -> None:
