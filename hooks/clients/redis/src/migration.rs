@@ -4,7 +4,7 @@
 //! others of it, and the way there and back for each command, are what moving costs most; all three are had once for many slots. How
 //! many slots are open follows from how many keys they have, because clients are sent back and forth for those.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
@@ -13,6 +13,7 @@ use futures::stream::{FuturesOrdered, StreamExt};
 use redis::{Pipeline, Value};
 use secrecy::ExposeSecret;
 use snafu::Snafu;
+use tokio::sync::Mutex;
 
 use crate::batches::{Batches, Key};
 use crate::connection::{Answer, CallError, Client, Connection, Credentials, Refusal, add};
@@ -144,7 +145,8 @@ pub enum MoveError {
 }
 
 /// Moves as many slots of some tasks as the time allows, and leaves none of them half moved unless something fails or it is given up.
-/// Tasks of one source, which stand beside each other, follow one another; sources work side by side.
+/// Tasks of one source, which stand beside each other, follow one another; sources work side by side, and take turns at a
+/// target: each of them answers none of its clients while it waits for the target, and would also wait for what the others have sent.
 ///
 /// # Errors
 /// When a server is not reached or says no. What has been moved until then is what a look at the servers finds.
@@ -155,12 +157,17 @@ pub async fn carry(
     tally: &Tally,
 ) -> Result<Moved, MoveError> {
     let end = Instant::now() + time;
+    // This lock is fair, so that no source keeps another one from finishing what is under way.
+    let targets = tasks.iter().map(|task| (&task.to.id, Mutex::new(())));
+    let turns: BTreeMap<&NodeId, Mutex<()>> = targets.collect();
     let of_sources = tasks.chunk_by(|one, other| one.from == other.from);
     let carried = of_sources.map(async |tasks| {
         let mut moved = Moved::default();
         for task in tasks {
-            if Instant::now() < end {
-                moved.add(&carry_one(client, task, end, tally).await?);
+            if let Some(turn) = turns.get(&task.to.id)
+                && Instant::now() < end
+            {
+                moved.add(&carry_one(client, task, turn, end, tally).await?);
             }
         }
         Ok::<_, MoveError>(moved)
@@ -175,6 +182,7 @@ pub async fn carry(
 async fn carry_one(
     client: &Client,
     task: &Task,
+    turn: &Mutex<()>,
     end: Instant,
     tally: &Tally,
 ) -> Result<Moved, MoveError> {
@@ -188,7 +196,11 @@ async fn carry_one(
         left.extend(counts(&mut carrier.from, slots).await?);
     }
     let mut moved = Moved::default();
-    while !left.is_empty() && Instant::now() < end {
+    while !left.is_empty() {
+        let _turn = turn.lock().await;
+        if Instant::now() >= end {
+            break;
+        }
         let open = first_of(&mut left, carrier.slots, carrier.open_keys);
         let kept = open.and(&kept);
         carrier.compare(&kept.without(&task.under_way)).await?;
