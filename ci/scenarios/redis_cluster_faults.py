@@ -19,7 +19,7 @@ from .trial import Failed, Trial, scenario, until
 
 VERSIONS = ("Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 8.0", "Valkey 8.1", "Valkey 9.1")
 # How many findings the load tells; there may be more then.
-TOLD_FINDINGS = 10
+TOLD_FINDINGS = 100
 # How often all boundaries are gone through to hit each.
 MOST_ROUNDS = 4
 # Sums up the keys of the server's own slots, and tells how many it has.

@@ -10,7 +10,7 @@ use crate::judge::{Difference, Judgement};
 use crate::latency::Latency;
 
 /// How many findings are told with their words.
-const EXAMPLES: usize = 10;
+const EXAMPLES: usize = 100;
 
 /// What has been counted so far.
 #[derive(Debug)]
@@ -148,12 +148,12 @@ mod tests {
         tally.judge(&Judgement::Repeated, || "repeated".to_owned());
         assert!(tally.is_whole());
         for judgement in [Judgement::Lost, Judgement::Stale, Judgement::Damaged] {
-            for _ in 0..5 {
+            for _ in 0..50 {
                 tally.judge(&judgement, || "wrong".to_owned());
             }
             assert!(!tally.is_whole());
         }
-        assert_eq!((tally.lost, tally.stale, tally.damaged), (5, 5, 5));
+        assert_eq!((tally.lost, tally.stale, tally.damaged), (50, 50, 50));
         assert_eq!(tally.repeated, 1);
         assert_eq!(tally.findings.len(), EXAMPLES);
         assert!(tally.findings[0].ends_with("s: repeated"));
