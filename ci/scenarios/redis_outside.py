@@ -11,7 +11,6 @@ from tempfile import TemporaryDirectory
 from .authority import Authority
 from .kubernetes import lives
 from .redis_cluster import check_slots, installed, renewed
-from .redis_haproxy import LEAST_RATE, RATE
 from .redis_load import RedisLoad, Target
 from .redis_release import CLUSTER, PORT, TLS_PORT, RedisRelease
 from .rocketmq_outside import node_address
@@ -26,12 +25,15 @@ PORTS_OF_SHARD = 5
 OTHERS = 25  # by how much other ports are above
 NODES = ("node1", "node2", "node3")
 SUFFIX = "-outside"
+# Writes a second of the clients inside, and of those outside with the least that these must reach: two cores carry no more of both.
+RATE = 6_000
+OUTSIDE_RATE, LEAST_OUTSIDE_RATE = 1_500, 1_000
 # Once all servers are known by other addresses, dozens of the load's clients connect to each of them at the same time, in one thread. A
 # client of redis-rs 1.8.1 whose connections all take too long then has none, and never asks the servers that it began with again.
 TIME_FOR_HANDSHAKES = ("--connection-timeout", "3000")
 
 
-# Alone, as the one with TLS: they take the same ports of nodes as that of 5.0.6.
+# All of them alone: their two loads leave no processor time, and three take the same ports of nodes.
 @scenario("redis-cluster-outside-7-0", needs_power=True, alone=True)
 def outside_newer(trial: Trial) -> None:
     """7.0: ports of nodes come, change and go under load, and no server restarts; meanwhile the cluster grows and shrinks."""
@@ -41,9 +43,9 @@ def outside_newer(trial: Trial) -> None:
         opened(release, "ports of nodes", PORTS)
         check_announced(release, FIRST)
         inside.go_on(RATE)
-        outside = RedisLoad(trial, reached(trial, release), rate=RATE)
+        outside = RedisLoad(trial, reached(trial, release), rate=OUTSIDE_RATE)
         change_shards(release, (inside, outside))
-        outside.finish(repeated=0, least_rate=LEAST_RATE)
+        outside.finish(repeated=0, least_rate=LEAST_OUTSIDE_RATE)
         others = {"firstNodePort": FIRST + OTHERS, "firstBusNodePort": FIRST_BUS + OTHERS}
         opened(release, "other ports of nodes", others)
         check_announced(release, FIRST + OTHERS)
@@ -51,10 +53,10 @@ def outside_newer(trial: Trial) -> None:
         opened(release, "no ports of nodes", {"nodePorts": False})
         check_at_pods(release)
         inside.go_on(RATE)
-        inside.finish(repeated=0, least_rate=LEAST_RATE)
+        inside.finish(repeated=0)
 
 
-@scenario("redis-cluster-outside-5-0-6", needs_power=True)
+@scenario("redis-cluster-outside-5-0-6", needs_power=True, alone=True)
 def outside_older(trial: Trial) -> None:
     """5.0.6: ports of nodes come with a restart, under load, and cannot be taken away; the cluster grows and shrinks."""
     with trial.bed.namespace("accept-redis-outside-5-0-6") as namespace:
@@ -63,16 +65,16 @@ def outside_older(trial: Trial) -> None:
         renewed(release, "ports of nodes", {"outside": PORTS})
         check_announced(release, FIRST)
         inside.go_on(RATE)
-        outside = RedisLoad(trial, reached(trial, release), rate=RATE)
+        outside = RedisLoad(trial, reached(trial, release), rate=OUTSIDE_RATE)
         change_shards(release, (inside, outside))
         check_kept(release)
         for load in (inside, outside):
             load.go_on(RATE)
-        for load in (inside, outside):
-            load.finish(repeated=0, least_rate=LEAST_RATE)
+        outside.finish(repeated=0, least_rate=LEAST_OUTSIDE_RATE)
+        inside.finish(repeated=0)
 
 
-@scenario("redis-cluster-balanced", needs_power=True)
+@scenario("redis-cluster-balanced", needs_power=True, alone=True)
 def balanced(trial: Trial) -> None:
     """7.0: each server gets a balanced address under load and loses it again, and none restarts; meanwhile the cluster grows and shrinks."""
     with trial.bed.namespace("accept-redis-balanced") as namespace:
@@ -82,13 +84,13 @@ def balanced(trial: Trial) -> None:
         inside.go_on(RATE)
         hosts = all_names(release)
         target = dataclasses.replace(from_outside(release), servers=[f"{name}:{PORT}" for name in hosts], hosts=hosts)
-        outside = RedisLoad(trial, target, rate=RATE)
+        outside = RedisLoad(trial, target, rate=OUTSIDE_RATE)
         change_shards(release, (inside, outside), meanwhile=lambda: outside.know(names(release)))
-        outside.finish(repeated=0, least_rate=LEAST_RATE)
+        outside.finish(repeated=0, least_rate=LEAST_OUTSIDE_RATE)
         opened(release, "no load balancers", {"loadBalancers": False})
         check_at_pods(release)
         inside.go_on(RATE)
-        inside.finish(repeated=0, least_rate=LEAST_RATE)
+        inside.finish(repeated=0)
 
 
 @scenario("redis-cluster-outside-tls", needs_power=True, alone=True)
@@ -106,22 +108,22 @@ def with_tls(trial: Trial) -> None:
         known = dataclasses.replace(release.target(), authority=authority.certificate())
         inside = RedisLoad(trial, dataclasses.replace(known, servers=[f"{own}:{TLS_PORT}"], more=TIME_FOR_HANDSHAKES), rate=RATE)
         at_node = dataclasses.replace(reached(trial, release, FIRST_TLS), authority=authority.certificate())
-        outside = RedisLoad(trial, at_node, rate=RATE)
+        outside = RedisLoad(trial, at_node, rate=OUTSIDE_RATE)
         evict_master(release)
         for load in (inside, outside):
             load.go_on(RATE)
-        outside.finish(repeated=0, least_rate=LEAST_RATE)
+        outside.finish(repeated=0, least_rate=LEAST_OUTSIDE_RATE)
         opened(release, "load balancers in place of ports of nodes", {"nodePorts": False, "loadBalancers": True})
         inside.go_on(RATE)
         hosts = all_names(release)
         servers = [f"{name}:{TLS_PORT}" for name in hosts]
         by_name = dataclasses.replace(from_outside(release), servers=servers, hosts=hosts, authority=authority.certificate())
-        outside = RedisLoad(trial, by_name, rate=RATE)
+        outside = RedisLoad(trial, by_name, rate=OUTSIDE_RATE)
         evict_master(release)
         for load in (inside, outside):
             load.go_on(RATE)
-        for load in (inside, outside):
-            load.finish(repeated=0, least_rate=LEAST_RATE)
+        outside.finish(repeated=0, least_rate=LEAST_OUTSIDE_RATE)
+        inside.finish(repeated=0)
 
 
 def opened(release: RedisRelease, what: str, outside: dict) -> None:
