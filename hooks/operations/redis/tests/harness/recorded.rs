@@ -82,6 +82,8 @@ struct Replay {
     is_filled: AtomicBool,
     /// What it refused last.
     said: Mutex<Option<String>>,
+    /// All commands that it got.
+    heard: Mutex<Vec<String>>,
 }
 
 const PARTS: [Part; 3] = [Part::Source, Part::Target, Part::Other];
@@ -94,6 +96,7 @@ impl Replay {
             refused: refused.clone(),
             is_filled: AtomicBool::new(true),
             said: Mutex::default(),
+            heard: Mutex::default(),
         });
         let serving = Arc::clone(&server);
         tokio::spawn(async move {
@@ -134,6 +137,7 @@ impl Replay {
     }
 
     fn answer(&self, command: &str) -> String {
+        locked(&self.heard).push(command.to_owned());
         let begins = |name: &str| command.starts_with(name);
         if let Some((_, said)) = self.refused.iter().find(|(name, _)| begins(name)) {
             *locked(&self.said) = Some(said.trim_start_matches('-').to_owned());
@@ -167,6 +171,15 @@ fn client() -> Client {
             previous: None,
         }),
         ..Client::default()
+    }
+}
+
+fn party(address: &str) -> Party {
+    Party {
+        id: "0".repeat(40).parse().unwrap(),
+        address: address.to_owned(),
+        host: "192.0.2.1".to_owned(),
+        port: 6379,
     }
 }
 
@@ -216,15 +229,9 @@ async fn moved(refused: &BTreeMap<String, String>) -> io::Result<Vec<Refusal>> {
                 addresses.push(address);
                 servers.push(server);
             }
-            let party = |part: Part| Party {
-                id: "0".repeat(40).parse().unwrap(),
-                address: addresses[part as usize].clone(),
-                host: "192.0.2.1".to_owned(),
-                port: 6379,
-            };
             let task = Task {
-                from: party(Part::Source),
-                to: party(Part::Target),
+                from: party(&addresses[Part::Source as usize]),
+                to: party(&addresses[Part::Target as usize]),
                 slots: slots.clone(),
                 under_way,
                 expected: Slots::default(),
@@ -242,4 +249,31 @@ async fn moved(refused: &BTreeMap<String, String>) -> io::Result<Vec<Refusal>> {
         }
     }
     Ok(refusals)
+}
+
+#[tokio::test]
+async fn sources_take_turns_at_a_target() {
+    let nothing = BTreeMap::new();
+    let (to, target) = Replay::listen(&nothing).await.unwrap();
+    target.is_filled.store(false, Ordering::Relaxed);
+    let mut tasks = Vec::new();
+    for slots in ["1", "2", "3"] {
+        let (from, _) = Replay::listen(&nothing).await.unwrap();
+        tasks.push(Task {
+            from: party(&from),
+            to: party(&to),
+            slots: slots.parse().unwrap(),
+            under_way: Slots::default(),
+            expected: Slots::default(),
+            others: Vec::new(),
+        });
+    }
+    let time = Duration::from_mins(1);
+    let moved = carry(&client(), &tasks, time, &Tally::default()).await;
+    assert_eq!(moved.unwrap().slots.to_string(), "1-3");
+    let heard = locked(&target.heard);
+    let changes = heard
+        .iter()
+        .filter_map(|command| command.strip_prefix("CLUSTER SETSLOT ")?.split(' ').nth(1));
+    assert_eq!(changes.collect::<Vec<_>>(), ["IMPORTING", "NODE"].repeat(3));
 }
