@@ -17,7 +17,8 @@ ZONE = "topology.kubernetes.io/zone"
 LONGEST_GAP = 1_000
 
 
-@scenario("redis-cluster-scale-7-0")
+# Alone: beside another one it takes twice as long on two cores, and its load hardly reaches the rate.
+@scenario("redis-cluster-scale-7-0", alone=True)
 def scale_newer(trial: Trial) -> None:
     """7.0: a cluster of three shards gets five and has three again, under load."""
     scale(trial, "Redis 7.0", 200)
