@@ -10,7 +10,7 @@ use std::error::Error;
 use std::time::{Duration, Instant};
 
 use midships_client_redis::migration::{Moved, Tally, carry};
-use midships_client_redis::{Client, NodeId, Slots};
+use midships_client_redis::{CallError, Client, NodeId, Slots};
 use midships_engine::step::{Direction, Memory, Seen, Step, Unanswered, Verdict};
 use midships_operations_redis::layout;
 use midships_operations_redis::steps::{RedisStep, ShardSlots};
@@ -19,6 +19,9 @@ use midships_operations_redis::{Answer, Command, Query, Server, Shard};
 
 /// How long one go takes.
 const GO: Duration = Duration::from_secs(2);
+/// How many commands servers may refuse. A look may be older than the end of an atomic migration, so that its source is asked for slots
+/// that it has just given; the engine then looks again, too.
+const REFUSALS: u32 = 3;
 
 type Failure = Box<dyn Error>;
 
@@ -35,7 +38,7 @@ async fn look(client: &Client, step: &RedisStep) -> Seen<Query, Answer> {
                 continue;
             };
             let answer = client.call(address, request).await.map(Answer::Redis);
-            let unanswered = |error: midships_client_redis::CallError| Unanswered {
+            let unanswered = |error: CallError| Unanswered {
                 object: address.clone(),
                 why: error.to_string(),
             };
@@ -93,6 +96,7 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
     };
     let begun = Instant::now();
     let mut moved = Moved::default();
+    let mut refusals = 0;
     loop {
         let seen = look(&client, &step).await;
         match step.assess(Direction::Doing, &seen) {
@@ -110,7 +114,14 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
                             moved.add(&carry(&client, &tasks, GO, &Tally::default()).await?);
                         }
                         Command::Redis { address, request } => {
-                            client.call(&address, &request).await?;
+                            match client.call(&address, &request).await {
+                                Err(error @ CallError::Refused { .. }) if refusals < REFUSALS => {
+                                    refusals += 1;
+                                    println!("looks again: {error}");
+                                    break;
+                                }
+                                answer => drop(answer?),
+                            }
                         }
                         Command::Restart(_) | Command::GrowClaim(_) | Command::MakeRoom(_) => {
                             return Err("moving slots changes nothing of Kubernetes".into());
