@@ -33,6 +33,7 @@ MASTERS = 4
 SLOTS = 16_384
 FIRST_PORT = 7_000
 MOST_RUNS = 3  # each program moves for up to a minute
+ATOMIC_RUNS = 9  # a move takes about a second, and one run says little
 PATIENCE_SECONDS = 60
 QUIET_SECONDS = 10  # of the load while nothing moves
 
@@ -217,12 +218,12 @@ def measure_at(place: str, files: Path, runs: int, mover: Path, load: Path) -> N
         root, newest, atomic = (stack.enter_context(images.unpacked(image, files)) for image in (SERVERS, NEWEST, ATOMIC))
         of_redis = {"redis-cli of 7.0": [root], "redis-cli of 8.0": [newest]}
         of_valkey = {"valkey-cli of 9.1, atomic": [atomic, "--cluster-use-atomic-slot-migration"]}
-        for image, where, others in ((SERVERS, root, of_redis), (ATOMIC, atomic, of_valkey)):
+        for image, where, others, times in ((SERVERS, root, of_redis, min(runs, MOST_RUNS)), (ATOMIC, atomic, of_valkey, ATOMIC_RUNS)):
             for data in DATA:
                 with cluster(where) as addresses, filled(load, addresses, data.megabytes, data.size):
                     ways = programs(mover, where, others, addresses)
                     for is_loaded in (False, True):
-                        measure(f"{image} {place}", where, ways, load if is_loaded else None, data, min(runs, MOST_RUNS))
+                        measure(f"{image} {place}", where, ways, load if is_loaded else None, data, times)
 
 
 def programs(mover: Path, root: Path, others: dict[str, list[object]], addresses: list[str]) -> list[Program]:
