@@ -170,6 +170,8 @@ def servers_killed(trial: Trial) -> None:
             pod = moving(release, helm, marks)
             trial.check(server_of(release, pod).signal(signal.SIGKILL), f"the server of {pod} had ended before it was killed")
             trial.note(f"kill -9 of the server of {pod}, which {role} slots")
+            # A kill loses writes of a server that flushes each second only now and then, so that it may not show.
+            trial.check("no" in flushes(release, but=pod), "no master writes before it acknowledges while slots move")
             ended = helm.finish()
             trial.figure(f"to {shards} shards, killed while it {role} slots", "ended well" if ended.returncode == 0 else "again")
             if ended.returncode != 0:
@@ -177,6 +179,7 @@ def servers_killed(trial: Trial) -> None:
                 release.succeed("upgrade")
             check_slots(release, shards)
             check_keys(release)
+            trial.equal(flushes(release), {"everysec"}, "when servers flush after slots have moved")
             load.go_on()
         check_writes(release, load)
         filling.check()
@@ -217,6 +220,13 @@ def check_writes(release: RedisRelease, load: RedisLoad) -> None:
     # Such as `79.187 s: load:7021: Lost: write 5 found Nothing, expected write 4`.
     gone = [said for said in findings if not any(copy.startswith(f"{{{said.split()[2].rstrip(':')}}}:") for copy in kept)]
     release.trial.check(not gone and len(findings) < TOLD_FINDINGS, f"acknowledged writes that are lost: {gone or findings}")
+
+
+def flushes(release: RedisRelease, but: str = "") -> set[str]:
+    """When the servers, but for one, flush their append-only files."""
+    with ThreadPoolExecutor() as lanes:
+        told = lanes.map(lambda pod: release.cli(pod, "CONFIG", "GET", "appendfsync"), set(release.pod_names()) - {but})
+        return {said.split()[-1] for said in told}
 
 
 def is_master(release: RedisRelease, pod: str) -> bool:
@@ -315,6 +325,7 @@ def out_of_memory(trial: Trial) -> None:
         ended = helm.finish()
         trial.check(ended.returncode != 0, "helm upgrade succeeded although a server had no memory for its keys")
         trial.note(f"it says: {explained(release, 'OOM')}")
+        trial.equal(flushes(release), {"everysec"}, "when servers flush after the upgrade has failed")
         release.cli(full, "CONFIG", "SET", "maxmemory", next(iter(bound.values())))
         release.succeed("upgrade")
         check_slots(release, 4)

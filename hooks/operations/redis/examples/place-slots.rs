@@ -10,8 +10,10 @@ use std::error::Error;
 use std::time::{Duration, Instant};
 
 use midships_client_redis::migration::{Moved, Tally, carry};
-use midships_client_redis::{CallError, Client, NodeId, Slots};
+use midships_client_redis::{CallError, Client, NodeId, Request, Slots};
 use midships_engine::step::{Direction, Memory, Seen, Step, Unanswered, Verdict};
+use midships_model::redis::persistence::Flush;
+use midships_operations_redis::flushing::Flushing;
 use midships_operations_redis::layout;
 use midships_operations_redis::steps::{RedisStep, ShardSlots};
 use midships_operations_redis::view::{Landscape, View};
@@ -19,7 +21,7 @@ use midships_operations_redis::{Answer, Command, Query, Server, Shard};
 
 /// How long one go takes.
 const GO: Duration = Duration::from_secs(2);
-/// How many commands servers may refuse. A look may be older than the end of an atomic migration, so that its source is asked for slots
+/// How many times sources may refuse to move slots by themselves. A look may be older than the end of an atomic migration, so that its source is asked for slots
 /// that it has just given; the engine then looks again, too.
 const REFUSALS: u32 = 3;
 
@@ -93,6 +95,11 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
         shards: shards.clone(),
         before,
         after,
+        // As with the chart's defaults, whether or not these have replicas.
+        flushing: Some(Flushing {
+            moving: Flush::Never,
+            otherwise: Flush::EverySecond,
+        }),
     };
     let begun = Instant::now();
     let mut moved = Moved::default();
@@ -115,7 +122,10 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
                         }
                         Command::Redis { address, request } => {
                             match client.call(&address, &request).await {
-                                Err(error @ CallError::Refused { .. }) if refusals < REFUSALS => {
+                                Err(error @ CallError::Refused { .. })
+                                    if refusals < REFUSALS
+                                        && matches!(request, Request::MigrateSlots { .. }) =>
+                                {
                                     refusals += 1;
                                     println!("looks again: {error}");
                                     break;

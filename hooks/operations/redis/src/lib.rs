@@ -8,6 +8,7 @@ pub mod configure_servers;
 pub mod create_cluster;
 pub mod desired;
 mod fitting;
+pub mod flushing;
 pub mod grow_volumes;
 pub mod guard;
 mod handing_over;

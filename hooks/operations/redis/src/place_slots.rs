@@ -10,6 +10,7 @@ use midships_engine::step::{Limits, Operation, Phase, Planning, Problem};
 
 use crate::desired::{Desired, SHARD_LABEL, Shard};
 use crate::fitting;
+use crate::flushing::Flushing;
 use crate::layout;
 use crate::steps::{Observation, RedisStep, ShardSlots, told, without_master};
 use crate::survey::{taking_part, waiting};
@@ -269,12 +270,14 @@ impl Operation for PlaceSlots {
             }
         }
         let mut steps = Vec::new();
+        let flushing = Flushing::of(&self.desired, &shards);
         let middle = with_last(&before, &after);
         if middle != before {
             steps.push(RedisStep::SlotsPlaced {
                 shards: shards.clone(),
                 before,
                 after: middle.clone(),
+                flushing,
             });
         }
         if after != middle {
@@ -282,6 +285,7 @@ impl Operation for PlaceSlots {
                 shards: shards.clone(),
                 before: middle,
                 after,
+                flushing,
             });
         }
         if !leaving.is_empty() {

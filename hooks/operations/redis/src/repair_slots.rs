@@ -7,6 +7,7 @@
 use midships_engine::step::{Limits, Operation, Phase, Planning, Verdict};
 
 use crate::desired::{Desired, Shard};
+use crate::flushing::Flushing;
 use crate::moving;
 use crate::steps::{Observation, RedisStep, told};
 use crate::survey::absent;
@@ -102,7 +103,8 @@ impl Operation for RepairSlots {
             },
             // What is waited for is for the step to see.
             Verdict::Act { .. } | Verdict::Wait { .. } => {
-                Planning::Steps(vec![RedisStep::SlotsRepaired { shards }])
+                let flushing = Flushing::of(&self.desired, &shards);
+                Planning::Steps(vec![RedisStep::SlotsRepaired { shards, flushing }])
             }
             Verdict::Fail(problem) => Planning::Refused(problem),
         }

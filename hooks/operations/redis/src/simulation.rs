@@ -22,6 +22,7 @@ use midships_model::redis::version::Version;
 
 use crate::announcement::{ADDRESS, Announced, NAME, OF_NODE, OF_POD};
 use crate::desired::{Desired, Kind, Outside, SHARD_LABEL, Server, Shard, Shown, Watch};
+use crate::flushing;
 use crate::guard::Clearance;
 use crate::leaving::{LEAST, PRIORITY};
 use crate::vocabulary::{Answer, Command, Query};
@@ -208,6 +209,8 @@ pub struct Cluster {
     away_until: Moment,
     /// How many copies of keys were kept under other names, because clients were served others.
     kept: usize,
+    /// When masters flushed their files while keys moved between them, in the product's words.
+    flushes: BTreeSet<String>,
     breach: Option<String>,
 }
 
@@ -312,6 +315,7 @@ impl Cluster {
             is_mortal: false,
             away_until: 0,
             kept: 0,
+            flushes: BTreeSet::new(),
             breach: None,
         };
         cluster.add(desired);
@@ -1180,6 +1184,7 @@ impl Cluster {
             return Err(declined(from, "ERR I don't know about node"));
         }
         self.goes += 1;
+        self.note_flushes([&source, &target]);
         let is_cut = self.goes.is_multiple_of(self.well.saturating_add(1));
         for slot in task
             .slots
@@ -1233,6 +1238,17 @@ impl Cluster {
             }));
         }
         Ok(())
+    }
+
+    fn note_flushes(&mut self, masters: [&SimulatedServer; 2]) {
+        let words = masters.map(|one| one.settings.get(flushing::SETTING));
+        self.flushes.extend(words.into_iter().flatten().cloned());
+    }
+
+    /// When masters flushed their files while keys moved between them, in the product's words.
+    #[must_use]
+    pub fn flushes(&self) -> Vec<&str> {
+        self.flushes.iter().map(String::as_str).collect()
     }
 
     /// A master is gone. A replica takes over from it if it has one, and it comes back as a replica of that one.
@@ -1315,6 +1331,7 @@ impl Cluster {
                 );
                 continue;
             }
+            self.note_flushes([&source, &target]);
             self.raise(&mut target);
             for slot in migration.slots.iter() {
                 source.slots.remove(slot);

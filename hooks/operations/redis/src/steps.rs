@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::announcement::{self, Announcement};
 use crate::atomic;
 use crate::desired::{Server, Shard, Shown, Watch};
+use crate::flushing::{self, Flushing};
 use crate::handing_over;
 use crate::leaving::Leaving;
 use crate::moving;
@@ -65,6 +66,8 @@ pub enum RedisStep {
         before: Vec<ShardSlots>,
         /// Who shall have them.
         after: Vec<ShardSlots>,
+        /// When masters flush meanwhile, if they keep append-only files.
+        flushing: Option<Flushing>,
     },
     /// Shards that leave have no slots. A master that gives up its last one makes itself a replica of who gets it, and its replicas
     /// follow it: from then on it can only go forward.
@@ -75,11 +78,15 @@ pub enum RedisStep {
         before: Vec<ShardSlots>,
         /// Who shall have them.
         after: Vec<ShardSlots>,
+        /// When masters flush meanwhile, if they keep append-only files.
+        flushing: Option<Flushing>,
     },
     /// No slot is on its way, and nobody has keys of a slot that is another one's.
     SlotsRepaired {
         /// The shards of the cluster, those that leave among them.
         shards: Vec<Shard>,
+        /// When masters flush meanwhile, if they keep append-only files.
+        flushing: Option<Flushing>,
     },
     /// Shards that leave are nobody's: the others do not know them, and they do not know anybody.
     NodesForgotten {
@@ -202,11 +209,28 @@ impl RedisStep {
         )
     }
 
+    fn flushing(&self) -> Option<Flushing> {
+        match self {
+            Self::SlotsPlaced { flushing, .. }
+            | Self::ShardsEmptied { flushing, .. }
+            | Self::SlotsRepaired { flushing, .. } => *flushing,
+            _ => None,
+        }
+    }
+
+    /// A verdict on slots, with masters that flush as they shall.
+    fn flushed(&self, verdict: Verdict<Command>, seen: &Observation) -> Verdict<Command> {
+        match self.flushing() {
+            Some(flushing) => flushing.around(verdict, self.shards(), seen),
+            None => verdict,
+        }
+    }
+
     fn shards(&self) -> &[Shard] {
         match self {
             Self::NodesForgotten { staying, .. } => staying,
             Self::SlotsAssigned { shards, .. }
-            | Self::SlotsRepaired { shards }
+            | Self::SlotsRepaired { shards, .. }
             | Self::SlotsPlaced { shards, .. }
             | Self::ShardsEmptied { shards, .. }
             | Self::MastersStay { shards, .. }
@@ -333,6 +357,9 @@ impl Step for RedisStep {
             wanted.extend(ask_slot_migrations(self.shards()));
             wanted.extend(atomic::ask_keys(self.shards(), seen));
         }
+        if self.flushing().is_some() {
+            wanted.extend(flushing::ask(self.shards()));
+        }
         if matches!(self, Self::SlotsRepaired { .. }) {
             wanted.extend(ask_filled(View::new(seen), self.shards()));
         }
@@ -396,7 +423,7 @@ impl Step for RedisStep {
         if direction == Direction::Undoing {
             return match self {
                 Self::SlotsPlaced { before, after, .. } => {
-                    moving::assess(&landscape, view, after, before, seen)
+                    self.flushed(moving::assess(&landscape, view, after, before, seen), seen)
                 }
                 Self::AddressAnnounced { server, before, .. } => {
                     announcement::assess(&landscape, server, before, seen)
@@ -417,10 +444,12 @@ impl Step for RedisStep {
                 settings::assess(servers, settings, seen)
             }
             Self::SlotsPlaced { before, after, .. } | Self::ShardsEmptied { before, after, .. } => {
-                moving::assess(&landscape, view, before, after, seen)
+                self.flushed(moving::assess(&landscape, view, before, after, seen), seen)
             }
-            Self::SlotsRepaired { .. } => moving::repair(&landscape, view, seen)
-                .unwrap_or_else(|unanswered| patient(told(&[unanswered]), seen)),
+            Self::SlotsRepaired { .. } => match moving::repair(&landscape, view, seen) {
+                Ok(verdict) => self.flushed(verdict, seen),
+                Err(unanswered) => patient(told(&[unanswered]), seen),
+            },
             Self::MastersStay { staying, .. } => {
                 handing_over::assess(&landscape, staying, view, &seen.memory)
             }
@@ -438,6 +467,11 @@ impl Step for RedisStep {
             }
             Self::ClusterServing { .. } => serving(&landscape, view),
         }
+    }
+
+    fn relief(&self, seen: &Observation) -> Vec<Command> {
+        let flushing = self.flushing();
+        flushing.map_or_else(Vec::new, |one| one.taken_back(self.shards(), seen))
     }
 
     fn undoable(&self) -> bool {

@@ -10,7 +10,7 @@
 mod faults;
 mod recorded;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 use midships_client_redis::Request;
@@ -24,6 +24,7 @@ use midships_operations_redis::announce_addresses::AnnounceAddresses;
 use midships_operations_redis::change_replicas::ChangeReplicas;
 use midships_operations_redis::configure_servers::ConfigureServers;
 use midships_operations_redis::create_cluster::CreateCluster;
+use midships_operations_redis::flushing::SETTING;
 use midships_operations_redis::grow_volumes::GrowVolumes;
 use midships_operations_redis::place_slots::{PlaceSlots, Placing};
 use midships_operations_redis::release;
@@ -383,6 +384,66 @@ fn run_desired(start: Cluster, wanted: &Desired, phase: Phase) -> (Outcome, Vec<
     let ground = locked(&ground);
     assert_eq!(ground.violation, None);
     (outcome, told, ground.simulation.clone())
+}
+
+/// When the servers of a release flush their files now.
+fn flushes_of(cluster: &Cluster) -> BTreeSet<&str> {
+    let shards = cluster.desired().shards.iter();
+    let servers = shards.flat_map(|shard| &shard.servers);
+    servers
+        .map(|one| cluster.setting_of(&one.pod, SETTING).unwrap())
+        .collect()
+}
+
+/// What one operation makes of a cluster, so that no other one mends what it leaves.
+fn run_alone(start: Cluster, operation: &impl Operation<Step = RedisStep>) -> (Outcome, Cluster) {
+    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let mut world = SimulatedWorld::new(&ground, "only");
+    let outcome = runner::run(&mut world, operation, "only").unwrap();
+    let cluster = locked(&ground).simulation.clone();
+    (outcome, cluster)
+}
+
+#[test]
+fn masters_write_before_they_acknowledge_as_long_as_slots_move() {
+    for (replicas, usual, moving) in [
+        (1, "everysec", "no"),
+        (0, "everysec", "always"),
+        (1, "always", "always"),
+        (0, "no", "no"),
+    ] {
+        let of = |shards| {
+            let mut wanted = desired(shards, replicas);
+            wanted.settings.insert(SETTING.to_owned(), usual.to_owned());
+            wanted
+        };
+        let standing = Cluster::standing(&of(3));
+        let joined = standing.clone().with_owners(&of(2));
+        let open = standing
+            .clone()
+            .with_open(FIRST, SECOND, &"0-99".parse().unwrap());
+        let rebalance = PlaceSlots::new(of(3), Placing::RebalanceSlots, Phase::After);
+        let drain = PlaceSlots::new(of(2), Placing::DrainShards, Phase::Before);
+        for (outcome, cluster) in [
+            run_alone(joined.clone(), &rebalance),
+            run_alone(joined.with_slot_migrations(0), &rebalance),
+            run_alone(standing, &drain),
+            run_alone(open, &RepairSlots::new(of(3), Phase::After)),
+        ] {
+            assert_eq!(outcome, Outcome::Done { changed: true });
+            assert_eq!(cluster.flushes(), [moving], "{replicas} {usual}");
+            assert_eq!(flushes_of(&cluster), [usual].into(), "{replicas}");
+        }
+    }
+}
+
+#[test]
+fn masters_flush_as_before_when_slots_cannot_move() {
+    let operation = PlaceSlots::new(desired(3, 0), Placing::RebalanceSlots, Phase::After);
+    let (outcome, cluster) = run_alone(migrating(u32::MAX), &operation);
+    assert!(!matches!(outcome, Outcome::Done { .. }), "{outcome}");
+    assert!(cluster.migrated() > 0);
+    assert_eq!(flushes_of(&cluster), ["everysec"].into());
 }
 
 #[test]
@@ -1065,6 +1126,7 @@ fn slots_that_two_masters_leave_to_each_other_are_named() {
         shards,
         before: Vec::new(),
         after: Vec::new(),
+        flushing: None,
     };
     let verdict = step.assess(Direction::Doing, &seen);
     let Verdict::Wait { why, .. } = verdict else {
