@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import signal
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Set
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from itertools import count, pairwise
@@ -163,11 +163,16 @@ def servers_killed(trial: Trial) -> None:
         target = release.target()
         filling = Filling(trial, target, 250, (100, 16_384))
         load = RedisLoad(trial, target)
-        for shards, marks in ((4, "->-"), (3, "-<-"), (4, "-<-"), (3, "->-")):
+        # No pod twice: the kubelet waits before a second restart, so that a replica takes over, which may lack the last writes. The
+        # fourth shard's are new ones in the second half.
+        killed = set[str]()
+        for shards, marks in ((4, "-<-"), (3, "-<-"), (4, "->-"), (3, "->-")):
             role = "gives" if marks == "->-" else "takes"
             trial.note(f"helm upgrade to {shards} shards; a server that {role} slots is killed")
             helm = release.begin("upgrade", {"shards": {"count": shards}})
-            pod = moving(release, helm, marks)
+            pod = moving(release, helm, marks, but=killed)
+            if "-shard-3-" not in pod:
+                killed.add(pod)
             trial.check(server_of(release, pod).signal(signal.SIGKILL), f"the server of {pod} had ended before it was killed")
             trial.note(f"kill -9 of the server of {pod}, which {role} slots")
             # A kill loses writes of a server that flushes each second only now and then, so that it may not show.
@@ -268,7 +273,7 @@ def kill_while_moving(release: RedisRelease, helm: Helm) -> None:
         raise Failed("no hook program was met while slots were on their way")
 
 
-def moving(release: RedisRelease, helm: Helm, mark: str = "-") -> str:
+def moving(release: RedisRelease, helm: Helm, mark: str = "-", but: Set[str] = frozenset()) -> str:
     """Waits until slots are on their way, and returns the pod of a server that gives them (`->-`) or takes them (`-<-`)."""
 
     def mark_of(pod: str) -> str:
@@ -280,7 +285,7 @@ def moving(release: RedisRelease, helm: Helm, mark: str = "-") -> str:
             raise Failed(f"helm had ended before slots were seen on their way: {helm.finish().stderr.strip()[-1500:]}")
         # All at once: slots move within seconds.
         with ThreadPoolExecutor() as lanes:
-            return next(filter(None, lanes.map(mark_of, masters(release))), "")
+            return next(filter(None, lanes.map(mark_of, set(masters(release)) - but)), "")
 
     return str(until("slots are on their way", found, 180, every=0.05))
 
