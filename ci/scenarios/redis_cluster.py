@@ -36,7 +36,8 @@ def scale_older(trial: Trial) -> None:
     scale(trial, "Redis 5.0.6", 1_000)
 
 
-@scenario("redis-cluster-scale-valkey-9-1")
+# Beside another load the pause at the end of a migration outlasts the time for which the client waits.
+@scenario("redis-cluster-scale-valkey-9-1", alone=True)
 def scale_valkey(trial: Trial) -> None:
     """Valkey 9.1: a cluster of three shards gets five and has three again, under load with 1 GB."""
     scale(trial, "Valkey 9.1", 1_000)
