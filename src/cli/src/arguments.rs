@@ -207,6 +207,9 @@ pub struct Publish {
     /// The name by which nodes know the registry, when it is another one
     #[arg(long, value_name = "HOST[:PORT]", requires = "hook_image")]
     pub pull_registry: Option<String>,
+    /// Skip the image size limit (hook 20 MB, console 30 MB), for example for development builds
+    #[arg(long)]
+    pub allow_large_images: bool,
     /// Replace what the registry has under the same version
     #[arg(long)]
     pub force: bool,
@@ -257,6 +260,9 @@ pub struct Image {
         default_value = concat!("docker.io/midships/hook:", env!("CARGO_PKG_VERSION"))
     )]
     pub name: String,
+    /// Skip the image size limit (hook 20 MB, console 30 MB), for example for development builds
+    #[arg(long)]
+    pub allow_large_images: bool,
     /// The instant that archives carry.
     #[command(flatten)]
     pub created: Created,

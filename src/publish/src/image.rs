@@ -36,7 +36,7 @@ pub enum Error {
     Dynamic,
     /// The image would be larger than promised.
     #[snafu(display(
-        "image: {bytes} bytes unpacked; allowed are fewer than {allowed}: strip the binary or drop a dependency"
+        "image: {bytes} bytes unpacked, but the limit is {allowed}; use a release build, or pass --allow-large-images"
     ))]
     TooLarge {
         /// Size of the layer's tar.
@@ -189,6 +189,20 @@ impl Image {
         version: &str,
         created: Timestamp,
     ) -> Result<Self, Error> {
+        Self::with_size_limit(program, binary, version, created, Some(program.largest()))
+    }
+
+    /// Like [`Self::new`], with a custom limit on the unpacked size in bytes. `None` allows any size.
+    ///
+    /// # Errors
+    /// When the binary is not static, its architecture is unsupported, or the image reaches `limit`.
+    pub fn with_size_limit(
+        program: Program,
+        binary: &[u8],
+        version: &str,
+        created: Timestamp,
+        limit: Option<usize>,
+    ) -> Result<Self, Error> {
         let architecture = Architecture::of_static_program(binary)?;
         let entrypoint = format!("/{}", program.name());
         let layer = archive::tar(
@@ -211,13 +225,10 @@ impl Image {
         )
         .context(ArchiveSnafu)?;
         let unpacked_bytes = layer.len();
-        ensure!(
-            unpacked_bytes < program.largest(),
-            TooLargeSnafu {
-                bytes: unpacked_bytes,
-                allowed: program.largest(),
-            }
-        );
+        if let Some(allowed) = limit {
+            let bytes = unpacked_bytes;
+            ensure!(bytes < allowed, TooLargeSnafu { bytes, allowed });
+        }
         let config = json!({
             "architecture": architecture.name(),
             "config": { "Entrypoint": [entrypoint], "User": USER, "WorkingDir": "/" },
@@ -396,7 +407,7 @@ mod tests {
             (program(62, &[1, 3]), "binary: linked dynamically"),
             (
                 large,
-                "image: 20003328 bytes unpacked; allowed are fewer than 20000000",
+                "image: 20003328 bytes unpacked, but the limit is 20000000; use a release build, or pass --allow-large-images",
             ),
         ] {
             let message = Image::new(Program::Hook, &binary, "0.1.0", Timestamp::DEFAULT)

@@ -18,8 +18,9 @@ pub fn run(options: &arguments::Image, printer: &mut Printer<'_>) -> Result<Verd
         arguments::Program::Hook => Program::Hook,
         arguments::Program::Console => Program::Console,
     };
-    let image =
-        Image::new(program, &binary, env!("CARGO_PKG_VERSION"), created).context(ImageSnafu)?;
+    let limit = (!options.allow_large_images).then_some(program.largest());
+    let image = Image::with_size_limit(program, &binary, env!("CARGO_PKG_VERSION"), created, limit)
+        .context(ImageSnafu)?;
     let archive = image.archive(&options.name, created).context(ImageSnafu)?;
     write(&options.out, &archive)?;
     printer

@@ -146,7 +146,9 @@ fn artifacts(
         let Some(path) = path else {
             continue;
         };
-        let image = Image::new(program, &read(path)?, env!("CARGO_PKG_VERSION"), created)
+        let limit = (!options.allow_large_images).then_some(program.largest());
+        let version = env!("CARGO_PKG_VERSION");
+        let image = Image::with_size_limit(program, &read(path)?, version, created, limit)
             .context(ImageSnafu)?;
         let seen = match &options.pull_registry {
             Some(registry) => destination.seen_as(registry).context(PushSnafu)?,
