@@ -267,7 +267,7 @@ fn a_policy_in_full() {
 
 /// The block of the page about post-rendering that begins with a comment.
 fn page_block(head: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/post-render.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/platform/post-render.md");
     let page = fs::read_to_string(path).unwrap();
     let block = page
         .split("```yaml\n")
