@@ -4,8 +4,9 @@ import os
 import shutil
 import subprocess
 import time
+from pathlib import Path
 
-from places import CACHE, COSIGN, HELM3, HELM4, KUBERNETES, PARTS, BedError, fingerprint, lock, say
+from places import CACHE, COSIGN, HELM3, HELM4, KUBERNETES, PARTS, PREBUILT, BedError, fingerprint, lock, say
 
 KUBERNETES_COMMANDS = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "kubectl"]
 VERSION_PACKAGE = "k8s.io/component-base/version"
@@ -29,9 +30,12 @@ class Part:
 
     def build(self):
         """Builds the programs beside their place and moves them there together, so that the cache never has half a part."""
+        if not shutil.which(self.command[0]):
+            raise BedError(f"building {self.title} needs `{self.command[0]}`; install it, or install micromamba to use prebuilt programs")
         say(f"building {self.title}, once ({self.duration} on 2 cores)")
         begin = time.monotonic()
         unfinished = self.directory.with_suffix(".unfinished")
+        shutil.rmtree(unfinished, ignore_errors=True)
         unfinished.mkdir(parents=True, exist_ok=True)
         command = [word.replace("OUT", f"{unfinished}/") for word in self.command]
         environment = {**os.environ, "CGO_ENABLED": "0"}
@@ -50,11 +54,33 @@ def go_part(name, title, duration, programs, packages, linker_flags):
     return Part(name, title, duration, programs, command, [PARTS / name])
 
 
+class Prebuilt(Part):
+    """A part from a conda-forge package, which falls back to the source build when the package cannot be installed."""
+
+    def __init__(self, package: str, source: Part, binary: str = "") -> None:
+        command = ["micromamba", "create", "-y", "-q", "-p", "OUT", "-c", "conda-forge", package]
+        super().__init__(source.name, package, "a few seconds", source.programs, command, [], "bin")
+        self.source, self.binary = source, binary
+        self.wanted = os.environ.get("MIDSHIPS_FROM_SOURCE") != "1"
+
+    def path(self, program_name: str) -> Path:
+        """The installed program, or else the one built from source."""
+        installed = super().path(self.binary or program_name)
+        return installed if self.wanted and installed.exists() else self.source.path(program_name)
+
+    def build(self) -> None:
+        """Installs the package, or builds from source."""
+        if self.wanted and shutil.which("micromamba"):
+            try:
+                super().build()
+                return
+            except BedError:
+                say(f"cannot install {self.title} from conda-forge; building from source")
+        self.source.build()
+
+
 def kubernetes():
-    """Kubernetes, as a package where the machine can install one: that takes seconds."""
-    if shutil.which("micromamba"):
-        command = ["micromamba", "create", "-y", "-q", "-p", "OUT", "-c", "conda-forge", f"kubernetes={KUBERNETES}"]
-        return Part("kubernetes", f"Kubernetes {KUBERNETES}", "some seconds", KUBERNETES_COMMANDS, command, [], "bin")
+    """Kubernetes, built from source."""
     major, minor, _ = KUBERNETES.split(".")
     stamps = {"gitVersion": f"v{KUBERNETES}", "gitMajor": major, "gitMinor": minor}
     stamp = " ".join(f"-X {VERSION_PACKAGE}.{key}={value}" for key, value in stamps.items())
@@ -65,12 +91,14 @@ def kubernetes():
 def parts():
     """Every part, in the order in which they are built."""
     helm = "-X helm.sh/helm/v{0}/internal/version.version=v{1}"
+    helm3 = go_part("helm3", f"Helm {HELM3}", "about 2 minutes", ["helm3"], ["helm.sh/helm/v3/cmd/helm"], helm.format(3, HELM3))
+    helm4 = go_part("helm4", f"Helm {HELM4}", "about 2 minutes", ["helm4"], ["helm.sh/helm/v4/cmd/helm"], helm.format(4, HELM4))
     return [
         Part("pause", "pause", "a second", ["pause"], ["gcc", "-static", "-O2", "-o", "OUTpause", "pause.c"], [PARTS / "pause.c"]),
-        go_part("dns", "CoreDNS", "about a minute", ["coredns"], ["."], ""),
-        go_part("helm3", f"Helm {HELM3}", "about 2 minutes", ["helm3"], ["helm.sh/helm/v3/cmd/helm"], helm.format(3, HELM3)),
-        go_part("helm4", f"Helm {HELM4}", "about 2 minutes", ["helm4"], ["helm.sh/helm/v4/cmd/helm"], helm.format(4, HELM4)),
-        kubernetes(),
+        Prebuilt(f"coredns={PREBUILT['coredns']}", go_part("dns", "CoreDNS", "about a minute", ["coredns"], ["."], "")),
+        Prebuilt(f"kubernetes-helm={PREBUILT['helm3']}", helm3, "helm"),
+        Prebuilt(f"kubernetes-helm={PREBUILT['helm4']}", helm4, "helm"),
+        Prebuilt(f"kubernetes={KUBERNETES}", kubernetes()),
     ]
 
 

@@ -38,6 +38,8 @@ PKI = STATE / "pki"
 KUBERNETES = "1.34.3"  # 1.35 and later refuse the cgroups of version 1 that some machines still have
 HELM3 = "3.22.0"
 HELM4 = "4.3.1"
+# The conda-forge versions. HELM3 and HELM4 are the versions of the source build.
+PREBUILT = {"helm3": "3.19.0", "helm4": "4.2.0", "coredns": "1.8.4"}
 COSIGN = "3.1.3"
 
 CONTROL_ADDRESS = "10.200.0.1"
