@@ -45,11 +45,17 @@ def output(command: list[object], **options: object) -> str:
 
 
 def program(name: str) -> Path:
-    """A program of the project as `cargo build --release` leaves it."""
-    found = sorted(ROOT.glob(f"target/*/release/{name}"))
+    """The most recently built binary of that name, from the development or the release profile."""
+    found = builds(name)
     if not found:
-        raise Failed(f"the program {name} is not built; run `cargo build --release` first")
-    return found[0]
+        raise Failed(f"{name} is not built; run `cargo build` first")
+    return max(found, key=lambda path: path.stat().st_mtime)
+
+
+def builds(name: str) -> list[Path]:
+    """The binaries of that name. MIDSHIPS_PROFILE (debug or release) limits them to one profile."""
+    target = ROOT / os.environ.get("CARGO_TARGET_DIR", "target")
+    return [path for path in target.glob(f"*/{os.environ.get('MIDSHIPS_PROFILE', '*')}/{name}") if path.is_file()]
 
 
 class Bed:
@@ -116,7 +122,9 @@ class Bed:
         if self._published is None:
             address = f"oci://{self.charts}"
             # What an earlier build published under the same version is replaced, so that what is tried is this build.
-            how = ["--force", "--hook-image", program("midships-hook"), "--console-image", program("midships-console")]
+            how = ["--force", "--allow-large-images", "--hook-image", program("midships-hook")]
+            if builds("midships-console"):
+                how += ["--console-image", program("midships-console")]
             CACHE.mkdir(parents=True, exist_ok=True)
             with open(CACHE / "publish.lock", "w", encoding="ascii") as lock:
                 # Two scenarios that begin at the same time would push the same files; the registry refuses one of them.
