@@ -1,11 +1,18 @@
-//! Has the linker keep functions that came out alike once, write down in few bytes which addresses move with the program, and leave out
-//! names that nobody reads: a profile of its own has them otherwise.
+//! Links the hook statically and keeps it small, because its image is pulled during every upgrade.
 
-fn main() {
-    // The linker of Rust's own, which knows both, is what is used here without being asked.
-    if std::env::var_os("CARGO_CFG_TARGET_ARCH").is_some_and(|name| name == "x86_64") {
+#[path = "../build/static_link.rs"]
+mod static_link;
+
+fn main() -> std::io::Result<()> {
+    println!("cargo::rerun-if-changed=build.rs");
+    let target = std::env::var("TARGET").unwrap_or_default();
+    // These options need LLD, which Rust uses by default only on this target.
+    if target == "x86_64-unknown-linux-gnu" {
         println!("cargo::rustc-link-arg-bins=-Wl,--icf=all");
         println!("cargo::rustc-link-arg-bins=-Wl,-z,pack-relative-relocs");
     }
-    println!("cargo::rustc-link-arg-bins=-Wl,--strip-all");
+    if target.contains("linux") {
+        println!("cargo::rustc-link-arg-bins=-Wl,--strip-all");
+    }
+    static_link::configure()
 }
