@@ -434,11 +434,12 @@ fn in_helm(condition: &Condition) -> String {
             .iter()
             .map(|value| in_quotes(&word(value)))
             .collect();
-        format!(
-            "(has (toString .Values.{}) (list {}))",
-            term.path,
-            values.join(" ")
-        )
+        // Parentheses make an absent group read as nil, as a newer one is after `helm upgrade --reuse-values`.
+        let field = match term.path.split_once('.') {
+            Some((group, rest)) => format!("(.Values.{group}).{rest}"),
+            None => format!(".Values.{}", term.path),
+        };
+        format!("(has (toString {field}) (list {}))", values.join(" "))
     });
     format!("(and true {})", terms.collect::<Vec<_>>().join(" "))
 }

@@ -4,6 +4,7 @@
 use midships_model::condition::Condition;
 use midships_model::description::{Description, Field};
 use midships_model::fields::network::{HOST_OR_EMPTY_PATTERN, KEY_OR_EMPTY_PATTERN};
+use midships_model::fields::self_healing::SCHEDULE_PATTERN;
 use midships_model::fields::{
     IMAGE_REGISTRY_PATTERN, KEY_PATTERN, NAME_OR_EMPTY_PATTERN, NAME_PATTERN,
 };
@@ -219,6 +220,9 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         }
         "^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}(@sha256:[0-9a-f]{64})?$" => {
             "a tag, or a tag and @sha256: with 64 digits"
+        }
+        SCHEDULE_PATTERN => {
+            "a cron schedule such as \"*/5 * * * *\" (minute 0-59, hour 0-23, day 1-31, month 1-12, weekday 0-6) or a macro such as @hourly"
         }
         IMAGE_REGISTRY_PATTERN => "a registry such as registry.example:5000/mirror, or empty",
         KEY_OR_EMPTY_PATTERN => "a name, after a domain and a slash if wanted, or empty",

@@ -261,6 +261,10 @@ fn finish(schema: &mut Value, default: Option<&Value>) {
         *description = json!(text.replace('\n', " "));
     }
     let is_group = object.contains_key("properties");
+    if is_group {
+        // Each field carries its own default. One derived from `#[serde(default)]` would contradict an offering's.
+        object.shift_remove("default");
+    }
     if let Some(default) = default.filter(|_| !is_group) {
         object.insert("default".to_owned(), default.clone());
         object

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 /// The format of [`Desired`] that this version of the program writes and reads.
 pub const FORMAT: u32 = 1;
@@ -30,4 +31,55 @@ pub struct Desired<V> {
     pub templates: BTreeMap<String, String>,
     /// All values of the release.
     pub values: V,
+}
+
+impl<V: Serialize> Desired<V> {
+    /// The JSON to hash for a plan fingerprint. It omits values that no plan depends on, and switches added since the first
+    /// release while they are off, so that a plan opened by an older hook is still resumed.
+    ///
+    /// # Errors
+    /// When the values cannot be serialized: never for those of this crate.
+    pub fn fingerprint_json(&self) -> Result<Vec<u8>, serde_json::Error> {
+        let mut file = serde_json::to_value(self)?;
+        for (group, key, affects_plans) in [
+            ("/values", "selfHealing", false),
+            ("/values/hook", "outputLogs", false),
+            ("/values", "discardUnreadMessages", true),
+            ("/values/brokers", "discardUnreadMessages", true),
+        ] {
+            if let Some(Value::Object(group)) = file.pointer_mut(group)
+                && (!affects_plans || group.get(key) == Some(&Value::Bool(false)))
+            {
+                group.shift_remove(key);
+            }
+        }
+        serde_json::to_vec(&file)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::rocketmq;
+
+    #[test]
+    fn a_file_without_the_newer_values_is_read_and_keeps_its_fingerprint() {
+        let values = serde_json::to_string(&rocketmq::Values::default()).unwrap();
+        let values = values
+            .replace(
+                r#""selfHealing":{"enabled":false,"schedule":"*/5 * * * *"},"#,
+                "",
+            )
+            .replace(r#""outputLogs":"Auto","#, "")
+            .replace(r#""discardUnreadMessages":false,"#, "");
+        let old = format!(
+            r#"{{"format":1,"chart":"c","chartVersion":"1","release":"r","namespace":"n","fullName":"f","templates":{{}},"values":{values}}}"#
+        );
+        let mut file: rocketmq::Desired = serde_json::from_str(&old).unwrap();
+        assert_eq!(file.values, rocketmq::Values::default());
+        file.values.self_healing.enabled = true;
+        assert_eq!(file.fingerprint_json().unwrap(), old.as_bytes());
+        file.values.brokers.discard_unread_messages = true;
+        assert_ne!(file.fingerprint_json().unwrap(), old.as_bytes());
+    }
 }

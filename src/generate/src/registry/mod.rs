@@ -109,6 +109,7 @@ pub(crate) const SHARED: &[Source] = &[
         "shared/operations",
         include_str!("../templates/shared/operations"),
     ),
+    ("shared/notes", include_str!("../templates/shared/notes")),
     ("shared/rules", include_str!("../templates/shared/rules")),
     (
         "shared/chart-head",

@@ -31,9 +31,10 @@ use self::servers::{Groups, Servers};
 use self::tls::Tls;
 use self::tuning::Tuning;
 use self::version::Version;
-use crate::fields::hook::Hook;
+use crate::fields::hook::{Hook, OutputLogs};
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::NetworkPolicy;
+use crate::fields::self_healing::SelfHealing;
 use crate::fields::{
     AccessMode, Bytes, Cpu, IMAGE_REGISTRY_PATTERN, Image, Limits, NAME_PATTERN, PullPolicy,
     Requests, Resources, Retention, Storage, StorageMode, annotations_schema, labels_schema,
@@ -118,6 +119,10 @@ pub struct Values {
     /// What Prometheus is told of the server.
     #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "向 Prometheus 提供的服务器指标。"))]
     pub metrics: Metrics,
+    /// Scheduled repairs that need no Helm command.
+    #[serde(default)]
+    #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
+    pub self_healing: SelfHealing,
     /// The program that carries out operations before and after an upgrade.
     #[schemars(title = "Hook program", extend("x-title-zh" = "钩子程序", "x-help-zh" = "升级前后执行操作的程序。"))]
     pub hook: Hook,
@@ -219,6 +224,7 @@ pub(crate) fn hook() -> Hook {
         image: image("midships/hook", env!("CARGO_PKG_VERSION")),
         resources: resources("20m", "32Mi", "128Mi"),
         deadline_seconds: 0,
+        output_logs: OutputLogs::Auto,
         labels: BTreeMap::new(),
         annotations: BTreeMap::new(),
         node_selector: BTreeMap::new(),
@@ -310,6 +316,7 @@ impl Default for Values {
             outside: Outside::default(),
             haproxy: Haproxy::default(),
             metrics: Metrics::default(),
+            self_healing: SelfHealing::default(),
             hook: hook(),
         }
     }

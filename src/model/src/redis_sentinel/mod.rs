@@ -18,6 +18,7 @@ use self::sentinels::Sentinels;
 use self::servers::SentinelServers;
 use crate::fields::hook::Hook;
 use crate::fields::network::NetworkPolicy;
+use crate::fields::self_healing::SelfHealing;
 use crate::fields::{
     IMAGE_REGISTRY_PATTERN, NAME_PATTERN, annotations_schema, labels_schema, reword,
 };
@@ -122,6 +123,10 @@ pub struct Values {
     /// What Prometheus is told of the servers.
     #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "向 Prometheus 提供的服务器指标。"))]
     pub metrics: Metrics,
+    /// Scheduled repairs that need no Helm command.
+    #[serde(default)]
+    #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
+    pub self_healing: SelfHealing,
     /// The program that carries out operations before and after an upgrade.
     #[schemars(title = "Hook program", extend("x-title-zh" = "钩子程序", "x-help-zh" = "升级前后执行操作的程序。"))]
     pub hook: Hook,
@@ -243,6 +248,7 @@ impl Default for Values {
             outside: Outside::default(),
             haproxy: Haproxy::default(),
             metrics: Metrics::default(),
+            self_healing: SelfHealing::default(),
             hook: hook(),
         }
     }

@@ -19,12 +19,13 @@ use self::controllers::Controllers;
 use self::tls::Tls;
 use crate::description::{Description, DescriptionError};
 use crate::fields::configuration::ConfigurationValue;
-use crate::fields::hook::Hook;
+use crate::fields::hook::{Hook, OutputLogs};
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::{
     FIRST_NODE_PORT, HOST_OR_EMPTY_PATTERN, KEY_OR_EMPTY_PATTERN, NetworkPolicy, RANGE_PATTERN,
     ServiceType,
 };
+use crate::fields::self_healing::SelfHealing;
 use crate::fields::{
     AccessMode, AntiAffinity, Bytes, Cpu, IMAGE_REGISTRY_PATTERN, Image, Limits, NAME_PATTERN, Pod,
     PullPolicy, Requests, Resources, Retention, Storage, StorageMode, annotations_schema,
@@ -241,6 +242,10 @@ fn configuration_schema(_: &mut SchemaGenerator) -> Schema {
 /// The brokers: groups of one master and its replicas.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "each is an independent values key"
+)]
 pub struct Brokers {
     /// Whether the release has brokers. Without them it is name servers only.
     #[schemars(title = "Brokers")]
@@ -300,6 +305,11 @@ pub struct Brokers {
     #[schemars(title = "Discard dead letters")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "丢弃死信", "x-help-zh" = "减少组时，死信（%DLQ%）是否可以随 Broker 一起删除；否则拒绝。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub discard_dead_letters: bool,
+    /// Allow scale-in to drop messages that no consumer group has read. When false, such messages block the scale-in.
+    #[serde(default)]
+    #[schemars(title = "Discard unread messages")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "丢弃未读消息", "x-help-zh" = "允许缩容时丢弃尚未被任何消费组读取的消息。关闭时，此类消息会阻止缩容。", "x-level" = "advanced", "x-mutability" = "online"))]
+    pub discard_unread_messages: bool,
     /// How long clients take to refresh their routes (`pollNameServerInterval`). Waits of operations and drains follow from it.
     #[schemars(title = "Clients' route refresh", range(min = 1, max = 600))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "客户端路由刷新时间", "x-help-zh" = "客户端刷新路由的周期，操作与排空的等待时间由它得出。", "x-unit" = "s", "x-level" = "advanced", "x-mutability" = "restart"))]
@@ -513,6 +523,10 @@ pub struct Values {
     /// What brokers and proxies tell Prometheus.
     #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "Broker 和代理向 Prometheus 提供的指标。"))]
     pub metrics: Metrics,
+    /// Scheduled repairs that need no Helm command.
+    #[serde(default)]
+    #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
+    pub self_healing: SelfHealing,
     /// The program that carries out operations before and after an upgrade.
     #[schemars(title = "Hook program", extend("x-title-zh" = "钩子程序", "x-help-zh" = "升级前后执行操作的程序。"))]
     pub hook: Hook,
@@ -604,6 +618,7 @@ impl Default for Values {
                 kept_volumes: KeptVolumes::Refuse,
                 drain_minutes: 30,
                 discard_dead_letters: false,
+                discard_unread_messages: false,
                 client_route_refresh_seconds: 30,
                 commit_log_file_megabytes: 1024,
                 configuration: BTreeMap::new(),
@@ -654,10 +669,12 @@ impl Default for Values {
                     labels: BTreeMap::new(),
                 },
             },
+            self_healing: SelfHealing::default(),
             hook: Hook {
                 image: image("midships/hook", env!("CARGO_PKG_VERSION")),
                 resources: resources("20m", "32Mi", "", "128Mi"),
                 deadline_seconds: 0,
+                output_logs: OutputLogs::Auto,
                 labels: BTreeMap::new(),
                 annotations: BTreeMap::new(),
                 node_selector: BTreeMap::new(),

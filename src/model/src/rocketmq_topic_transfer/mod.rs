@@ -253,6 +253,11 @@ pub struct Values {
     #[schemars(title = "Afterwards")]
     #[schemars(extend("x-title-zh" = "转移之后", "x-help-zh" = "源端的主题如何处理。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
     pub afterwards: Afterwards,
+    /// Allow the transfer to delete messages that no consumer group has read. When false, such messages block the transfer.
+    #[serde(default)]
+    #[schemars(title = "Discard unread messages")]
+    #[schemars(extend("x-title-zh" = "丢弃未读消息", "x-help-zh" = "允许迁移时删除尚未被任何消费组读取的消息。关闭时，此类消息会阻止迁移。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
+    pub discard_unread_messages: bool,
     /// What is done about an ordered topic.
     #[schemars(title = "Ordered topics")]
     #[schemars(extend("x-title-zh" = "顺序主题", "x-help-zh" = "如何处理顺序主题。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
@@ -328,6 +333,7 @@ impl Default for Values {
             access_control: AccessControl::default(),
             tls: Tls::default(),
             afterwards: Afterwards::Delete,
+            discard_unread_messages: false,
             ordered_topics: Ordered::Refuse,
             messages: Messages {
                 delayed: Pending::Wait,
