@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::description::is_empty;
+
 /// The format of [`Desired`] that this version of the program writes and reads.
 pub const FORMAT: u32 = 1;
 
@@ -46,9 +48,15 @@ impl<V: Serialize> Desired<V> {
             ("/values/hook", "outputLogs", false),
             ("/values", "discardUnreadMessages", true),
             ("/values/brokers", "discardUnreadMessages", true),
+            ("/values/brokers/storage", "lostNodes", true),
+            ("/values/controllers/storage", "lostNodes", true),
+            ("/values/nameServers/storage", "lostNodes", true),
         ] {
             if let Some(Value::Object(group)) = file.pointer_mut(group)
-                && (!affects_plans || group.get(key) == Some(&Value::Bool(false)))
+                && (!affects_plans
+                    || group
+                        .get(key)
+                        .is_some_and(|value| *value == false || is_empty(value)))
             {
                 group.shift_remove(key);
             }
@@ -70,6 +78,7 @@ mod tests {
                 r#""selfHealing":{"enabled":false,"schedule":"*/5 * * * *"},"#,
                 "",
             )
+            .replace(r#""lostNodes":[],"#, "")
             .replace(r#""outputLogs":"Auto","#, "")
             .replace(r#""discardUnreadMessages":false,"#, "");
         let old = format!(

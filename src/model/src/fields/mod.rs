@@ -334,6 +334,11 @@ pub struct Storage {
     )]
     #[schemars(extend("x-visible-if" = ".mode == HostPath", "x-required" = true, "x-title-zh" = "节点目录", "x-help-zh" = "HostPath 使用的节点目录，每个 Pod 使用其中的 NAMESPACE/POD 目录。", "x-level" = "expert", "x-mutability" = "create-only"))]
     pub host_path: String,
+    /// Names of nodes that are permanently gone. Pods whose `HostPath` data was on them start empty on another node.
+    #[serde(default)]
+    #[schemars(title = "Lost nodes", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
+    #[schemars(extend("x-visible-if" = ".mode == HostPath", "x-title-zh" = "已丢失的节点", "x-help-zh" = "已永久丢失的节点名称。HostPath 数据位于这些节点上的 Pod 将在其他节点上以空数据启动。", "x-level" = "expert", "x-mutability" = "online"))]
+    pub lost_nodes: Vec<String>,
     /// What happens to the volume of a pod that leaves because there shall be fewer.
     #[schemars(title = "Volumes on scale-in")]
     #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "缩容后的卷", "x-help-zh" = "缩容时离开的 Pod 的卷如何处理。", "x-level" = "advanced", "x-mutability" = "online"))]

@@ -272,6 +272,7 @@ impl Default for Persistence {
                 class_name: String::new(),
                 access_mode: AccessMode::ReadWriteOnce,
                 host_path: String::new(),
+                lost_nodes: Vec::new(),
                 on_scale_in: Retention::Retain,
                 on_uninstall: Retention::Retain,
             },

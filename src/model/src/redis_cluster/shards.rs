@@ -36,6 +36,12 @@ pub struct Shards {
     #[schemars(title = "All or nothing")]
     #[schemars(extend("x-title-zh" = "要求完整覆盖", "x-help-zh" = "某个分片的键无法访问时，是否所有分片都拒绝命令（cluster-require-full-coverage）；否则只有涉及该分片的命令失败。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub require_full_coverage: bool,
+    /// If every pod of a shard has lost its volume, serve that shard's slots again, empty. When false, the upgrade fails instead, so
+    /// that you can restore a volume.
+    #[serde(default)]
+    #[schemars(title = "Discard lost slots")]
+    #[schemars(extend("x-title-zh" = "放弃丢失的槽数据", "x-help-zh" = "分片的所有 Pod 都丢失卷时，以空数据恢复该分片的槽。关闭时升级会失败，以便先恢复卷。", "x-level" = "expert", "x-mutability" = "online"))]
+    pub discard_lost_slots: bool,
     /// How strictly the pods of a shard keep to different nodes. `Hard` holds within a shard, so that a shard never loses two servers
     /// with one node; where there are fewer nodes than servers of a shard, that is refused.
     #[schemars(title = "Anti-affinity")]
@@ -56,6 +62,7 @@ impl Default for Shards {
             replicas_per_shard: 1,
             node_timeout_milliseconds: 15_000,
             require_full_coverage: false,
+            discard_lost_slots: false,
             anti_affinity: AntiAffinity::Soft,
             topology_spread: Vec::new(),
         }

@@ -571,6 +571,7 @@ fn storage(size: &str) -> Storage {
         class_name: String::new(),
         access_mode: AccessMode::ReadWriteOnce,
         host_path: String::new(),
+        lost_nodes: Vec::new(),
         on_scale_in: Retention::Retain,
         on_uninstall: Retention::Retain,
     }
