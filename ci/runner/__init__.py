@@ -1,0 +1,1 @@
+"""Support code for ci/test and ci/lint."""
