@@ -1,0 +1,93 @@
+"""Upgrades from the released charts and hook image to the working tree."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import tempfile
+from pathlib import Path
+
+from .bed import CACHE, ROOT, output, program
+from .chart_release import ChartRelease, Helm
+from .kubernetes import lives
+from .load import TOPIC, Load
+from .redis_load import Filling
+from .redis_release import CLUSTER, SENTINEL, STANDALONE, RedisRelease
+from .release import Release
+from .rocketmq_variants import replace
+from .trial import Trial, scenario
+
+RELEASED = "b7b359a"
+
+
+@scenario("upgrade-from-released", needs_power=True, product="rocketmq")
+def upgrade_from_released(trial: Trial) -> None:
+    """The four cluster charts are installed from the released commit, filled, upgraded with the same values and read back."""
+    checkout = released_checkout(trial)
+    with tempfile.TemporaryDirectory(prefix="midships-released-") as directory:
+        image = Path(directory, "hook.tar")
+        output([program("midships"), "image", "--allow-large-images", "--binary", checkout / "midships-hook", "--out", image])
+        trial.bed.testbed("push", image, f"{RELEASED}/hook:0.1.0")
+    for chart in (STANDALONE, SENTINEL, CLUSTER):
+        with trial.bed.namespace(f"accept-released-{chart}") as namespace:
+            check_redis(RedisRelease(trial, namespace, "Redis 7.0", chart_name=chart), checkout)
+    with trial.bed.namespace("accept-released-rocketmq") as namespace:
+        check_rocketmq(Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replicasPerGroup": 0}}), checkout)
+
+
+def released_checkout(trial: Trial) -> Path:
+    """The sources of the released commit with its hook binary, built once."""
+    checkout = CACHE / "released" / RELEASED
+    if not (checkout / "midships-hook").exists():
+        trial.note(f"building the hook of {RELEASED}, once")
+        checkout.mkdir(parents=True, exist_ok=True)
+        output(["git", "archive", "--output", checkout / "sources.tar", RELEASED], cwd=ROOT)
+        output(["tar", "-xf", "sources.tar"], cwd=checkout)
+        # With the current Cargo settings and the features of the whole workspace, most dependencies are already compiled.
+        shutil.copytree(ROOT / ".cargo", checkout / ".cargo", dirs_exist_ok=True)
+        profile = re.search(r"^\[profile\.dev\].*?(?=^\[profile\.release\])", (ROOT / "Cargo.toml").read_text(), re.M | re.S)[0]
+        (checkout / "profile.toml").write_text(re.sub(r"(?m)^midships-.*\n", "", profile))
+        build = ["cargo", "build", "--locked", "--config=profile.toml", "--workspace", "--bin=midships-hook", "--target-dir=target"]
+        output(build, cwd=checkout, env={**os.environ, "CARGO_INCREMENTAL": "0"})
+        next(checkout.glob("target/*/debug/midships-hook")).rename(checkout / "midships-hook")
+    return checkout
+
+
+def install_released(release: ChartRelease, checkout: Path) -> None:
+    """Installs the released chart with the released hook image."""
+    hook = f"--set=hook.image.repository={release.bed.registry}/{RELEASED}/hook"
+    release.install(chart=[str(checkout / "charts" / release.chart_name), hook])
+
+
+def upgrade(release: ChartRelease) -> None:
+    """Upgrades to the working tree, which must not restart a server."""
+    before = lives(release.pods())
+    release.trial.figure(f"{release.chart_name} upgrade", f"{release.succeed('upgrade'):.1f} s")
+    release.trial.equal(lives(release.pods()), before, f"uid and restarts of the {release.chart_name} pods after the upgrade")
+
+
+def check_redis(release: RedisRelease, checkout: Path) -> None:
+    """The keys survive the upgrade, a restart of every server with the new scripts, and a rollback."""
+    install_released(release, checkout)
+    filling = Filling(release.trial, release.target(), 5, (100, 16_384))
+    upgrade(release)
+    filling.check()
+    release.renew(f"{release.chart_name} resources", {"server": {"resources": {"requests": {"cpu": "60m"}}}}, "server")
+    filling.check()
+    result = Helm.rollback(release, 1).finish()
+    release.trial.equal(result.returncode, 0, f"exit code of the rollback to the released chart ({result.stderr[-2000:]})")
+    filling.check()
+
+
+def check_rocketmq(release: Release, checkout: Path) -> None:
+    """No send fails during the upgrade, and a broker restarted with the new scripts has every message."""
+    install_released(release, checkout)
+    load = Load(release, watched=1)
+    upgrade(release)
+    acknowledged = load.finish()["acknowledged"]
+    [broker] = release.broker_lives()
+    replace(release.trial, release, broker)
+    script = f". /scripts/java.sh; run_tool printMsg -t {TOPIC} -d false"
+    printed = output([*release.bed.kubectl, "exec", "-n", release.namespace, broker, "-c", "broker", "--", "sh", "-c", script])
+    release.trial.equal(len(set(re.findall(r"MSGID: (\w+)", printed))), acknowledged, "messages read back from the broker")

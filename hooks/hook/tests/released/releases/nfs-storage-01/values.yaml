@@ -1,0 +1,4 @@
+nfs:
+  server: nfs.example.org
+  path: /exports/kubernetes
+  mountOptions: [nfsvers=4.1, hard, noatime]

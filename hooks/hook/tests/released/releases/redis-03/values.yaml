@@ -1,0 +1,4 @@
+haproxy:
+  enabled: true
+  service:
+    type: LoadBalancer

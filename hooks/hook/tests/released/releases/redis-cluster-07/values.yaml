@@ -1,0 +1,1 @@
+server: {image: {tag: "7.4"}}

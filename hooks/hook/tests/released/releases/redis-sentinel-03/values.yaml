@@ -1,0 +1,3 @@
+outside:
+  type: LoadBalancer
+  externalDns: true

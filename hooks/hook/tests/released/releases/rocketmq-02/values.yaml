@@ -1,0 +1,4 @@
+networkPolicy:
+  clients:
+    - namespaces: {kubernetes.io/metadata.name: shop}
+      pods: {app: checkout}

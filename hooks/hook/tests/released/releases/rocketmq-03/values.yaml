@@ -1,0 +1,3 @@
+proxy:
+  enabled: true
+  replicas: 2

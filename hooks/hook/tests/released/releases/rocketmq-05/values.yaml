@@ -1,0 +1,3 @@
+outside:
+  loadBalancers: true
+  externalDns: true

@@ -1,0 +1,3 @@
+outside:
+  nodePorts: true
+  firstNodePort: 30000

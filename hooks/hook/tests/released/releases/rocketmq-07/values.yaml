@@ -1,0 +1,3 @@
+console:
+  enabled: true
+  usersSecretName: demo-people

@@ -1,0 +1,5 @@
+controllers:
+  enabled: true
+brokers:
+  replicasPerGroup: 1
+  replication: Synchronous

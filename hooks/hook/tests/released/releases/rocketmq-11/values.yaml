@@ -1,0 +1,4 @@
+brokers:
+  configuration:
+    autoCreateTopicEnable: true
+    fileReservedTime: "72"

@@ -1,0 +1,1 @@
+nameServers: {source: Release, release: {name: names, namespace: shared, count: 3}}

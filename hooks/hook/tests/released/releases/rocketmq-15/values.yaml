@@ -1,0 +1,2 @@
+brokers:
+  configuration: {maxMessageSize: 8M, autoCreateTopicEnabled: true}
