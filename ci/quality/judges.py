@@ -35,7 +35,7 @@ class Rendered:
     objects: int
 
     def short(self, name: str) -> str:
-        """An object's name with F for the full name, as in the table of names in ARCHITECTURE.md."""
+        """An object's name with F for the full name, as in the table of names in docs/reference/object-names.md."""
         return "F" + name.removeprefix(self.full_name) if name.startswith(self.full_name) else name
 
 

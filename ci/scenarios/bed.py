@@ -155,6 +155,13 @@ class Bed:
     @contextmanager
     def namespace(self, name: str, *, keep: bool = False, standard: str = "restricted") -> Iterator[str]:
         """A namespace in which a pod security standard is enforced, deleted at the end with everything in it unless kept."""
+        (CACHE / "namespaces").mkdir(parents=True, exist_ok=True)
+        with open(CACHE / "namespaces" / name, "w", encoding="ascii") as lock:
+            # Scenarios that differ only in the product version share a namespace, so they take turns.
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            yield from self._namespace(name, keep, standard)
+
+    def _namespace(self, name: str, keep: bool, standard: str) -> Iterator[str]:
         self.remove_namespace(name)
         body = {"metadata": {"name": name, "labels": {ENFORCED: standard, "midships/acceptance": "true"}}}
         self.api.ask("POST", "/api/v1/namespaces", body)

@@ -27,6 +27,18 @@ def charts_clean(trial: Trial) -> None:
     ends_well(trial, CI / "quality/check")
 
 
+@scenario("added-field", alone=True)
+def added_field(trial: Trial) -> None:
+    """A field added to the model reaches the values, schemas, forms and manifests."""
+    ends_well(trial, CI / "added-field")
+
+
+@scenario("forms-agree-sample", alone=True)
+def forms_agree_sample(trial: Trial) -> None:
+    """The form libraries agree with the model on a twentieth of the values of forms-agree."""
+    ends_well(trial, CI / "forms/check", "quick")
+
+
 @scenario("every-mutant", alone=True)
 def every_mutant(trial: Trial) -> None:
     """The tests notice each listed way to break the engine and its guards."""

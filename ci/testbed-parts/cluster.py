@@ -81,7 +81,7 @@ def answers():
 
 def up(count):
     """Boots the cluster, or starts what is off in the one that runs."""
-    if subprocess.run([PARTS.parent / "install"]).returncode != 0:
+    if subprocess.run([PARTS.parent / "install", "testbed"]).returncode != 0:
         raise BedError("this machine lacks what `ci/install` names")
     build()
     with bed_lock():

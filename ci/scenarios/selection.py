@@ -1,0 +1,76 @@
+"""Selects scenarios by tag and by time budget."""
+
+from __future__ import annotations
+
+import json
+import tomllib
+from collections.abc import Iterable
+from dataclasses import dataclass
+from pathlib import Path
+
+from .trial import Failed
+
+CATALOG = Path(__file__).with_name("catalog.toml")
+SLOW_MINUTES = 5
+
+
+class SelectionError(Exception):
+    """The command line names something unknown, or selects nothing."""
+
+
+@dataclass(frozen=True)
+class Entry:
+    """A scenario's row in the catalog."""
+
+    minutes: float
+    charts: list[str]
+    operations: list[str]
+
+    @property
+    def tags(self) -> list[str]:
+        """Everything that `--tag` and `--without` match."""
+        return [*self.charts, *self.operations, *(["slow"] if self.minutes > SLOW_MINUTES else [])]
+
+
+def read_catalog(defined: Iterable[str]) -> dict[str, Entry]:
+    """Reads the catalog, which must list exactly the defined scenarios."""
+    catalog = {name: Entry(**row) for name, row in tomllib.loads(CATALOG.read_text()).items()}
+    if differing := sorted(catalog.keys() ^ set(defined)):
+        raise Failed(f"ci/scenarios/catalog.toml needs one row per scenario; add or remove: {', '.join(differing)}")
+    return catalog
+
+
+def by_tags(catalog: dict[str, Entry], names: list[str], required: list[str], excluded: list[str]) -> list[str]:
+    """The named scenarios that have every required tag and no excluded tag."""
+    if unknown := [name for name in names if name not in catalog]:
+        raise SelectionError(f"unknown scenario {', '.join(unknown)}; `ci/accept --list` shows the names")
+    known = {tag for entry in catalog.values() for tag in entry.tags}
+    if unknown := [tag for tag in [*required, *excluded] if tag not in known]:
+        raise SelectionError(f"unknown tag {', '.join(unknown)}; use one of: {', '.join(sorted(known))}")
+    chosen = [name for name in names if set(required).issubset(catalog[name].tags) and set(excluded).isdisjoint(catalog[name].tags)]
+    if not chosen:
+        raise SelectionError("no scenario matches; a scenario must have every --tag and no --without tag")
+    return chosen
+
+
+def within(catalog: dict[str, Entry], names: list[str], results: Path, minutes: float) -> list[str]:
+    """The least recently run scenarios whose expected durations fit into a budget."""
+    runs = {name: last_run(results / f"{name}.json", catalog[name].minutes) for name in names}
+    chosen, left = [], minutes
+    for name in sorted(names, key=lambda name: runs[name][0]):
+        _, expected = runs[name]
+        if expected <= left:
+            chosen.append(name)
+            left -= expected
+    if not chosen:
+        raise SelectionError(f"no selected scenario fits into {minutes:g} minutes; raise --minutes")
+    return chosen
+
+
+def last_run(file: Path, estimate: float) -> tuple[float, float]:
+    """When a scenario last ran (0 for never) and its expected minutes. A failed run ends early, so its duration is ignored."""
+    try:
+        result = json.loads(file.read_text())
+    except (FileNotFoundError, json.JSONDecodeError):
+        return 0, estimate
+    return file.stat().st_mtime, result["seconds"] / 60 if result["passed"] else estimate

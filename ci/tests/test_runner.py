@@ -1,0 +1,40 @@
+"""Stage accounting and the choice of files to lint."""
+
+import contextlib
+import io
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from runner.sources import checked_files
+from runner.stages import Stages
+
+
+class Accounting(unittest.TestCase):
+    def setUp(self):
+        self.output = self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+
+    def test_a_skip_is_listed_and_fails_only_in_ci(self):
+        for strict, code, summary in [(False, 0, "1 passed, 0 failed, 1 skipped"), (True, 1, "1 passed, 1 failed")]:
+            stages = Stages(strict)
+            stages.run("scenarios", "true", skip=stages.prepare("boot", "sh", "-c", "echo no cgroups; exit 1"))
+            stages.run("lint", "true")
+            self.assertEqual(stages.report(), code)
+            self.assertTrue(self.output.getvalue().endswith(f"scenarios: could not boot: no cgroups\n{summary}\n"))
+
+    def test_a_crash_after_passing_tests_is_a_failure(self):
+        stages = Stages(strict=False)
+        stages.run("tests", "sh", "-c", "echo 'test result: ok. 4 passed; 0 failed'; exit 1")
+        self.assertEqual((stages.passed, stages.failed, stages.report()), (4, 1, 1))
+
+
+class Sources(unittest.TestCase):
+    def test_new_files_are_found_by_suffix_or_shebang(self):
+        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        subprocess.run(["git", "init", "--quiet", root], check=True)
+        files = {"old.sh": "", "new.sh": "", "made.sh": "", "run": "#!/bin/bash\n", "tool": "#!/usr/bin/env python3\n"}
+        for name, text in {**files, ".gitattributes": "made.sh linguist-generated\n"}.items():
+            (root / name).write_text(text)
+        self.assertEqual(checked_files(root, "shell", {"old.sh"}), ["new.sh", "run"])
+        self.assertEqual(checked_files(root, "python", set()), ["tool"])
