@@ -1,0 +1,64 @@
+"""Selects the files to check and reports the problems."""
+
+import argparse
+import os
+import shutil
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from . import examples, references
+from .markdown import Page, Problem
+
+ROOT = Path(__file__).resolve().parents[2]
+# Links in templates are relative to the generated chart, so they are checked there.
+TEMPLATES = ROOT / "src/generate/src/templates"
+# Tests generate this page from values that are invalid on purpose.
+INVALID_EXAMPLES = ROOT / "docs/reference/validation-errors.md"
+TEST_SUPPORT = {"tests", "tests.rs", "recordings", "snapshots", "simulation", "simulation.rs"}
+
+
+def project_files() -> list[Path]:
+    """Lists tracked files and new files that Git does not ignore."""
+    command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    names = subprocess.check_output(command, cwd=ROOT, encoding="utf-8").split("\0")
+    return [ROOT / name for name in names if (ROOT / name).is_file()]
+
+
+def is_product_source(path: Path) -> bool:
+    """Returns whether a file is part of what users run."""
+    parts = path.relative_to(ROOT).parts
+    return parts[0] in {"src", "hooks"} and TEST_SUPPORT.isdisjoint(parts)
+
+
+def main() -> int:
+    """Runs all checks and returns the exit code."""
+    parser = argparse.ArgumentParser(description="Check the documentation's links, values examples and quoted messages.")
+    parser.add_argument("midships", help="path to the midships binary")
+    given = parser.parse_args().midships
+    binary = shutil.which(given)
+    if binary is None:
+        parser.error(f"{given} is not an executable; build it with `cargo build -p midships-cli`")
+    midships = Path(binary).resolve()
+
+    files = project_files()
+    pages = [Page(path) for path in files if path.suffix == ".md" and not path.is_relative_to(TEMPLATES)]
+    sources = {path: path.read_text(encoding="utf-8", errors="replace") for path in files if is_product_source(path)}
+    messages = references.message_text(sources.values())
+
+    problems = [problem for path, text in sources.items() for problem in references.check_citations(ROOT, path, text)]
+    for page in pages:
+        problems += references.check_links(page)
+        problems += references.check_messages(page, messages)
+
+    found = [item for page in pages if page.path != INVALID_EXAMPLES for item in examples.find(page)]
+    problems += [item for item in found if isinstance(item, Problem)]
+    values = [item for item in found if isinstance(item, examples.Example)]
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        for result in pool.map(lambda example: examples.validate(example, midships, ROOT / "docs/offerings"), values):
+            problems += result
+
+    for problem in sorted(problems):
+        print(f"{problem.path.relative_to(ROOT)}:{problem.line}: {problem.text}")
+    print(f"Checked {len(pages)} pages and {len(values)} values examples. Problems: {len(problems)}.")
+    return 1 if problems else 0

@@ -1,0 +1,107 @@
+"""Tests for ci/check-docs. Run with `python3 -m unittest discover -s ci/docs_check -t ci`."""
+
+import json
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+from unittest import mock
+
+from . import examples, helm, references
+from .examples import Example
+from .markdown import Page, Problem
+
+
+class PageTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def page(self, text: str, name: str = "page.md") -> Page:
+        path = self.root / name
+        path.parent.mkdir(exist_ok=True)
+        path.write_text(text, encoding="utf-8")
+        return Page(path)
+
+
+class Links(PageTest):
+    def test_anchors_follow_github_rules(self) -> None:
+        page = self.page("# 1. Run `add_brokers` (4.x)\n## TLS\n## TLS\n## [A link](x.md)\n```sh\n# comment\n```\n")
+        self.assertEqual(page.anchors(), {"1-run-add_brokers-4x", "tls", "tls-1", "a-link"})
+
+    def test_missing_files_and_headings_are_reported(self) -> None:
+        self.page("# Scale\n", "other.md")
+        page = self.page("# Top\n[a](other.md#scale) [b](#top)\n[c](other.md#top)\n![d](gone.png)\n[e]: gone.md\n[two\nlines](#no)\n")
+        self.assertEqual([problem.line for problem in references.check_links(page)], [3, 4, 5, 7])
+
+    def test_code_and_external_links_are_ignored(self) -> None:
+        page = self.page("`[a](b)` [c](https://example.org/d)\n```text\n[e](f)\n```\n")
+        self.assertEqual(list(references.check_links(page)), [])
+
+    def test_sources_must_cite_existing_pages(self) -> None:
+        self.page("# A\n", "docs/a.md")
+        text = "see docs/a.md.\nhttps://example.org/docs/b.md\n(../../docs/b.md)\ndocs/a.md#b"
+        self.assertEqual([problem.line for problem in references.check_citations(self.root, Path("a.rs"), text)], [3, 4])
+
+
+class Messages(PageTest):
+    def accepted(self, cell: str, source: str) -> bool:
+        page = self.page(f"| Fix | Message |\n| --- | --- |\n| `a\\|b` | {cell} |\n\n| A | B |\n| - | - |\n| `x` | `unchecked` |\n")
+        return not list(references.check_messages(page, references.message_text([source])))
+
+    def test_placeholders_and_continued_literals_match(self) -> None:
+        self.assertTrue(self.accepted('`pod … is not "ready"`', '"pod {name} is \\\n    not \\"ready\\""'))
+
+    def test_fragments_must_belong_to_one_message(self) -> None:
+        self.assertFalse(self.accepted("`pod … is down`", '"pod {name} is up"\n"node is down"'))
+
+    def test_comments_and_tests_do_not_count(self) -> None:
+        self.assertFalse(self.accepted("`is down`", '// is down\n#[cfg(test)]\nmod tests {\n    "is down"\n}\n'))
+
+    def test_unquoted_messages_are_reported(self) -> None:
+        self.assertFalse(self.accepted("is down", '"is down"'))
+
+
+class Examples(PageTest):
+    def test_an_indented_block_is_checked_against_each_chart(self) -> None:
+        page = self.page("1. Step\n\n   ```yaml values=a,b\n   x: 1\n   ```\n")
+        self.assertEqual(list(examples.find(page)), [Example(page.path, 3, chart, "x: 1\n") for chart in "ab"])
+
+    def test_unmarked_values_cannot_slip_through(self) -> None:
+        for info in ["yaml", "YAML", "yml", "", "yaml acl", "yaml value=redis"]:
+            with self.subTest(info):
+                self.assertEqual([type(item) for item in examples.find(self.page(f"```{info}\nx: 1\n```\n"))], [Problem])
+
+    def test_values_are_found_in_gitops_manifests(self) -> None:
+        page = self.page(
+            "```yaml\nkind: Application\nspec: {source: {chart: a, helm: {valuesObject: {x: 1}}}}\n---\n"
+            "kind: HelmRelease\nspec: {chartRef: {name: b}, values: {x: 1}}\n---\napiVersion: v1\nkind: Secret\n```\n"
+        )
+        self.assertEqual(list(examples.find(page)), [Example(page.path, 1, chart, '{"x": 1}') for chart in "ab"])
+
+    def test_inline_chained_and_continued_commands_are_found(self) -> None:
+        page = self.page("`helm install r ./a --set x=1`\n```sh\nhelm list && helm upgrade r $CHARTS/b \\\n --set=x=1 | tee --set y\n```\n")
+        self.assertEqual(list(examples.find(page)), [Example(page.path, 1, "a", '{"x": 1}'), Example(page.path, 3, "b", '{"x": 1}')])
+
+    def test_findings_warnings_and_crashes_all_fail(self) -> None:
+        item = {"path": "x", "found": "1", "rule": "a-rule"}
+        for code, output, expected in [
+            (0, json.dumps({"findings": [], "warnings": []}), []),
+            (1, json.dumps({"findings": [item], "warnings": []}), ["a: x: 1 [a-rule]"]),
+            (0, json.dumps({"findings": [], "warnings": [item]}), ["a: x: 1 [a-rule]"]),
+            (2, "", ["a: midships check exited with code 2: reason"]),
+        ]:
+            with self.subTest(output), mock.patch("subprocess.run", return_value=subprocess.CompletedProcess([], code, output, "reason")):
+                problems = examples.validate(Example(Path("page.md"), 1, "a", "x: 1"), Path("midships"), self.root)
+                self.assertEqual([problem.text for problem in problems], expected)
+
+
+class HelmFlags(unittest.TestCase):
+    def test_values_get_helms_types(self) -> None:
+        flags = r"""--set a.b=1,a.c=true,d=5.4,e=010 --set 'f={x=1,2},g\.h=i\,j' --set-string k=1 --set-json 'l=[1,2]'"""
+        expected = {"a": {"b": 1, "c": True}, "d": "5.4", "e": "010", "f": ["x=1", 2], "g.h": "i,j", "k": "1", "l": [1, 2]}
+        self.assertEqual(helm.parse(f"helm upgrade --install r oci://host/path/redis {flags}"), ("redis", expected))
+
+    def test_unsupported_syntax_is_an_error(self) -> None:
+        for arguments in ["r c --set a", "r c --set a[0]=1", "r c --set-file a=b", "r c --set a=1,a.b=2", "--set a=1 r c"]:
+            with self.subTest(arguments), self.assertRaises(ValueError):
+                helm.parse(f"helm install {arguments}")
