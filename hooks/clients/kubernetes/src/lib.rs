@@ -7,7 +7,9 @@ pub mod client;
 pub mod error;
 pub mod event;
 pub mod growth;
+pub mod inventory;
 pub mod objects;
+pub mod pinning;
 pub mod release;
 pub mod store;
 

@@ -1,0 +1,550 @@
+//! A release's StatefulSets, pods and PVCs together, with the evidence that recovery needs: whether a member ever served.
+//!
+//! A pod that is down cannot be asked whether it holds data. The answer comes from timestamps instead: a volume is unused if the
+//! first pod that mounted it still exists and has never been ready.
+
+use std::collections::BTreeSet;
+use std::fmt::Debug;
+
+use k8s_openapi::api::apps::v1 as apps;
+use k8s_openapi::api::core::v1 as core;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use kube::Resource;
+use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, Preconditions};
+use kube::core::NamespaceResourceScope;
+use midships_engine::step::Moment;
+use midships_engine::world::CommandFault;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use crate::client::{Client, FIELD_MANAGER};
+use crate::error::{Error, Result};
+use crate::objects::{CLUSTER_LABEL, Claim, Command, DataVolume, Pod, StatefulSet};
+
+/// The container variable that records which node holds each pod's HostPath data, as `pod=node` words.
+pub const DATA_NODES_VARIABLE: &str = "MIDSHIPS_DATA_NODES";
+/// A node label that no node has. It distinguishes the hook's node affinity from a user's.
+const PIN_MARKER: &str = "midships/host-path-pin";
+/// `GENERATION REVISION`: at that generation, the pod template differs from that revision only in the pin.
+const EQUIVALENT_ANNOTATION: &str = "midships/revision-before-pin";
+/// The last time at which a PVC was known to be unused, in milliseconds since the Unix epoch.
+const UNUSED_ANNOTATION: &str = "midships/unused-at";
+/// Objects created within this many milliseconds were created together: no server starts, stores data and is replaced so quickly.
+pub const CREATED_TOGETHER: Moment = 10_000;
+/// A pod created within this many milliseconds of the unused annotation comes from the upgrade that wrote the annotation.
+const SAME_UPGRADE: Moment = 120_000;
+
+/// The objects of one release.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Inventory {
+    /// Its StatefulSets.
+    pub workloads: Vec<Workload>,
+    /// Its pods.
+    pub members: Vec<Member>,
+    /// Its PVCs.
+    pub volumes: Vec<Volume>,
+}
+
+/// A StatefulSet with its history and placement.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Workload {
+    /// The StatefulSet.
+    pub set: StatefulSet,
+    /// Its `resourceVersion`.
+    pub version: String,
+    /// Its `metadata.generation`.
+    pub generation: i64,
+    /// When it was created.
+    pub created: Moment,
+    /// The name of its first container.
+    pub container: String,
+    /// Whether deleting it deletes its PVCs.
+    pub deletes_claims: bool,
+    /// The required node affinity of its pod template.
+    pub affinity: Affinity,
+    /// A revision that differs from the current one only in the pin.
+    pub revision_before_pin: Option<String>,
+}
+
+/// The required node affinity of a pod template.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub enum Affinity {
+    /// There is none.
+    #[default]
+    None,
+    /// The hook restricted the pods to these nodes.
+    Pinned(BTreeSet<String>),
+    /// The user set one.
+    Custom,
+}
+
+/// A pod with its history.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Member {
+    /// The pod.
+    pub pod: Pod,
+    /// When it was created.
+    pub created: Moment,
+    /// Whether it is ready, or may have been earlier.
+    pub was_ready: bool,
+}
+
+/// A PVC with its history.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Volume {
+    /// The PVC.
+    pub claim: Claim,
+    /// When it was created.
+    pub created: Moment,
+    /// Whether it refers to no volume and no data source, so that deleting it loses nothing.
+    pub is_blank: bool,
+    /// When a hook last found it unused.
+    pub unused_at: Option<Moment>,
+}
+
+/// A write that follows from an inventory. Each has a precondition, so a repeated or late one is harmless.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Change {
+    /// Deletes a StatefulSet and its pods.
+    DeleteSet(StatefulSet),
+    /// Deletes a StatefulSet and leaves its pods running.
+    OrphanPods(StatefulSet),
+    /// Deletes a PVC, unless it has changed since it was observed.
+    DeleteClaim(Claim),
+    /// Records when a PVC was found unused, or removes that record.
+    SetUnused(Claim, Option<Moment>),
+    /// Writes the data nodes and the node affinity into a pod template.
+    Pin {
+        /// The StatefulSet as it was observed.
+        workload: Workload,
+        /// The new value of [`DATA_NODES_VARIABLE`].
+        record: String,
+        /// The new affinity. A custom one is left as it is.
+        affinity: Affinity,
+    },
+    /// Labels a pod with this revision of its StatefulSet.
+    Relabel(Pod, String),
+    /// Evicts a pod that refuses to start on its node.
+    Evict(Pod),
+}
+
+impl Workload {
+    /// The names of the pods that the StatefulSet should have.
+    pub fn pods(&self) -> impl Iterator<Item = String> + '_ {
+        (0..self.set.replicas).map(|ordinal| format!("{}-{ordinal}", self.set.name))
+    }
+}
+
+impl Inventory {
+    /// The StatefulSet of this name.
+    #[must_use]
+    pub fn workload(&self, set: &str) -> Option<&Workload> {
+        self.workloads.iter().find(|found| found.set.name == set)
+    }
+
+    /// The pod of this name.
+    #[must_use]
+    pub fn member(&self, pod: &str) -> Option<&Member> {
+        self.members.iter().find(|found| found.pod.name == pod)
+    }
+
+    /// The PVC of a pod.
+    #[must_use]
+    pub fn volume(&self, pod: &str) -> Option<&Volume> {
+        self.volumes
+            .iter()
+            .find(|found| found.claim.name.strip_prefix("data-") == Some(pod))
+    }
+
+    /// Whether a pod is missing, Pending, crash-looping or has not started yet. A pod on an unreachable node is none of these.
+    #[must_use]
+    pub fn is_failing(&self, pod: &str) -> bool {
+        self.member(pod)
+            .is_none_or(|Member { pod, was_ready, .. }| {
+                !pod.ready && !pod.terminating && (!was_ready || pod.restarts > 0)
+            })
+    }
+
+    /// Whether no server has ever served from a pod's volume. False when in doubt.
+    #[must_use]
+    pub fn is_unused(&self, workload: &Workload, pod: &str) -> bool {
+        let member = self.member(pod);
+        if member.is_some_and(|member| member.was_ready) {
+            return false;
+        }
+        let (created, unused_at) = match (&workload.set.data, self.volume(pod)) {
+            (DataVolume::None, _) => return false,
+            (DataVolume::EmptyDir, _) => return true,
+            (DataVolume::HostPath { .. }, _) => {
+                let record = workload.set.environment.get(DATA_NODES_VARIABLE);
+                if record.is_some_and(|record| record.contains(&format!("{pod}="))) {
+                    return false;
+                }
+                (workload.created, None)
+            }
+            (DataVolume::Claim { .. }, Some(volume)) if volume.is_blank => return true,
+            (DataVolume::Claim { .. }, Some(volume)) => (volume.created, volume.unused_at),
+            // A PVC that somebody created without the release's label is not listed either.
+            (DataVolume::Claim { .. }, None) => {
+                return member.is_none_or(|member| member.pod.node.is_none());
+            }
+        };
+        if let Some(member) = member {
+            return member.created <= created + CREATED_TOGETHER
+                || unused_at.is_some_and(|at| member.created <= at + SAME_UPGRADE);
+        }
+        // A quota or an admission policy rejects the pod. That is weaker evidence, so it counts only if the volume is retained.
+        let is_new = workload.generation == 1 && workload.created <= created + CREATED_TOGETHER;
+        (is_new || unused_at.is_some()) && !workload.deletes_claims
+    }
+
+    /// Whether no pod of a StatefulSet has ever served. False when in doubt.
+    #[must_use]
+    pub fn never_served(&self, set: &str) -> bool {
+        self.workload(set).is_some_and(|workload| {
+            workload.set.replicas > 0 && workload.pods().all(|pod| self.is_unused(workload, &pod))
+        })
+    }
+}
+
+fn moment(time: Option<&Time>) -> Moment {
+    time.and_then(|time| u64::try_from(time.0.as_millisecond()).ok())
+        .unwrap_or_default()
+}
+
+fn annotation<'a>(object: &'a impl Resource, name: &str) -> Option<&'a String> {
+    object.meta().annotations.as_ref()?.get(name)
+}
+
+impl From<core::Pod> for Member {
+    fn from(pod: core::Pod) -> Self {
+        // The kubelet sets Ready to false when it accepts the pod. A later transition means that the pod was ready in between.
+        let was_ready = pod.status.as_ref().is_some_and(|status| {
+            let accepted = moment(status.start_time.as_ref());
+            status.conditions.iter().flatten().any(|condition| {
+                condition.type_ == "Ready"
+                    && (condition.status == "True"
+                        || moment(condition.last_transition_time.as_ref()) > accepted + 2_000)
+            })
+        });
+        Self {
+            created: moment(pod.metadata.creation_timestamp.as_ref()),
+            was_ready,
+            pod: pod.into(),
+        }
+    }
+}
+
+impl From<core::PersistentVolumeClaim> for Volume {
+    fn from(claim: core::PersistentVolumeClaim) -> Self {
+        Self {
+            created: moment(claim.metadata.creation_timestamp.as_ref()),
+            is_blank: claim.spec.as_ref().is_some_and(|spec| {
+                spec.volume_name.is_none()
+                    && spec.data_source.is_none()
+                    && spec.data_source_ref.is_none()
+                    && spec.selector.is_none()
+            }),
+            unused_at: annotation(&claim, UNUSED_ANNOTATION).and_then(|text| text.parse().ok()),
+            claim: claim.into(),
+        }
+    }
+}
+
+impl From<apps::StatefulSet> for Workload {
+    fn from(set: apps::StatefulSet) -> Self {
+        let generation = set.metadata.generation.unwrap_or_default();
+        let spec = set.spec.as_ref();
+        let pod = spec.and_then(|spec| spec.template.spec.as_ref());
+        let retention =
+            spec.and_then(|spec| spec.persistent_volume_claim_retention_policy.as_ref());
+        Self {
+            version: set.metadata.resource_version.clone().unwrap_or_default(),
+            generation,
+            created: moment(set.metadata.creation_timestamp.as_ref()),
+            container: pod
+                .and_then(|pod| pod.containers.first())
+                .map(|first| first.name.clone())
+                .unwrap_or_default(),
+            deletes_claims: retention
+                .is_some_and(|policy| policy.when_deleted.as_deref() == Some("Delete")),
+            affinity: pod.and_then(affinity_of).unwrap_or_default(),
+            revision_before_pin: annotation(&set, EQUIVALENT_ANNOTATION)
+                .and_then(|text| text.strip_prefix(&format!("{generation} ")))
+                .map(str::to_owned),
+            set: set.into(),
+        }
+    }
+}
+
+fn affinity_of(pod: &core::PodSpec) -> Option<Affinity> {
+    let nodes = pod.affinity.as_ref()?.node_affinity.as_ref()?;
+    let required = nodes
+        .required_during_scheduling_ignored_during_execution
+        .as_ref()?;
+    let pinned = required.node_selector_terms.iter().map(|term| {
+        let marker = term.match_expressions.as_ref()?.first()?;
+        let node = term
+            .match_fields
+            .as_ref()?
+            .first()?
+            .values
+            .as_ref()?
+            .first()?;
+        (marker.key == PIN_MARKER).then(|| node.clone())
+    });
+    Some(
+        pinned
+            .collect::<Option<_>>()
+            .map_or(Affinity::Custom, Affinity::Pinned),
+    )
+}
+
+/// The strategic merge patch of [`Change::Pin`]. It touches only fields that the chart does not render, so Helm preserves them.
+fn pin_patch(workload: &Workload, record: &str, affinity: &Affinity) -> Value {
+    let mut pod = json!({"containers": [{"name": workload.container, "env": [
+        {"name": DATA_NODES_VARIABLE, "value": record},
+        {"name": "MIDSHIPS_NODE", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}},
+    ]}]});
+    if *affinity != workload.affinity {
+        let term = |node| {
+            json!({
+                "matchExpressions": [{"key": PIN_MARKER, "operator": "DoesNotExist"}],
+                "matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}],
+            })
+        };
+        let required = match affinity {
+            Affinity::Pinned(nodes) => {
+                json!({"nodeSelectorTerms": nodes.iter().map(term).collect::<Vec<_>>()})
+            }
+            Affinity::None | Affinity::Custom => Value::Null,
+        };
+        pod["affinity"] =
+            json!({"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": required}});
+    }
+    let revision = workload.set.revision.as_deref().unwrap_or_default();
+    let equivalent = format!("{} {revision}", workload.generation + 1);
+    json!({
+        "metadata": {"resourceVersion": workload.version, "annotations": {EQUIVALENT_ANNOTATION: equivalent}},
+        "spec": {"template": {"spec": pod}},
+    })
+}
+
+trait Namespaced:
+    Resource<Scope = NamespaceResourceScope, DynamicType = ()> + Clone + Debug + DeserializeOwned
+{
+}
+impl Namespaced for apps::StatefulSet {}
+impl Namespaced for core::Pod {}
+impl Namespaced for core::PersistentVolumeClaim {}
+
+impl Client {
+    /// Lists the StatefulSets, pods and PVCs of a release.
+    ///
+    /// # Errors
+    /// When one of the three requests fails.
+    pub async fn inventory(&self, cluster: &str) -> Result<Inventory> {
+        let (workloads, members, volumes) = tokio::try_join!(
+            self.list_as::<apps::StatefulSet, _>(cluster),
+            self.list_as::<core::Pod, _>(cluster),
+            self.list_as::<core::PersistentVolumeClaim, _>(cluster),
+        )?;
+        Ok(Inventory {
+            workloads,
+            members,
+            volumes,
+        })
+    }
+
+    /// Makes one change once.
+    ///
+    /// # Errors
+    /// As [`Client::perform`].
+    pub async fn change(&self, change: &Change) -> Result<(), CommandFault> {
+        let result = match change {
+            Change::OrphanPods(set) => {
+                let (name, uid) = (set.name.clone(), set.uid.clone());
+                return self.perform(&Command::OrphanPods { name, uid }).await;
+            }
+            Change::Evict(pod) => {
+                let (name, uid) = (pod.name.clone(), pod.uid.clone());
+                return self.perform(&Command::EvictPod { name, uid }).await;
+            }
+            Change::DeleteSet(set) => {
+                self.delete_if::<apps::StatefulSet>(&set.name, &set.uid, None)
+                    .await
+            }
+            Change::DeleteClaim(claim) => {
+                self.delete_if::<core::PersistentVolumeClaim>(
+                    &claim.name,
+                    &claim.uid,
+                    Some(&claim.version),
+                )
+                .await
+            }
+            Change::SetUnused(claim, at) => {
+                let annotations = json!({UNUSED_ANNOTATION: at.map(|at| at.to_string())});
+                let patch = json!({"metadata": {"uid": claim.uid, "annotations": annotations}});
+                self.merge_into::<core::PersistentVolumeClaim>(&claim.name, patch)
+                    .await
+            }
+            Change::Pin {
+                workload,
+                record,
+                affinity,
+            } => {
+                self.merge_into::<apps::StatefulSet>(
+                    &workload.set.name,
+                    pin_patch(workload, record, affinity),
+                )
+                .await
+            }
+            Change::Relabel(pod, revision) => {
+                let labels = json!({"controller-revision-hash": revision});
+                let patch = json!({"metadata": {"uid": pod.uid, "labels": labels}});
+                self.merge_into::<core::Pod>(&pod.name, patch).await
+            }
+        };
+        result.map_err(|error| error.command_fault())
+    }
+
+    async fn list_as<K: Namespaced, T: From<K>>(&self, cluster: &str) -> Result<Vec<T>> {
+        let api: Api<K> = Api::namespaced(self.api.clone(), &self.namespace);
+        let selector = ListParams::default().labels(&format!("{CLUSTER_LABEL}={cluster}"));
+        let list = self
+            .bounded(
+                format!("{} of {cluster}", K::plural(&())),
+                api.list(&selector),
+            )
+            .await?;
+        Ok(list.items.into_iter().map(T::from).collect())
+    }
+
+    async fn merge_into<K: Namespaced>(&self, name: &str, patch: Value) -> Result<()> {
+        let api: Api<K> = Api::namespaced(self.api.clone(), &self.namespace);
+        let parameters = PatchParams {
+            field_manager: Some(FIELD_MANAGER.to_owned()),
+            ..PatchParams::default()
+        };
+        let (object, patch) = (format!("{} {name}", K::kind(&())), Patch::Strategic(patch));
+        self.bounded(object, api.patch(name, &parameters, &patch))
+            .await
+            .map(drop)
+    }
+
+    async fn delete_if<K: Namespaced>(
+        &self,
+        name: &str,
+        uid: &str,
+        version: Option<&str>,
+    ) -> Result<()> {
+        let api: Api<K> = Api::namespaced(self.api.clone(), &self.namespace);
+        let parameters = DeleteParams::background().preconditions(Preconditions {
+            uid: Some(uid.to_owned()),
+            resource_version: version.map(str::to_owned),
+        });
+        match self
+            .bounded(
+                format!("{} {name}", K::kind(&())),
+                api.delete(name, &parameters),
+            )
+            .await
+        {
+            Ok(_) | Err(Error::Refused { code: 404, .. }) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// One StatefulSet and its bound PVC, both created at time 0, and a pod created later that has never been ready.
+    fn down(pod_created: Moment) -> Inventory {
+        let mut workload = Workload {
+            generation: 1,
+            ..Workload::default()
+        };
+        workload.set.name = "s".to_owned();
+        workload.set.replicas = 1;
+        workload.set.data = DataVolume::Claim {
+            size: "1Gi".to_owned(),
+            class: None,
+            access_modes: Vec::new(),
+        };
+        let mut member = Member {
+            created: pod_created,
+            ..Member::default()
+        };
+        member.pod.name = "s-0".to_owned();
+        let mut volume = Volume::default();
+        volume.claim.name = "data-s-0".to_owned();
+        Inventory {
+            workloads: vec![workload],
+            members: vec![member],
+            volumes: vec![volume],
+        }
+    }
+
+    #[test]
+    fn only_the_first_pod_of_a_volume_proves_it_unused() {
+        let mut first = down(1_000);
+        assert!(first.never_served("s"));
+        first.members[0].was_ready = true;
+        assert!(!first.never_served("s"));
+        let mut later = down(900_000);
+        assert!(!later.never_served("s"));
+        later.volumes[0].unused_at = Some(100_000);
+        assert!(!later.never_served("s"));
+        later.volumes[0].unused_at = Some(890_000);
+        assert!(later.never_served("s"));
+    }
+
+    #[test]
+    fn a_missing_pod_counts_only_for_a_new_set_with_retained_volumes() {
+        let mut rejected = down(0);
+        rejected.members.clear();
+        assert!(rejected.never_served("s"));
+        let doubts: [fn(&mut Workload); 3] = [
+            |set| set.deletes_claims = true,
+            |set| set.generation = 2,
+            |set| set.set.replicas = 0,
+        ];
+        for doubt in doubts {
+            let mut inventory = rejected.clone();
+            doubt(&mut inventory.workloads[0]);
+            assert!(!inventory.never_served("s"), "{inventory:?}");
+        }
+    }
+
+    #[test]
+    fn a_late_ready_transition_means_that_the_pod_served() {
+        for (transition, was_ready) in [
+            ("2026-01-01T00:00:00Z", false),
+            ("2026-01-01T00:01:00Z", true),
+        ] {
+            let condition =
+                json!({"type": "Ready", "status": "False", "lastTransitionTime": transition});
+            let status = json!({"startTime": "2026-01-01T00:00:00Z", "conditions": [condition]});
+            let pod: core::Pod = serde_json::from_value(json!({"status": status})).unwrap();
+            assert_eq!(Member::from(pod).was_ready, was_ready);
+        }
+    }
+
+    #[test]
+    fn a_pin_is_read_back_as_it_was_written() {
+        let mut before = down(0).workloads.remove(0);
+        before.set.revision = Some("r1".to_owned());
+        let affinity = Affinity::Pinned(["a".to_owned(), "b".to_owned()].into());
+        let mut set: apps::StatefulSet =
+            serde_json::from_value(pin_patch(&before, "s-0=a", &affinity)).unwrap();
+        set.metadata.generation = Some(2);
+        let after = Workload::from(set.clone());
+        assert_eq!(after.affinity, affinity);
+        assert_eq!(after.set.environment[DATA_NODES_VARIABLE], "s-0=a");
+        assert_eq!(after.revision_before_pin.as_deref(), Some("r1"));
+        set.metadata.generation = Some(3);
+        assert_eq!(Workload::from(set).revision_before_pin, None);
+    }
+}
