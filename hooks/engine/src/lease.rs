@@ -8,7 +8,8 @@
 
 use crate::report::Report;
 use crate::step::{Moment, Problem};
-use crate::world::{Interrupted, LeaseRecord, Permit, StoreFault, World};
+use crate::takeover::HolderWatch;
+use crate::world::{Interrupted, LeaseRecord, Permit, Priority, StoreFault, World};
 
 /// How long the lease is valid after a renewal.
 pub const DURATION_MILLISECONDS: u64 = 15_000;
@@ -29,6 +30,9 @@ const LOOK_MILLISECONDS: u64 = 1_000;
 /// How long to pause before a write whose answer was lost is looked at.
 const RECHECK_MILLISECONDS: u64 = 250;
 
+/// Appended to the name of a holder whose lease was revoked.
+const REVOKED: &str = " (revoked)";
+
 /// Why a runner stops before it has an outcome of its own.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) enum Stop {
@@ -36,6 +40,8 @@ pub(crate) enum Stop {
     Interrupted(Interrupted),
     /// Another runner has taken over.
     Superseded,
+    /// It gives way to a newer run.
+    Yielded,
 }
 
 impl From<Interrupted> for Stop {
@@ -75,6 +81,7 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Taking, St
     // The takings whose answer was lost: the epoch, and when they were sent.
     let mut unanswered: Option<(u64, Moment)> = None;
     let mut unread = 0;
+    let mut watch = HolderWatch::default();
     loop {
         let record = match world.read_lease() {
             Ok(record) => record,
@@ -82,7 +89,7 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Taking, St
                 unread += 1;
                 if world.now().saturating_sub(began) > SILENCE_MILLISECONDS {
                     return Err(stopped(&format!(
-                        "the lease did not answer {unread} times: {why}"
+                        "cannot read the lease after {unread} attempts: {why}"
                     )));
                 }
                 world.pause(LOOK_MILLISECONDS)?;
@@ -105,6 +112,10 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Taking, St
                 inherited: last.is_some(),
             }));
         }
+        let priority = world.priority(&record);
+        if priority == Priority::Yield {
+            return Err(Stop::Yielded);
+        }
         let holder = record.holder.clone().filter(|holder| !holder.is_empty());
         if let Some(holder) = holder {
             let mark: Mark = (record.holder.clone(), record.epoch, record.renewal.clone());
@@ -118,6 +129,12 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Taking, St
                 let waited = now.saturating_sub(began);
                 if waited > PATIENCE_MILLISECONDS {
                     return Ok(Taking::Refused(busy(&holder, waited)));
+                }
+                if priority == Priority::Preempt
+                    && watch.is_idle(world)
+                    && let Some(mark) = revoke(world, &holder, record)
+                {
+                    last = Some((mark, seen));
                 }
                 world.report(&Report::LeaseHeld {
                     holder,
@@ -160,6 +177,22 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Taking, St
             ));
         }
     }
+}
+
+/// Renames the holder, so that its next renewal fails and it ends as superseded.
+///
+/// This grants nothing: the lease still has to expire, and with it every permit of the holder.
+/// Returns the new mark if the write was confirmed.
+fn revoke<W: World>(world: &mut W, holder: &str, record: LeaseRecord) -> Option<Mark> {
+    if holder.ends_with(REVOKED) {
+        return None;
+    }
+    let revoked = LeaseRecord {
+        holder: Some(format!("{holder}{REVOKED}")),
+        ..record
+    };
+    let written = world.write_lease(&revoked).ok()?;
+    Some((written.holder, written.epoch, written.renewal))
 }
 
 impl Lease {
@@ -276,8 +309,7 @@ pub(crate) fn missing(what: &str, object: String) -> Problem {
     Problem {
         why: format!("the {what} does not exist; the chart creates it"),
         remedy: format!(
-            "restore {object} with `helm upgrade --no-hooks` and the values of the release, then \
-             run again"
+            "recreate {object} with `helm upgrade --reuse-values` (add --no-hooks only if that is refused too), then retry"
         ),
         object,
     }
@@ -291,22 +323,22 @@ pub(crate) fn stopped(why: &str) -> Stop {
 
 pub(crate) fn described(what: &str, fault: &StoreFault) -> String {
     match fault {
-        StoreFault::Conflict => format!("{what}: somebody else wrote in between"),
+        StoreFault::Conflict => format!("{what}: conflict with a concurrent update"),
         StoreFault::Forbidden { why } => format!("{what}: forbidden: {why}"),
         StoreFault::Missing { object } => format!("{what}: {object} does not exist"),
-        StoreFault::Unanswered { why } => format!("{what}: no answer: {why}"),
+        StoreFault::Unanswered { why } => format!("{what}: no response: {why}"),
         StoreFault::Interrupted(interrupted) => interrupted.why.clone(),
     }
 }
 
 fn busy(holder: &str, waited: u64) -> Problem {
     Problem {
-        object: "the lease of the cluster".to_owned(),
+        object: "lease".to_owned(),
         why: format!(
-            "{holder} holds it and keeps renewing it; waited {} s, at most {} s are allowed",
+            "still held by {holder} after {} s (timeout {} s)",
             waited / 1_000,
             PATIENCE_MILLISECONDS / 1_000
         ),
-        remedy: format!("wait until {holder} has ended, or end it, then run again"),
+        remedy: format!("wait for {holder} to finish, or delete its Job, then retry"),
     }
 }

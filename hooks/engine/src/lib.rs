@@ -3,8 +3,10 @@
 pub mod harness;
 pub mod journal;
 mod lease;
+pub mod repair;
 pub mod report;
 pub mod runner;
 pub mod simulation;
 pub mod step;
+mod takeover;
 pub mod world;

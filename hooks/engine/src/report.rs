@@ -201,7 +201,7 @@ impl fmt::Display for Outcome {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Done { changed: true } => formatter.write_str("Done"),
-            Self::Done { changed: false } => formatter.write_str("Done: nothing had to be changed"),
+            Self::Done { changed: false } => formatter.write_str("Done: no changes needed"),
             Self::Superseded => formatter.write_str("Superseded: another run took over"),
             Self::Unwound(problem) | Self::Stuck(problem) | Self::Refused(problem) => {
                 let Problem {
@@ -230,18 +230,18 @@ impl Report {
     fn line(&self) -> String {
         match self {
             Self::LeaseHeld { holder, seconds } => {
-                format!("waiting for the lease that {holder} holds, {seconds} s so far")
+                format!("waiting for the lease held by {holder} ({seconds} s)")
             }
             Self::LeaseTaken { epoch } => format!("lease taken, epoch {epoch}"),
             Self::SurveyStarted { operation, phase } => {
-                format!("{operation} ({phase}): looking at the cluster")
+                format!("{operation} ({phase}): planning")
             }
             Self::SurveyWaiting {
                 why,
                 seconds,
                 limit,
             } => {
-                format!("waiting before planning: {why}, {seconds} s of at most {limit} s")
+                format!("waiting before planning: {why} ({seconds} s, timeout {limit} s)")
             }
             Self::NothingToDo { why } => format!("nothing to do: {why}"),
             Self::PlanMade { operation, steps } => {
@@ -263,7 +263,7 @@ impl Report {
                 place: None,
                 epoch,
             } => {
-                format!("{operation}: resumed to close its record, epoch {epoch}")
+                format!("{operation}: closing the finished plan, epoch {epoch}")
             }
             Self::HandedOver {
                 operation,
@@ -271,10 +271,10 @@ impl Report {
                 direction,
             } => {
                 let what = match direction {
-                    Direction::Doing => "finished first, it is past its point of no return",
-                    Direction::Undoing => "undone first",
+                    Direction::Doing => "is past its point of no return; closing it first",
+                    Direction::Undoing => "will be rolled back first",
                 };
-                format!("{operation}: the open plan for the desired state {fingerprint} is {what}")
+                format!("{operation}: the unfinished plan of an earlier run ({fingerprint}) {what}")
             }
             Self::StepStarted(place) => format!("{place}: started"),
             Self::StepActing {
@@ -283,10 +283,10 @@ impl Report {
                 attempt,
                 attempts,
             } => {
-                format!("{place}: acting, attempt {attempt} of at most {attempts}: {why}")
+                format!("{place}: attempt {attempt} of {attempts}: {why}")
             }
             Self::StepFault { place, why } => {
-                format!("{place}: a command was not confirmed, looking again: {why}")
+                format!("{place}: command failed, retrying: {why}")
             }
             Self::StepWaiting {
                 place,
@@ -301,7 +301,7 @@ impl Report {
                         progress.done, progress.total, progress.unit
                     )
                 });
-                format!("{place}: waiting: {why}{counted}, {seconds} s of at most {limit} s")
+                format!("{place}: waiting: {why}{counted} ({seconds} s, timeout {limit} s)")
             }
             Self::StepDone { place, seconds } => format!("{place}: done in {seconds} s"),
             Self::StepFailed { place, problem } => {
@@ -312,7 +312,7 @@ impl Report {
                 } = problem;
                 format!("{place}: failed: {object}: {why}; {remedy}")
             }
-            Self::UndoStarted { steps } => format!("undoing {steps} steps, the last one first"),
+            Self::UndoStarted { steps } => format!("rolling back {steps} steps in reverse order"),
             Self::Ended {
                 operation,
                 outcome,
@@ -349,7 +349,7 @@ mod tests {
         };
         assert_eq!(
             waiting.to_string(),
-            "step 2 of 5 list_pushed: waiting: brokers register, 3 of 4 brokers, 7 s of at most 60 s"
+            "step 2 of 5 list_pushed: waiting: brokers register, 3 of 4 brokers (7 s, timeout 60 s)"
         );
         let undo = Report::StepStarted(Place {
             direction: Direction::Undoing,

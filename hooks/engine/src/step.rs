@@ -202,6 +202,7 @@ pub trait Step: Clone + Debug + Serialize + DeserializeOwned {
 
     /// Whether a plan past its point of no return may be left at this step, once relieved, when
     /// another state is desired: a survey then plans from what it finds. Otherwise it is finished.
+    /// A plan of such steps is also abandoned for another desired state when its undo is stuck.
     fn severable(&self) -> bool {
         false
     }

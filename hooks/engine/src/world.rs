@@ -94,6 +94,17 @@ pub struct LeaseRecord {
     pub renewal: String,
 }
 
+/// How a run that wants the lease ranks against other runs.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Priority {
+    /// It waits until the lease is released or expires.
+    Queue,
+    /// It is newer than a holder that does not yield by itself, and revokes the lease if that holder is only waiting.
+    Preempt,
+    /// A newer run has started, so this one must not take the lease.
+    Yield,
+}
+
 /// The world as a runner meets it. The real one talks to servers; the simulated one computes.
 pub trait World {
     /// What can be asked.
@@ -151,6 +162,17 @@ pub trait World {
     /// # Errors
     /// When it was not or may not have been replaced.
     fn write_lease(&mut self, lease: &LeaseRecord) -> Result<LeaseRecord, StoreFault>;
+
+    /// Ranks this run, given the lease that was just read. The lease is taken only in that
+    /// version, so a decision based on data stored with it cannot be outdated.
+    fn priority(&mut self, _lease: &LeaseRecord) -> Priority {
+        Priority::Queue
+    }
+
+    /// Whether a newer run wants the lease. Polled while this run holds it and is only waiting.
+    fn has_successor(&mut self) -> bool {
+        false
+    }
 
     /// Tells people what happens. Never fails and never decides anything.
     fn report(&mut self, report: &crate::report::Report);

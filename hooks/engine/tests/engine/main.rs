@@ -7,5 +7,8 @@
 )]
 
 mod harness;
+mod repair;
+mod rollout;
 mod runner;
+mod takeover;
 mod toy;

@@ -192,7 +192,7 @@ fn a_holder_that_keeps_renewing_is_left_alone() {
     let mut world = Watched::new(&ground);
     world.renewing = true;
     let problem = refusal(run(&mut world, &ChangeSetting::to(2), "w"));
-    assert!(problem.why.contains("another holds it"), "{problem:?}");
+    assert!(problem.why.contains("still held by another"), "{problem:?}");
     let ground = locked(&ground);
     assert_eq!(ground.lease.epoch, 4);
     assert_eq!((ground.performed, ground.journal_writes), (0, 0));
@@ -437,7 +437,7 @@ fn a_plan_that_this_program_does_not_know_is_refused() {
     let other_step = with_open_plan(|plan| plan.steps[1].step = serde_json::json!("StoreCopied"));
     let problem = refusal(run_on(&other_step, &ChangeSetting::to(2)));
     assert!(
-        problem.why.contains("is store_copied to this program"),
+        problem.why.contains("is read as store_copied"),
         "{problem:?}"
     );
     let newer = with_open_plan(|plan| plan.format = 2);
@@ -477,10 +477,7 @@ fn a_step_past_the_point_of_no_return_is_stuck_at_its_limit_and_retried_later() 
     let Ok(Outcome::Stuck(problem)) = outcome else {
         panic!("{outcome:?}")
     };
-    assert!(
-        problem.why.contains("longer than the 30 s allowed"),
-        "{problem:?}"
-    );
+    assert!(problem.why.contains("timed out after 30 s"), "{problem:?}");
     let of_step = |report: &Report, name: &str| match report {
         Report::StepStarted(place) => name == "started" && place.index == 8,
         Report::StepFailed { place, .. } => name == "failed" && place.index == 8,
@@ -494,7 +491,7 @@ fn a_step_past_the_point_of_no_return_is_stuck_at_its_limit_and_retried_later() 
         "{took}"
     );
     let told = describe(&locked(&ground).journal);
-    assert!(told.contains("can only go forward"), "{told}");
+    assert!(told.contains("past the point of no return"), "{told}");
     assert!(told.contains("8 traffic_settled: failed"), "{told}");
     // Still blind: stuck again, and the plan is still the same one.
     assert!(matches!(run_on(&ground, &operation), Ok(Outcome::Stuck(_))));
@@ -532,13 +529,13 @@ fn attempts_are_counted_and_spaced() {
         panic!("{outcome:?}")
     };
     assert!(
-        problem.why.contains("3 attempts, as many as allowed"),
+        problem.why.contains("gave up after 3 attempts"),
         "{problem:?}"
     );
     assert!(
         problem
             .why
-            .contains("last fault: the simulated product: it declines"),
+            .contains("last error: the simulated product: it declines"),
         "{problem:?}"
     );
     let copies = world
@@ -650,7 +647,12 @@ fn planning_alone_tells_the_steps_and_the_open_plan() {
     assert!(matches!(preview.planning, Planning::Steps(steps) if steps.len() == 8));
     let ground = half_done();
     let preview = plan_only(&mut ToyWorld::new(&ground, "look"), &operation).unwrap();
-    assert!(preview.open.unwrap().contains("3 setting_pushed: begun"));
+    assert!(
+        preview
+            .open
+            .unwrap()
+            .contains("3 setting_pushed: in progress")
+    );
 }
 
 /// An operation whose survey never ends, or whose servers never answer.

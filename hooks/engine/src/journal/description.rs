@@ -1,0 +1,176 @@
+//! Renders a journal as text for `midships-hook status`.
+
+use std::cmp::Ordering;
+
+use jiff::Timestamp;
+
+use super::document::{Ending, Finished, Journal, Open};
+use super::plan::Plan;
+use super::state::{Event, State};
+use crate::step::{Moment, Problem};
+use crate::world::Stored;
+
+/// The journal for a person: the open plan with each step's state, what went wrong, and the plans before it.
+#[must_use]
+pub fn describe(stored: &Stored) -> String {
+    let lines = match Journal::verify(stored) {
+        Ok(journal) => journal.lines(),
+        Err(error) => vec![format!("the journal cannot be read: {error}")],
+    };
+    lines
+        .into_iter()
+        .map(|line| line.replace(['\n', '\r'], " ") + "\n")
+        .collect()
+}
+
+impl Journal {
+    fn lines(&self) -> Vec<String> {
+        let mut lines = match self.open() {
+            Some(open) => open.lines(),
+            None => vec!["no plan is open".to_owned()],
+        };
+        if let (Some(_), Some(note)) = (self.open(), self.note()) {
+            let counted = note.progress.map_or_else(String::new, |progress| {
+                format!(
+                    ", {} of {} {}",
+                    progress.done, progress.total, progress.unit
+                )
+            });
+            let doing = if note.undoing { "undoing " } else { "" };
+            let (moment, step, why) = (instant(note.moment), note.step, note.why);
+            lines.push(format!(
+                "last update {moment}: {doing}{step}: {why}{counted}"
+            ));
+        }
+        if !self.history().is_empty() {
+            lines.push("finished plans, newest first:".to_owned());
+        }
+        lines.extend(self.history().iter().rev().map(Finished::line));
+        lines
+    }
+}
+
+impl Finished {
+    /// What became of it, for people.
+    #[must_use]
+    pub fn line(&self) -> String {
+        let ending = match self.ending {
+            Ending::Done => "Done",
+            Ending::Unwound => "Unwound",
+            Ending::Superseded => "Superseded",
+        };
+        let why = self.problem.as_ref().map_or_else(String::new, |problem| {
+            format!(": {}: {}", problem.object, problem.why)
+        });
+        let seconds = self.ended.saturating_sub(self.made) / 1_000;
+        let Self {
+            operation,
+            phase,
+            steps,
+            ended,
+            ..
+        } = self;
+        let ended = instant(*ended);
+        format!("  {ended} {operation} ({phase}) {ending}, {steps} steps, {seconds} s{why}")
+    }
+}
+
+impl Open {
+    fn lines(&self) -> Vec<String> {
+        let Plan {
+            operation,
+            phase,
+            fingerprint,
+            version,
+            epoch,
+            made,
+            steps,
+            ..
+        } = &self.plan;
+        let made = instant(*made);
+        let direction = if self.reversible() {
+            "can be undone"
+        } else {
+            "past the point of no return"
+        };
+        let mut lines = vec![
+            format!("open plan: {operation} ({phase}) for the desired state {fingerprint}"),
+            format!("created {made} by version {version} in epoch {epoch}"),
+            format!("state: {}, {direction}", self.state),
+        ];
+        lines.extend(steps.iter().enumerate().map(|(index, step)| {
+            format!(
+                "  {} {}: {}",
+                index + 1,
+                step.name,
+                label(self.state_of(index))
+            )
+        }));
+        lines.extend(self.entries.iter().filter_map(|entry| match &entry.event {
+            Event::Failed { problem, .. } | Event::UndoFailed { problem, .. } => {
+                let Problem {
+                    object,
+                    why,
+                    remedy,
+                } = problem;
+                let (moment, title) = (instant(entry.moment), entry.event.title());
+                Some(format!("{moment} {title}: {object}: {why}; {remedy}"))
+            }
+            _ => None,
+        }));
+        lines
+    }
+
+    /// The state in words of a step, counted from 0.
+    #[must_use]
+    pub fn state_of(&self, index: usize) -> &'static str {
+        match self.state {
+            State::Absent => "not begun",
+            State::Done => "holds",
+            State::Unwound => "taken back",
+            State::Doing { step, started } => match index.cmp(&step) {
+                Ordering::Less => "holds",
+                Ordering::Equal if started => "begun",
+                Ordering::Equal | Ordering::Greater => "not begun",
+            },
+            State::Failed { step, .. } => match index.cmp(&step) {
+                Ordering::Less => "holds",
+                Ordering::Equal => "failed",
+                Ordering::Greater => "not begun",
+            },
+            State::Undoing { step, started } => match index.cmp(&step) {
+                Ordering::Equal if started => "being taken back",
+                Ordering::Less | Ordering::Equal => "to be taken back",
+                Ordering::Greater => "taken back or not begun",
+            },
+            State::UndoFailed { step, .. } => match index.cmp(&step) {
+                Ordering::Less => "to be taken back",
+                Ordering::Equal => "could not be taken back",
+                Ordering::Greater => "taken back or not begun",
+            },
+        }
+    }
+}
+
+/// The display text for a step state. The values of [`Open::state_of`] are part of the JSON API.
+fn label(state: &str) -> &str {
+    match state {
+        "not begun" => "pending",
+        "begun" => "in progress",
+        "holds" => "done",
+        "to be taken back" => "rollback pending",
+        "being taken back" => "rolling back",
+        "taken back" => "rolled back",
+        "could not be taken back" => "rollback failed",
+        "taken back or not begun" => "rolled back or never started",
+        other => other,
+    }
+}
+
+/// A moment as people write it, in universal time.
+pub(super) fn instant(moment: Moment) -> String {
+    let seconds = i64::try_from(moment / 1_000).unwrap_or(i64::MAX);
+    Timestamp::from_second(seconds)
+        .unwrap_or(Timestamp::MAX)
+        .to_string()
+}

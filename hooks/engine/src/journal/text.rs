@@ -1,0 +1,64 @@
+//! Serializes, hashes and truncates the text stored in a journal.
+
+use std::fmt::Write as _;
+
+use serde::Serialize;
+use sha2::{Digest, Sha256};
+
+use super::limits::TEXT_BYTES;
+use crate::step::Problem;
+
+/// The JSON of something of this module, all of which can be written: texts, numbers, lists.
+pub(super) fn text_of<T: Serialize>(value: &T) -> String {
+    // A value that cannot be written leaves a text that verification refuses.
+    serde_json::to_string(value).unwrap_or_default()
+}
+
+pub(super) fn seal_of(plan: &str, entries: &str, history: &str) -> String {
+    // As a JSON list, so that no text can move from one key to another unseen.
+    hash(&text_of(&[plan, entries, history]))
+}
+
+/// The SHA-256 of a text, in hexadecimal.
+#[must_use]
+pub fn hash(text: &str) -> String {
+    hexadecimal(&Sha256::digest(text.as_bytes()))
+}
+
+/// Bytes as hexadecimal digits.
+#[must_use]
+pub fn hexadecimal(bytes: &[u8]) -> String {
+    bytes
+        .iter()
+        .fold(String::with_capacity(2 * bytes.len()), |mut hex, byte| {
+            // Writing to a String cannot fail.
+            let _ = write!(hex, "{byte:02x}");
+            hex
+        })
+}
+
+/// A text cut so that its JSON stays within the longest allowed.
+pub(super) fn shortened(text: &str) -> String {
+    if text_of(&text).len() <= TEXT_BYTES {
+        return text.to_owned();
+    }
+    let mut short = String::new();
+    let mut bytes = "\"…\"".len();
+    for character in text.chars() {
+        bytes += text_of(&character).len() - 2;
+        if bytes > TEXT_BYTES {
+            break;
+        }
+        short.push(character);
+    }
+    short.push('…');
+    short
+}
+
+pub(super) fn bounded_problem(problem: &Problem) -> Problem {
+    Problem {
+        object: shortened(&problem.object),
+        why: shortened(&problem.why),
+        remedy: shortened(&problem.remedy),
+    }
+}

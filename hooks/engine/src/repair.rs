@@ -1,0 +1,126 @@
+//! Self-healing: runs repairs unattended, and writes nothing unless one is needed.
+
+use crate::journal::Journal;
+use crate::lease;
+use crate::report::Outcome;
+use crate::runner::{self, REPAIR_PHASE, Surveys, is_abandonable};
+use crate::step::{Limits, Operation, Planning, Problem, Seen, Step};
+use crate::world::{Interrupted, StoreFault, World};
+
+/// The result of a self-healing run.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Healing {
+    /// No repair is needed. Nothing was written.
+    Healthy,
+    /// No repair is possible now, for this reason. Nothing was written.
+    Skipped(String),
+    /// Repairs ran under the lease.
+    Ran(Outcome),
+}
+
+/// Plans the repairs without the lease, and runs them under it only if one has work to do.
+///
+/// A repair that would wait or is refused is left for a later run and does not block the others.
+///
+/// # Errors
+/// When the runner was killed or lost its right to act.
+pub fn heal<W, S>(
+    world: &mut W,
+    operations: &[&dyn Operation<Step = S>],
+    identity: &str,
+) -> Result<Healing, Interrupted>
+where
+    S: Step,
+    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+{
+    let journal = match world.read_journal().map(|stored| Journal::verify(&stored)) {
+        Ok(Ok(journal)) => journal,
+        Ok(Err(error)) => return Ok(Healing::Skipped(error.to_string())),
+        Err(StoreFault::Interrupted(interrupted)) => return Err(interrupted),
+        Err(fault) => {
+            return Ok(Healing::Skipped(lease::described(
+                "reading the journal",
+                &fault,
+            )));
+        }
+    };
+    let mut is_needed = false;
+    if let Some(open) = journal.open() {
+        is_needed = open.plan.phase == REPAIR_PHASE;
+        if !is_needed && open.effective() > 0 && !is_abandonable::<S>(open) {
+            return Ok(Healing::Skipped(format!(
+                "operation {} is unfinished; run `helm upgrade` to finish it or `helm rollback` to undo it",
+                open.plan.operation
+            )));
+        }
+    }
+    let mut obstacle = None;
+    for &operation in operations {
+        match runner::plan_once(world, operation)? {
+            Planning::Steps(steps) => is_needed |= !steps.is_empty(),
+            planning => obstacle = obstacle.or(obstacle_of(&planning)),
+        }
+    }
+    if !is_needed {
+        return Ok(obstacle.map_or(Healing::Healthy, Healing::Skipped));
+    }
+    let repairs: Vec<_> = operations
+        .iter()
+        .map(|&operation| Repair {
+            operation,
+            identity,
+        })
+        .collect();
+    let repairs: Vec<&dyn Operation<Step = S>> = repairs.iter().map(|repair| repair as _).collect();
+    runner::run_all(world, &repairs, Surveys::InTurn, identity).map(Healing::Ran)
+}
+
+fn obstacle_of<S>(planning: &Planning<S>) -> Option<String> {
+    match planning {
+        Planning::Wait { why, .. } => Some(why.clone()),
+        Planning::Refused(Problem {
+            object,
+            why,
+            remedy,
+        }) => Some(format!("{object}: {why}; {remedy}")),
+        Planning::Nothing { .. } | Planning::Absent { .. } | Planning::Steps(_) => None,
+    }
+}
+
+/// An operation as self-healing runs it.
+struct Repair<'a, S> {
+    operation: &'a dyn Operation<Step = S>,
+    identity: &'a str,
+}
+
+impl<S: Step> Operation for Repair<'_, S> {
+    type Step = S;
+
+    fn name(&self) -> &'static str {
+        self.operation.name()
+    }
+
+    fn phase(&self) -> &'static str {
+        REPAIR_PHASE
+    }
+
+    /// Unique to the run, so that the next one plans again instead of resuming a stuck repair forever.
+    fn fingerprint(&self) -> String {
+        self.identity.to_owned()
+    }
+
+    fn limits(&self) -> Limits {
+        self.operation.limits()
+    }
+
+    fn observe(&self, seen: &Seen<S::Query, S::Answer>) -> Vec<S::Query> {
+        self.operation.observe(seen)
+    }
+
+    fn plan(&self, seen: &Seen<S::Query, S::Answer>) -> Planning<S> {
+        let planning = self.operation.plan(seen);
+        obstacle_of(&planning).map_or(planning, |why| Planning::Nothing {
+            why: format!("left for a later run: {why}"),
+        })
+    }
+}

@@ -1,0 +1,206 @@
+//! The state of a run that holds the lease, and its fenced access to the journal.
+
+use crate::journal::{self, Ending, Event, Journal, Note, State};
+use crate::lease::{self, Lease, Stop};
+use crate::report::{Outcome, Report};
+use crate::step::{Moment, Operation, Problem, Seen, Step};
+use crate::world::{StoreFault, Stored, World};
+
+/// The longest that the runner pauses without looking after its lease.
+const PAUSE_MILLISECONDS: u64 = 2_000;
+
+/// For how long a journal that does not answer is asked again.
+const JOURNAL_MILLISECONDS: u64 = 30_000;
+
+/// How long to pause before a journal that did not answer is asked again.
+const RECHECK_MILLISECONDS: u64 = 250;
+
+pub(super) struct Runner<'a, W, S> {
+    pub(super) world: &'a mut W,
+    /// The operation that is at work.
+    pub(super) operation: &'a dyn Operation<Step = S>,
+    pub(super) identity: &'a str,
+    pub(super) lease: &'a mut Lease,
+    pub(super) journal: Journal,
+    /// When progress was last written.
+    pub(super) noted: Option<Moment>,
+}
+
+impl<W, S> Runner<'_, W, S>
+where
+    S: Step,
+    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+{
+    /// Gives the journal another version, so that a late write of the runner before is refused even if there is nothing to do.
+    pub(super) fn fence(&mut self) -> Result<(), Stop> {
+        let next = self.journal.with_note(&Note {
+            step: String::new(),
+            undoing: false,
+            why: "another run has taken over".to_owned(),
+            progress: None,
+            moment: self.world.now(),
+            epoch: self.lease.epoch(),
+        });
+        self.commit(next)
+    }
+
+    pub(super) fn state(&self) -> State {
+        self.journal.open().map_or(State::Absent, |open| open.state)
+    }
+
+    pub(super) fn pause(&mut self, milliseconds: u64) -> Result<(), Stop> {
+        let lease = &mut *self.lease;
+        pause(self.world, milliseconds, |world| lease.keep(world))
+    }
+
+    /// Adds events to the journal.
+    pub(super) fn record(&mut self, events: &[Event]) -> Result<(), Stop> {
+        let now = self.world.now();
+        let next = self
+            .journal
+            .with_events(self.lease.epoch(), now, events)
+            .map_err(|error| broken(&error))?;
+        self.commit(next)
+    }
+
+    /// Compacts the open plan to a line of the history.
+    pub(super) fn close(&mut self, ending: Ending) -> Result<(), Stop> {
+        let now = self.world.now();
+        let next = self
+            .journal
+            .closed(self.lease.epoch(), now, ending)
+            .map_err(|error| broken(&error))?;
+        self.commit(next)
+    }
+
+    /// Writes the journal on condition that nobody else has. A write whose answer was lost is read
+    /// back and compared before anything else.
+    pub(super) fn commit(&mut self, next: Journal) -> Result<(), Stop> {
+        self.lease.keep(self.world)?;
+        let began = self.world.now();
+        loop {
+            match self.world.write_journal(next.stored()) {
+                Ok(version) => {
+                    self.journal = next.under(version);
+                    return Ok(());
+                }
+                Err(StoreFault::Unanswered { why }) => {
+                    let stored = self.reread(began, &why)?;
+                    if stored.data == next.stored().data {
+                        self.journal = next.under(stored.version);
+                        return Ok(());
+                    }
+                    if stored.version != self.journal.stored().version {
+                        return Err(self.lease.lost(
+                            self.world,
+                            "writing the journal",
+                            &StoreFault::Conflict,
+                        ));
+                    }
+                }
+                Err(fault) => {
+                    return Err(self.lease.lost(self.world, "writing the journal", &fault));
+                }
+            }
+        }
+    }
+
+    fn reread(&mut self, began: Moment, why: &str) -> Result<Stored, Stop> {
+        loop {
+            if self.world.now().saturating_sub(began) > JOURNAL_MILLISECONDS {
+                return Err(lease::stopped(&format!(
+                    "the journal could not be written: {why}"
+                )));
+            }
+            self.pause(RECHECK_MILLISECONDS)?;
+            match self.world.read_journal() {
+                Ok(stored) => return Ok(stored),
+                Err(StoreFault::Unanswered { .. }) => {}
+                Err(fault) => {
+                    return Err(self.lease.lost(self.world, "reading the journal", &fault));
+                }
+            }
+        }
+    }
+}
+
+/// Reads the journal, asking again while it does not answer.
+pub(super) fn read_journal<W: World>(
+    world: &mut W,
+    lease: &mut Lease,
+) -> Result<Result<Stored, Problem>, Stop> {
+    let began = world.now();
+    loop {
+        lease.keep(world)?;
+        match world.read_journal() {
+            Ok(stored) => return Ok(Ok(stored)),
+            Err(StoreFault::Unanswered { why }) => {
+                if world.now().saturating_sub(began) > JOURNAL_MILLISECONDS {
+                    return Err(lease::stopped(&format!("cannot read the journal: {why}")));
+                }
+                world.pause(RECHECK_MILLISECONDS)?;
+            }
+            Err(StoreFault::Missing { object }) => {
+                return Ok(Err(lease::missing("journal", object)));
+            }
+            Err(fault) => return Err(lease.lost(world, "reading the journal", &fault)),
+        }
+    }
+}
+
+pub(super) fn ask<W: World>(
+    world: &mut W,
+    queries: Vec<W::Query>,
+    seen: &mut Seen<W::Query, W::Answer>,
+) -> Result<(), Stop>
+where
+    W::Query: Ord,
+{
+    let answers = world.ask(&queries)?;
+    if answers.len() != queries.len() {
+        return Err(lease::stopped(
+            "the number of responses does not match the number of queries; this is a bug",
+        ));
+    }
+    seen.answers.extend(queries.into_iter().zip(answers));
+    Ok(())
+}
+
+pub(super) fn pause<W: World>(
+    world: &mut W,
+    milliseconds: u64,
+    mut keep: impl FnMut(&mut W) -> Result<(), Stop>,
+) -> Result<(), Stop> {
+    let mut left = milliseconds;
+    while left > 0 {
+        let chunk = left.min(PAUSE_MILLISECONDS);
+        keep(world)?;
+        world.pause(chunk)?;
+        left -= chunk;
+    }
+    Ok(())
+}
+
+pub(super) fn tell_end<W: World>(world: &mut W, operation: &str, outcome: &Outcome, began: Moment) {
+    let seconds = world.now().saturating_sub(began) / 1_000;
+    world.report(&Report::Ended {
+        operation: operation.to_owned(),
+        outcome: outcome.clone(),
+        seconds,
+    });
+}
+
+/// A fault of the engine or of an operation, as opposed to one of the cluster.
+pub(super) fn defect(object: &str, why: String) -> Problem {
+    Problem {
+        object: object.to_owned(),
+        why,
+        remedy: "this is a midships bug; report it with this Job's log".to_owned(),
+    }
+}
+
+pub(super) fn broken(error: &journal::Error) -> Stop {
+    lease::stopped(&format!(
+        "the engine produced an invalid journal; this is a bug: {error}"
+    ))
+}

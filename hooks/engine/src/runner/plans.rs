@@ -1,0 +1,394 @@
+//! The life of a plan: settles the one left open, starts new ones, and runs them forward or back.
+
+use super::context::{Runner, broken, defect, tell_end};
+use super::steps::{Established, place_of};
+use super::survey::survey;
+use crate::journal::{self, Ending, Event, Open, Plan, State};
+use crate::lease::{self, Stop};
+use crate::report::{Outcome, Place, Report};
+use crate::step::{Direction, Moment, Operation, Planning, Problem, Step};
+use crate::world::World;
+
+/// The phase under which self-healing records its plans.
+pub(crate) const REPAIR_PHASE: &str = "repair";
+
+/// When the operations of a run are surveyed.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Surveys {
+    /// All of them before the first one acts, so that what one of them refuses is refused before
+    /// anything is touched.
+    First,
+    /// Each when those before it are done: what it finds depends on them.
+    InTurn,
+}
+
+/// What became of the plan that was open.
+enum Settled {
+    /// The run ends with it.
+    Ended(Outcome),
+    /// It is closed; the survey may begin.
+    Clear {
+        /// Whether the cluster may have been changed by it.
+        changed: bool,
+    },
+}
+
+/// What became of a plan that was carried on.
+enum Carried {
+    Done,
+    TakenBack,
+    Stuck(Problem),
+}
+
+/// Whether a plan is past its point of no return and may be closed unfinished.
+pub(crate) fn is_abandonable<S: Step>(open: &Open) -> bool {
+    let steps = open.plan.decode::<S>();
+    !open.reversible() && steps.is_ok_and(|steps| steps.iter().all(Step::severable))
+}
+
+impl<'a, W, S> Runner<'a, W, S>
+where
+    S: Step,
+    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+{
+    /// Settles the open plan, if any, then runs the operations.
+    pub(super) fn reconcile(
+        &mut self,
+        operations: &[&'a dyn Operation<Step = S>],
+        surveys: Surveys,
+        began: Moment,
+    ) -> Result<Outcome, Stop> {
+        let mut changed = false;
+        if let Some(open) = self.journal.open().cloned() {
+            let maker = operations
+                .iter()
+                .find(|operation| operation.name() == open.plan.operation);
+            self.operation = maker.copied().unwrap_or(self.operation);
+            match self.settle(&open)? {
+                // Its own wish is fulfilled; those of the others may not be.
+                Settled::Ended(Outcome::Done { changed: settled }) if operations.len() > 1 => {
+                    changed = settled;
+                }
+                Settled::Ended(outcome) => {
+                    tell_end(self.world, self.operation.name(), &outcome, began);
+                    return Ok(outcome);
+                }
+                Settled::Clear { changed: settled } => changed = settled,
+            }
+        }
+        self.in_turn(operations, surveys, changed)
+    }
+
+    /// Closes the open plan before yielding, if it is safe to abandon. After a rollback the
+    /// successor may be an older program that does not know the plan's steps.
+    pub(super) fn abandon_for_successor(&mut self) -> Result<(), Stop> {
+        let open = self.journal.open().filter(|open| is_abandonable::<S>(open));
+        if let Some(Ok(steps)) = open.map(|open| open.plan.decode::<S>()) {
+            self.abandon(&steps)?;
+        }
+        Ok(())
+    }
+
+    /// Settles the plan that an earlier run left open.
+    fn settle(&mut self, open: &Open) -> Result<Settled, Stop> {
+        let plan = &open.plan;
+        let same_operation = plan.operation == self.operation.name();
+        // The same desired state in another phase is the same wish: its plan is carried on, and the
+        // survey of this phase follows.
+        let same = same_operation && plan.fingerprint == self.operation.fingerprint();
+        if open.effective() == 0 && open.state != State::Unwound && !same {
+            // Nothing of it can have had an effect, whoever made it.
+            self.close(Ending::Superseded)?;
+            return Ok(Settled::Clear { changed: false });
+        }
+        // Self-healing neither finishes nor undoes Helm's plans, and its own never block Helm.
+        let is_responsible = plan.phase == REPAIR_PHASE
+            || (same_operation && self.operation.phase() != REPAIR_PHASE);
+        if !is_responsible && !is_abandonable::<S>(open) {
+            return Ok(Settled::Ended(Outcome::Refused(Problem {
+                object: "journal".to_owned(),
+                why: format!(
+                    "operation {} is unfinished, and only one operation can run at a time",
+                    plan.operation
+                ),
+                remedy: format!(
+                    "run `helm upgrade` with the chart version and values that started {}, then retry",
+                    plan.operation
+                ),
+            })));
+        }
+        let steps: Vec<S> = match plan.decode() {
+            Ok(steps) => steps,
+            Err(error) => {
+                return Ok(Settled::Ended(Outcome::Refused(Problem {
+                    object: "journal".to_owned(),
+                    why: error.to_string(),
+                    remedy: format!("upgrade to midships {} to finish the plan", plan.version),
+                })));
+            }
+        };
+        self.continue_or_abandon(open, &steps, same)
+    }
+
+    /// Finishes, undoes or abandons the open plan. `same` says whether it was made for this run's desired state.
+    fn continue_or_abandon(
+        &mut self,
+        open: &Open,
+        steps: &[S],
+        same: bool,
+    ) -> Result<Settled, Stop> {
+        let plan = &open.plan;
+        let own = same && plan.phase == self.operation.phase();
+        // Such a plan must not block new values, which may be the only way to repair the cluster.
+        let may_abandon = !own && steps.iter().all(Step::severable);
+        if may_abandon && !same && matches!(open.state, State::UndoFailed { .. }) {
+            return self.abandon(steps);
+        }
+        let backwards = match open.state {
+            State::Undoing { .. } | State::UndoFailed { .. } | State::Unwound => true,
+            State::Failed { .. } => open.reversible(),
+            _ => !same && open.reversible() && open.state != State::Done,
+        };
+        let direction = if backwards {
+            Direction::Undoing
+        } else {
+            Direction::Doing
+        };
+        if !same {
+            self.world.report(&Report::HandedOver {
+                operation: plan.operation.clone(),
+                fingerprint: plan.fingerprint.clone(),
+                direction,
+            });
+        }
+        let finished = matches!(open.state, State::Done | State::Unwound);
+        if !finished {
+            self.record(&[Event::HandedOver {
+                holder: self.identity.to_owned(),
+            }])?;
+        }
+        if same {
+            let place = (!finished).then(|| self.place(steps, direction));
+            self.world.report(&Report::Resumed {
+                operation: plan.operation.clone(),
+                place,
+                epoch: self.lease.epoch(),
+            });
+        }
+        let is_continued = same && (finished || open.reversible());
+        if may_abandon && direction == Direction::Doing && !is_continued {
+            return self.abandon(steps);
+        }
+        let carried = match direction {
+            Direction::Doing => self.forward(steps)?,
+            Direction::Undoing => self.back(steps)?,
+        };
+        let failure = open.failure().cloned().or_else(|| self.failure());
+        Ok(match self.closing(carried, failure)? {
+            Outcome::Unwound(problem) if own => Settled::Ended(Outcome::Unwound(problem)),
+            Outcome::Done { changed } if own => Settled::Ended(Outcome::Done { changed }),
+            Outcome::Stuck(_) if may_abandon && direction == Direction::Undoing => {
+                self.abandon(steps)?
+            }
+            Outcome::Stuck(problem) => Settled::Ended(Outcome::Stuck(problem)),
+            _ => Settled::Clear { changed: true },
+        })
+    }
+
+    /// Cleans up after the current step and closes the plan unfinished.
+    fn abandon(&mut self, steps: &[S]) -> Result<Settled, Stop> {
+        self.leave(steps)?;
+        self.close(Ending::Superseded)?;
+        Ok(Settled::Clear { changed: true })
+    }
+
+    fn failure(&self) -> Option<Problem> {
+        self.journal.open().and_then(Open::failure).cloned()
+    }
+
+    /// Closes the record of a plan that was carried on, unless it is stuck.
+    fn closing(&mut self, carried: Carried, failure: Option<Problem>) -> Result<Outcome, Stop> {
+        match (carried, failure) {
+            (Carried::Stuck(problem), _) => Ok(Outcome::Stuck(problem)),
+            (Carried::Done, _) => {
+                self.close(Ending::Done)?;
+                Ok(Outcome::Done { changed: true })
+            }
+            (Carried::TakenBack, Some(problem)) => {
+                self.close(Ending::Unwound)?;
+                Ok(Outcome::Unwound(problem))
+            }
+            (Carried::TakenBack, None) => {
+                self.close(Ending::Superseded)?;
+                Ok(Outcome::Superseded)
+            }
+        }
+    }
+
+    /// Carries the operations out, each when those before it are done.
+    fn in_turn(
+        &mut self,
+        operations: &[&'a dyn Operation<Step = S>],
+        surveys: Surveys,
+        mut changed: bool,
+    ) -> Result<Outcome, Stop> {
+        // All are looked at before the first one is judged, so that they share the pause between two looks.
+        let mut nothing_since = vec![None; operations.len()];
+        if operations.len() > 1 {
+            for (&operation, since) in operations.iter().zip(&mut nothing_since) {
+                let mut survey = survey(operation, Some(self.lease), None);
+                survey.glance(self.world)?;
+                *since = survey.nothing_since;
+            }
+        }
+        let mut found: Vec<Option<Planning<S>>> = Vec::new();
+        if surveys == Surveys::First {
+            for (&operation, since) in operations.iter().zip(&nothing_since) {
+                let began = self.world.now();
+                let planning = survey(operation, Some(self.lease), *since).carry(self.world)?;
+                if let Planning::Refused(problem) = planning {
+                    let outcome = Outcome::Refused(problem);
+                    tell_end(self.world, operation.name(), &outcome, began);
+                    return Ok(outcome);
+                }
+                found.push(Some(planning));
+            }
+        }
+        found.resize_with(operations.len(), || None);
+        // What was found is of no use once something has been changed.
+        let mut fresh = true;
+        for ((&operation, planning), since) in operations.iter().zip(found).zip(nothing_since) {
+            self.operation = operation;
+            let began = self.world.now();
+            let planning = if let Some(planning) = planning.filter(|_| fresh) {
+                planning
+            } else {
+                let since = since.filter(|_| fresh);
+                survey(operation, Some(self.lease), since).carry(self.world)?
+            };
+            let outcome = self.begin(planning)?;
+            tell_end(self.world, operation.name(), &outcome, began);
+            let Outcome::Done { changed: now } = outcome else {
+                return Ok(outcome);
+            };
+            fresh &= !now;
+            changed |= now;
+        }
+        Ok(Outcome::Done { changed })
+    }
+
+    /// Carries out what a survey has found.
+    fn begin(&mut self, planning: Planning<S>) -> Result<Outcome, Stop> {
+        let steps = match planning {
+            Planning::Steps(steps) if !steps.is_empty() => steps,
+            Planning::Steps(_) => {
+                self.world.report(&Report::NothingToDo {
+                    why: "the plan is empty".to_owned(),
+                });
+                return Ok(Outcome::Done { changed: false });
+            }
+            Planning::Nothing { why } | Planning::Absent { why } => {
+                self.world.report(&Report::NothingToDo { why });
+                return Ok(Outcome::Done { changed: false });
+            }
+            Planning::Refused(problem)
+            | Planning::Wait {
+                otherwise: problem, ..
+            } => {
+                return Ok(Outcome::Refused(problem));
+            }
+        };
+        let now = self.world.now();
+        let plan = match Plan::freeze(self.operation, &steps, self.lease.epoch(), now) {
+            Ok(plan) => plan,
+            Err(error @ journal::Error::TooLarge { .. }) => {
+                return Ok(Outcome::Refused(Problem {
+                    object: self.operation.name().to_owned(),
+                    why: error.to_string(),
+                    remedy: "split the change into several smaller upgrades".to_owned(),
+                }));
+            }
+            Err(error) => {
+                return Ok(Outcome::Refused(defect(
+                    self.operation.name(),
+                    error.to_string(),
+                )));
+            }
+        };
+        let next = self
+            .journal
+            .with_plan(plan)
+            .map_err(|error| broken(&error))?;
+        self.commit(next)?;
+        self.world.report(&Report::PlanMade {
+            operation: self.operation.name().to_owned(),
+            steps: steps.iter().map(Step::name).collect(),
+        });
+        let carried = self.forward(&steps)?;
+        let failure = self.failure();
+        self.closing(carried, failure)
+    }
+
+    /// Brings the remaining steps about; a failure before the point of no return turns back.
+    fn forward(&mut self, steps: &[S]) -> Result<Carried, Stop> {
+        loop {
+            match self.state() {
+                State::Doing { step, started } => {
+                    if let Established::No(problem) =
+                        self.establish(steps, Direction::Doing, step, started)?
+                    {
+                        if self.journal.open().is_some_and(Open::reversible) {
+                            return self.back(steps);
+                        }
+                        return Ok(Carried::Stuck(problem));
+                    }
+                }
+                State::Done => return Ok(Carried::Done),
+                state => return Err(lease::stopped(&format!("cannot go forward from {state}"))),
+            }
+        }
+    }
+
+    /// Takes the started steps back, the last one first.
+    fn back(&mut self, steps: &[S]) -> Result<Carried, Stop> {
+        if !matches!(self.state(), State::Undoing { .. } | State::Unwound) {
+            self.world.report(&Report::UndoStarted {
+                steps: self.state().effective(steps.len()),
+            });
+        }
+        loop {
+            let (step, started) = match self.state() {
+                State::Unwound => return Ok(Carried::TakenBack),
+                State::Undoing { step, started } => (step, started),
+                state @ (State::Doing { .. } | State::Failed { .. }) => {
+                    match state.effective(steps.len()).checked_sub(1) {
+                        Some(last) => (last, false),
+                        None => return Ok(Carried::TakenBack),
+                    }
+                }
+                state => return Err(lease::stopped(&format!("cannot go back from {state}"))),
+            };
+            if let Established::No(problem) =
+                self.establish(steps, Direction::Undoing, step, started)?
+            {
+                return Ok(Carried::Stuck(problem));
+            }
+        }
+    }
+
+    fn place(&self, steps: &[S], direction: Direction) -> Place {
+        let index = match self.state() {
+            State::Doing { step, started } | State::Failed { step, started }
+                if direction == Direction::Undoing =>
+            {
+                (step + usize::from(started)).saturating_sub(1)
+            }
+            State::Doing { step, .. }
+            | State::Failed { step, .. }
+            | State::Undoing { step, .. }
+            | State::UndoFailed { step, .. } => step,
+            State::Absent | State::Done | State::Unwound => 0,
+        };
+        place_of(steps, direction, index)
+    }
+}

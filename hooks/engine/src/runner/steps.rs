@@ -1,0 +1,409 @@
+//! Runs one step: observes, acts and waits within the step's limits.
+
+use super::context::{Runner, ask, defect};
+use crate::journal::{Event, Note, State};
+use crate::lease::{self, Stop};
+use crate::report::{Place, Report};
+use crate::step::{Direction, Limits, Memory, Moment, Problem, Progress, Seen, Step, Verdict};
+use crate::takeover;
+use crate::world::{CommandFault, World};
+
+/// The least time between two writes of progress to the journal.
+const PROGRESS_MILLISECONDS: u64 = 5_000;
+
+/// The least time between two equal reports of a wait.
+const REPORT_MILLISECONDS: u64 = 10_000;
+
+/// How often a step that is left for good is looked at, at most.
+const LAST_LOOKS: u32 = 10;
+
+/// What became of a step.
+pub(super) enum Established {
+    Yes,
+    No(Problem),
+}
+
+/// What one look at a step concluded.
+enum Look<C> {
+    Settled { verdict: Verdict<C>, relief: Vec<C> },
+    Endless,
+}
+
+impl<W, S> Runner<'_, W, S>
+where
+    S: Step,
+    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+{
+    /// Brings one step about in a direction, or records that it cannot be.
+    pub(super) fn establish(
+        &mut self,
+        steps: &[S],
+        direction: Direction,
+        index: usize,
+        started: bool,
+    ) -> Result<Established, Stop> {
+        let Some(effort) = self.effort(steps, direction, index, started) else {
+            return Err(lease::stopped(&format!(
+                "the plan has no step {}",
+                index + 1
+            )));
+        };
+        let began = effort.began;
+        self.world
+            .report(&Report::StepStarted(effort.place.clone()));
+        match self.strive(effort)? {
+            (Established::Yes, effort) => {
+                let mut events = vec![Event::success(direction, index)];
+                if !effort.started {
+                    events.insert(0, Event::intent(direction, index));
+                }
+                self.record(&events)?;
+                let seconds = self.world.now().saturating_sub(began) / 1_000;
+                self.world.report(&Report::StepDone {
+                    place: effort.place,
+                    seconds,
+                });
+                Ok(Established::Yes)
+            }
+            (Established::No(problem), effort) => {
+                self.record(&[Event::failure(direction, index, problem.clone())])?;
+                let place = effort.place;
+                self.world.report(&Report::StepFailed {
+                    place,
+                    problem: problem.clone(),
+                });
+                Ok(Established::No(problem))
+            }
+        }
+    }
+
+    /// Relieves the step at which a plan past its point of no return is left. Nobody will come back to it, so that it is looked again
+    /// until two looks, a pause apart, find nothing to relieve: a server that misses a call is silent for one of them.
+    pub(super) fn leave(&mut self, steps: &[S]) -> Result<(), Stop> {
+        let (State::Doing {
+            step: index,
+            started: true,
+        }
+        | State::Failed {
+            step: index,
+            started: true,
+        }) = self.state()
+        else {
+            return Ok(());
+        };
+        let Some(mut effort) = self.effort(steps, Direction::Doing, index, true) else {
+            return Ok(());
+        };
+        let mut calm = 0;
+        for _ in 0..LAST_LOOKS {
+            let Look::Settled { relief, .. } = self.look(&effort, &Memory::new())? else {
+                break;
+            };
+            calm = if relief.is_empty() { calm + 1 } else { 0 };
+            if calm == 2 {
+                break;
+            }
+            self.relieve(&mut effort, &relief)?;
+            self.pause(effort.limits.poll_milliseconds.max(1))?;
+        }
+        Ok(())
+    }
+
+    /// The effort for a step of the open plan; nothing if there is no such step.
+    fn effort<'s>(
+        &mut self,
+        steps: &'s [S],
+        direction: Direction,
+        index: usize,
+        started: bool,
+    ) -> Option<Effort<'s, S>> {
+        let planned = self.journal.open()?.plan.steps.get(index)?;
+        let (step, limits) = (steps.get(index)?, planned.limits);
+        Some(Effort {
+            step,
+            direction,
+            index,
+            limits,
+            place: place_of(steps, direction, index),
+            began: self.world.now(),
+            idle_since: self.world.now(),
+            started,
+            attempts: 0,
+            failures: 0,
+            fault: None,
+        })
+    }
+
+    /// Observes, judges and acts until the step's condition holds or cannot.
+    fn strive<'s>(
+        &mut self,
+        mut effort: Effort<'s, S>,
+    ) -> Result<(Established, Effort<'s, S>), Stop> {
+        let poll = effort.limits.poll_milliseconds.max(1);
+        let mut memory = Memory::new();
+        // Whether the verdict before this one was the same final one; whether commands were
+        // performed since the last pause.
+        let mut done_before = false;
+        let mut failed_before = false;
+        let mut acted = false;
+        let mut told: Option<(Moment, String)> = None;
+        loop {
+            let (verdict, relief) = match self.look(&effort, &memory)? {
+                Look::Settled { verdict, relief } => (verdict, relief),
+                Look::Endless => {
+                    let rounds = effort.limits.rounds;
+                    let why =
+                        format!("the step needs more than the {rounds} rounds of queries allowed");
+                    return Ok((Established::No(defect(&effort.place.name, why)), effort));
+                }
+            };
+            let late =
+                self.world.now().saturating_sub(effort.began) / 1_000 >= effort.limits.seconds;
+            let (done, failed) = (
+                matches!(verdict, Verdict::Done),
+                matches!(verdict, Verdict::Fail(_)),
+            );
+            match verdict {
+                // A view may be older than the last change. A change of its own the step has just
+                // seen; otherwise two equal views, a pause apart, are believed.
+                Verdict::Done if done_before || acted => return Ok((Established::Yes, effort)),
+                Verdict::Fail(problem) if failed_before => {
+                    self.relieve(&mut effort, &relief)?;
+                    return Ok((Established::No(problem), effort));
+                }
+                Verdict::Done | Verdict::Fail(_) => {}
+                Verdict::Act { why, .. } | Verdict::Wait { why, .. } if late => {
+                    self.relieve(&mut effort, &relief)?;
+                    return Ok((Established::No(effort.overdue(&why)), effort));
+                }
+                // Attempts are a pause apart, and the view is renewed after it.
+                Verdict::Act { .. } if acted => {}
+                Verdict::Act { why, .. } if effort.attempts >= effort.limits.attempts => {
+                    self.relieve(&mut effort, &relief)?;
+                    return Ok((Established::No(effort.exhausted(&why)), effort));
+                }
+                Verdict::Act { why, .. } if effort.failures >= effort.limits.failures => {
+                    self.relieve(&mut effort, &relief)?;
+                    return Ok((Established::No(effort.failing(&why)), effort));
+                }
+                Verdict::Act { commands, why } => {
+                    self.act(&mut effort, &commands, &why)?;
+                    // What was remembered of a wait ended with the wait.
+                    memory = Memory::new();
+                    acted = true;
+                    (done_before, failed_before) = (false, false);
+                    continue;
+                }
+                Verdict::Wait {
+                    why,
+                    progress,
+                    memory: remembered,
+                } => {
+                    memory = remembered;
+                    self.tell(&effort, &why, progress, &mut told)?;
+                }
+            }
+            if !done && !failed && takeover::should_yield(self.world, effort.idle_since) {
+                // The successor may fail before it settles the plan, so clean up here.
+                self.relieve(&mut effort, &relief)?;
+                return Err(Stop::Yielded);
+            }
+            (done_before, failed_before) = (done, failed);
+            acted = false;
+            self.pause(poll)?;
+        }
+    }
+
+    /// One observation of a step, judged.
+    fn look(&mut self, effort: &Effort<'_, S>, memory: &Memory) -> Result<Look<S::Command>, Stop> {
+        let (step, direction) = (effort.step, effort.direction);
+        let mut seen = Seen::new(self.world.now(), memory.clone());
+        for _ in 0..effort.limits.rounds {
+            let queries = seen.unasked(step.observe(direction, &seen));
+            if queries.is_empty() {
+                return Ok(judged(step, direction, &seen));
+            }
+            self.lease.keep(self.world)?;
+            ask(self.world, queries, &mut seen)?;
+        }
+        if seen.unasked(step.observe(direction, &seen)).is_empty() {
+            return Ok(judged(step, direction, &seen));
+        }
+        Ok(Look::Endless)
+    }
+
+    /// Brings back what a started step has lowered, before it is given up or left. One try of each
+    /// command: the step's failure stands, and the next run meets what is left.
+    fn relieve(&mut self, effort: &mut Effort<'_, S>, relief: &[S::Command]) -> Result<(), Stop> {
+        if !effort.started {
+            return Ok(());
+        }
+        for command in relief {
+            self.command(effort, command)?;
+        }
+        Ok(())
+    }
+
+    /// Writes the intent if it is not written, and performs commands until one is not confirmed.
+    fn act(
+        &mut self,
+        effort: &mut Effort<'_, S>,
+        commands: &[S::Command],
+        why: &str,
+    ) -> Result<(), Stop> {
+        effort.attempts += 1;
+        if !effort.started {
+            self.record(&[Event::intent(effort.direction, effort.index)])?;
+            effort.started = true;
+        }
+        self.world.report(&Report::StepActing {
+            place: effort.place.clone(),
+            why: why.to_owned(),
+            attempt: effort.attempts,
+            attempts: effort.limits.attempts,
+        });
+        for command in commands {
+            if !self.command(effort, command)? {
+                effort.failures += 1;
+                return Ok(());
+            }
+        }
+        effort.failures = 0;
+        effort.idle_since = self.world.now();
+        Ok(())
+    }
+
+    /// Performs one command; returns whether it was confirmed.
+    fn command(&mut self, effort: &mut Effort<'_, S>, command: &S::Command) -> Result<bool, Stop> {
+        let permit = self.lease.permit(self.world)?;
+        match self.world.perform(command, &permit) {
+            Ok(()) => Ok(true),
+            Err(CommandFault::Unanswered(fault) | CommandFault::Declined(fault)) => {
+                let why = format!("{}: {}", fault.object, fault.why);
+                self.world.report(&Report::StepFault {
+                    place: effort.place.clone(),
+                    why: why.clone(),
+                });
+                effort.fault = Some(why);
+                Ok(false)
+            }
+            Err(CommandFault::Interrupted(interrupted)) => {
+                Err(self.lease.expired(self.world, interrupted))
+            }
+        }
+    }
+
+    /// Tells people that a step waits: the log when something changed or some time has passed,
+    /// the journal less often.
+    fn tell(
+        &mut self,
+        effort: &Effort<'_, S>,
+        why: &str,
+        progress: Option<Progress>,
+        told: &mut Option<(Moment, String)>,
+    ) -> Result<(), Stop> {
+        let now = self.world.now();
+        // Seconds that pass are no news; other counts are.
+        let counted = progress
+            .as_ref()
+            .filter(|progress| progress.unit != "seconds");
+        let news = format!("{why} {counted:?}");
+        let due = told.as_ref().is_none_or(|(moment, known)| {
+            *known != news || now.saturating_sub(*moment) >= REPORT_MILLISECONDS
+        });
+        if due {
+            *told = Some((now, news));
+            self.world.report(&Report::StepWaiting {
+                place: effort.place.clone(),
+                why: why.to_owned(),
+                progress: progress.clone(),
+                seconds: now.saturating_sub(effort.began) / 1_000,
+                limit: effort.limits.seconds,
+            });
+        }
+        let noted = self.noted.unwrap_or(effort.began);
+        if now.saturating_sub(noted) >= PROGRESS_MILLISECONDS {
+            self.noted = Some(now);
+            let next = self.journal.with_note(&Note {
+                step: effort.place.name.clone(),
+                undoing: effort.direction == Direction::Undoing,
+                why: why.to_owned(),
+                progress,
+                moment: now,
+                epoch: self.lease.epoch(),
+            });
+            self.commit(next)?;
+        }
+        Ok(())
+    }
+}
+
+fn judged<S: Step>(
+    step: &S,
+    direction: Direction,
+    seen: &Seen<S::Query, S::Answer>,
+) -> Look<S::Command> {
+    Look::Settled {
+        verdict: step.assess(direction, seen),
+        relief: step.relief(seen),
+    }
+}
+
+pub(super) fn place_of<S: Step>(steps: &[S], direction: Direction, index: usize) -> Place {
+    let name = steps.get(index).map_or_else(String::new, Step::name);
+    Place {
+        direction,
+        index: index + 1,
+        total: steps.len(),
+        name,
+    }
+}
+
+/// One step being brought about in one run.
+struct Effort<'s, S> {
+    step: &'s S,
+    direction: Direction,
+    index: usize,
+    limits: Limits,
+    place: Place,
+    began: Moment,
+    /// When it began, or when its last attempt was confirmed.
+    idle_since: Moment,
+    /// Whether its intent is written.
+    started: bool,
+    attempts: u32,
+    /// How many of the last attempts were not confirmed, without one that was.
+    failures: u32,
+    /// What was wrong with the last command that was not confirmed.
+    fault: Option<String>,
+}
+
+impl<S> Effort<'_, S> {
+    fn overdue(&self, why: &str) -> Problem {
+        self.given_up(&format!("timed out after {} s: {why}", self.limits.seconds))
+    }
+
+    fn exhausted(&self, why: &str) -> Problem {
+        self.given_up(&format!("gave up after {} attempts: {why}", self.attempts))
+    }
+
+    fn failing(&self, why: &str) -> Problem {
+        self.given_up(&format!(
+            "gave up after {} failed attempts in a row: {why}",
+            self.failures
+        ))
+    }
+
+    fn given_up(&self, why: &str) -> Problem {
+        let fault = self
+            .fault
+            .as_ref()
+            .map_or_else(String::new, |fault| format!("; last error: {fault}"));
+        let why = format!("{why}{fault}");
+        Problem {
+            object: self.place.name.clone(),
+            why,
+            remedy: "if the new values caused this, run `helm upgrade` with corrected values or `helm rollback`; otherwise check the logs and Events of the affected pods, fix the cause and retry".to_owned(),
+        }
+    }
+}

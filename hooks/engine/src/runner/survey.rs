@@ -1,0 +1,128 @@
+//! Planning: observes the cluster until an operation can decide what to do.
+
+use super::context::{ask, defect, pause};
+use crate::lease::{Lease, Stop};
+use crate::report::Report;
+use crate::step::{Limits, Memory, Moment, Operation, Planning, Seen, Step};
+use crate::takeover;
+use crate::world::World;
+
+/// The survey of an operation, with or without a lease to look after.
+pub(super) struct Survey<'a, S> {
+    lease: Option<&'a mut Lease>,
+    operation: &'a dyn Operation<Step = S>,
+    /// Since when every look has found that nothing has to be done.
+    pub(super) nothing_since: Option<Moment>,
+}
+
+/// The survey of an operation of which it is known since when nothing has to be done.
+pub(super) fn survey<'a, S>(
+    operation: &'a dyn Operation<Step = S>,
+    lease: Option<&'a mut Lease>,
+    nothing_since: Option<Moment>,
+) -> Survey<'a, S> {
+    Survey {
+        lease,
+        operation,
+        nothing_since,
+    }
+}
+
+impl<S: Step> Survey<'_, S> {
+    fn keep<W: World>(&mut self, world: &mut W) -> Result<(), Stop> {
+        match &mut self.lease {
+            Some(lease) => lease.keep(world),
+            None => Ok(()),
+        }
+    }
+
+    fn pause<W: World>(&mut self, world: &mut W, milliseconds: u64) -> Result<(), Stop> {
+        pause(world, milliseconds, |world| self.keep(world))
+    }
+
+    /// Looks until the operation can be judged. `Planning::Wait` is never returned.
+    pub(super) fn carry<W>(&mut self, world: &mut W) -> Result<Planning<S>, Stop>
+    where
+        W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    {
+        let Limits {
+            seconds,
+            poll_milliseconds,
+            ..
+        } = self.operation.limits();
+        let began = world.now();
+        world.report(&Report::SurveyStarted {
+            operation: self.operation.name().to_owned(),
+            phase: self.operation.phase().to_owned(),
+        });
+        loop {
+            let planning = self.glance(world)?;
+            let mut pause = poll_milliseconds;
+            match planning {
+                Planning::Wait { why, otherwise } => {
+                    let waited = world.now().saturating_sub(began) / 1_000;
+                    if waited >= seconds {
+                        return Ok(Planning::Refused(otherwise));
+                    }
+                    if self.lease.is_some() && takeover::should_yield(world, began) {
+                        return Err(Stop::Yielded);
+                    }
+                    world.report(&Report::SurveyWaiting {
+                        why,
+                        seconds: waited,
+                        limit: seconds,
+                    });
+                }
+                settled => {
+                    // One view may be older than the last change; two, a pause apart, are believed.
+                    let since = self
+                        .nothing_since
+                        .map(|since| world.now().saturating_sub(since));
+                    match since.and_then(|passed| poll_milliseconds.checked_sub(passed)) {
+                        None | Some(0) => return Ok(settled),
+                        Some(left) => pause = left,
+                    }
+                }
+            }
+            self.pause(world, pause)?;
+        }
+    }
+
+    /// Looks once, and keeps in mind since when nothing has to be done.
+    pub(super) fn glance<W>(&mut self, world: &mut W) -> Result<Planning<S>, Stop>
+    where
+        W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    {
+        let planning = self.look(world)?;
+        self.nothing_since = match planning {
+            Planning::Nothing { .. } | Planning::Absent { .. } => {
+                self.nothing_since.or(Some(world.now()))
+            }
+            _ => None,
+        };
+        Ok(planning)
+    }
+
+    fn look<W>(&mut self, world: &mut W) -> Result<Planning<S>, Stop>
+    where
+        W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    {
+        let rounds = self.operation.limits().rounds;
+        let mut seen = Seen::new(world.now(), Memory::new());
+        for _ in 0..rounds {
+            let queries = seen.unasked(self.operation.observe(&seen));
+            if queries.is_empty() {
+                return Ok(self.operation.plan(&seen));
+            }
+            self.keep(world)?;
+            ask(world, queries, &mut seen)?;
+        }
+        if seen.unasked(self.operation.observe(&seen)).is_empty() {
+            return Ok(self.operation.plan(&seen));
+        }
+        Ok(Planning::Refused(defect(
+            self.operation.name(),
+            format!("planning needs more than the {rounds} rounds of queries allowed"),
+        )))
+    }
+}

@@ -1,0 +1,68 @@
+//! Decides when a run counts as only waiting, so that a newer run may take over.
+//!
+//! Normally the holder notices its successor and releases the lease. Older versions of the program
+//! do not, so the successor watches their journal and revokes the lease.
+
+use crate::journal::Journal;
+use crate::step::{Moment, Progress};
+use crate::world::World;
+
+/// How long a run must have changed nothing. Longer than the interval between progress notes.
+const IDLE_MILLISECONDS: u64 = 6_000;
+
+/// Whether a holder that has changed nothing since `idle_since` should give up the lease now.
+pub(crate) fn should_yield<W: World>(world: &mut W, idle_since: Moment) -> bool {
+    world.now().saturating_sub(idle_since) >= IDLE_MILLISECONDS && world.has_successor()
+}
+
+/// The point at which a holder waits.
+#[derive(Debug, PartialEq)]
+struct Position {
+    /// When the last event was recorded or the last plan closed.
+    last_change: Option<Moment>,
+    progress: Option<Progress>,
+}
+
+impl Position {
+    /// Returns `None` for a step that has not reported a wait.
+    fn of(journal: &Journal) -> Option<Self> {
+        let Some(open) = journal.open() else {
+            return Some(Self {
+                last_change: journal.history().last().map(|plan| plan.ended),
+                progress: None,
+            });
+        };
+        let last_change = open.entries.last().map(|entry| entry.moment);
+        let note = journal
+            .note()
+            .filter(|note| Some(note.moment) >= last_change)?;
+        Some(Self {
+            last_change,
+            progress: note.progress.filter(|progress| progress.unit != "seconds"),
+        })
+    }
+}
+
+/// Follows another run's progress through the journal.
+#[derive(Debug, Default)]
+pub(crate) struct HolderWatch {
+    last: Option<(Position, Moment)>,
+}
+
+impl HolderWatch {
+    /// Reads the journal and returns whether the holder has stopped making progress.
+    pub(crate) fn is_idle<W: World>(&mut self, world: &mut W) -> bool {
+        let stored = world.read_journal().ok();
+        let position = stored.and_then(|stored| Position::of(&Journal::verify(&stored).ok()?));
+        let now = world.now();
+        match (&self.last, position) {
+            (Some((known, since)), Some(position)) if *known == position => {
+                now.saturating_sub(*since) >= IDLE_MILLISECONDS
+            }
+            (_, position) => {
+                self.last = position.map(|position| (position, now));
+                false
+            }
+        }
+    }
+}
