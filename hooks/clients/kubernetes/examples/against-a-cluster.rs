@@ -255,7 +255,7 @@ async fn evictions(client: &Client) -> Outcome {
         return Err(format!("an eviction beyond the budget was not declined: {budget:?}").into());
     };
     expect(
-        why.why.contains("disruption budget"),
+        why.why.contains("PodDisruptionBudget"),
         &format!("declined: {}: {}", why.object, why.why),
     )?;
     let began = std::time::Instant::now();

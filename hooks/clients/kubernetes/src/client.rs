@@ -33,7 +33,7 @@ pub const FIELD_MANAGER: &str = "midships-hook";
 pub const RELEASE_LABEL: &str = "app.kubernetes.io/instance";
 
 /// A kind of objects that can be listed in a namespace.
-trait Listed:
+pub(crate) trait Listed:
     Resource<Scope = NamespaceResourceScope, DynamicType = ()> + Clone + Debug + DeserializeOwned
 {
 }
@@ -70,7 +70,7 @@ impl Client {
     /// [`Error::NoConfiguration`] outside a pod, [`Error::Unusable`] when the cluster's certificate cannot be used.
     pub fn in_cluster(namespace: &str) -> Result<Self> {
         let configuration = Config::incluster_env().map_err(|error| Error::NoConfiguration {
-            why: format!("inside a pod: {error}"),
+            why: format!("in-cluster configuration: {error}"),
         })?;
         Self::new(configuration, Some(namespace))
     }
@@ -99,7 +99,7 @@ impl Client {
         if !chosen && std::env::var_os("KUBERNETES_SERVICE_HOST").is_some() {
             let configuration =
                 Config::incluster_env().map_err(|error| Error::NoConfiguration {
-                    why: format!("inside a pod: {error}"),
+                    why: format!("in-cluster configuration: {error}"),
                 })?;
             return Self::new(configuration, namespace);
         }
@@ -205,8 +205,7 @@ impl Client {
                 Ok(Answer::StatefulSets(sets.await?))
             }
             Query::Claims { cluster } => {
-                let claims =
-                    self.of_cluster::<core::PersistentVolumeClaim, _>("volume claims", cluster);
+                let claims = self.of_cluster::<core::PersistentVolumeClaim, _>("PVCs", cluster);
                 Ok(Answer::Claims(claims.await?))
             }
             Query::ConfigMap { name } => {
@@ -217,7 +216,7 @@ impl Client {
     }
 
     /// The objects of a kind that a cluster has.
-    async fn of_cluster<K, T>(&self, kind: &str, cluster: &str) -> Result<Vec<T>>
+    pub(crate) async fn of_cluster<K, T>(&self, kind: &str, cluster: &str) -> Result<Vec<T>>
     where
         K: Listed,
         T: From<K>,
@@ -268,7 +267,7 @@ impl Client {
                 version,
                 mebibytes,
             } => (
-                format!("volume claim {name}"),
+                format!("PVC {name}"),
                 tokio::time::timeout(TIMEOUT, self.grow(name, uid, version, *mebibytes)).await,
             ),
             Command::OrphanPods { name, uid } => (
@@ -310,13 +309,13 @@ impl Client {
             Ok(_) => Ok(()),
             Err(Error::Refused { code: 404, .. }) => Err(declined(
                 object,
-                format!("there is no pod of this name now; the one with uid {uid} has gone"),
+                format!("the pod with UID {uid} no longer exists"),
             )),
             Err(Error::Refused {
                 code: 409, message, ..
             }) => Err(declined(
                 object,
-                format!("it is not the pod with uid {uid} any more: {message}"),
+                format!("the pod with UID {uid} was replaced: {message}"),
             )),
             Err(error) => Err(error.command_fault()),
         }
@@ -335,7 +334,7 @@ impl Client {
             .await
             .map_err(|error| error.command_fault())?;
         let Some(mut found) = found else {
-            return Err(declined(object, "it does not exist".to_owned()));
+            return Err(declined(object, "not found".to_owned()));
         };
         let current = found
             .metadata
@@ -345,7 +344,7 @@ impl Client {
         if current != version {
             return Err(declined(
                 object,
-                format!("it has version {current} by now, not {version}"),
+                format!("modified concurrently: resourceVersion is {current}, expected {version}"),
             ));
         }
         let data = found.data.get_or_insert_default();
@@ -366,7 +365,7 @@ impl Client {
             Ok(_) => Ok(()),
             Err(Error::Refused { code: 409, .. }) => Err(declined(
                 object,
-                format!("it has another version by now, not {version}"),
+                format!("modified concurrently: resourceVersion is no longer {version}"),
             )),
             Err(error) => Err(error.command_fault()),
         }
@@ -381,7 +380,7 @@ impl Client {
     ) -> Result<(), CommandFault> {
         let api: Api<core::PersistentVolumeClaim> =
             Api::namespaced(self.api.clone(), &self.namespace);
-        let object = format!("volume claim {name}");
+        let object = format!("PVC {name}");
         let patch = Patch::Merge(serde_json::json!({
             "metadata": { "uid": uid, "resourceVersion": version },
             "spec": { "resources": { "requests": { "storage": format!("{mebibytes}Mi") } } }
@@ -393,12 +392,10 @@ impl Client {
         let request = api.patch(name, &parameters, &patch);
         match self.bounded(object.clone(), request).await {
             Ok(_) => Ok(()),
-            Err(Error::Refused { code: 404, .. }) => {
-                Err(declined(object, "it does not exist any more".to_owned()))
-            }
+            Err(Error::Refused { code: 404, .. }) => Err(declined(object, "not found".to_owned())),
             Err(Error::Refused { code: 409, .. }) => Err(declined(
                 object,
-                format!("it has another version by now, not {version}"),
+                format!("modified concurrently: resourceVersion is no longer {version}"),
             )),
             Err(error) => Err(error.command_fault()),
         }
@@ -420,7 +417,7 @@ impl Client {
             Ok(_) | Err(Error::Refused { code: 404, .. }) => Ok(()),
             Err(Error::Refused { code: 409, .. }) => Err(declined(
                 object,
-                format!("it is not the one with uid {uid} any more"),
+                format!("the StatefulSet with UID {uid} was replaced"),
             )),
             Err(error) => Err(error.command_fault()),
         }

@@ -18,7 +18,7 @@ pub enum Error {
         why: String,
     },
     /// The client could not be made from a configuration that was read.
-    #[snafu(display("failed to make a client of the Kubernetes API: {why}"))]
+    #[snafu(display("cannot create a Kubernetes API client: {why}"))]
     Unusable {
         /// What was wrong.
         why: String,
@@ -36,7 +36,7 @@ pub enum Error {
         causes: Vec<String>,
     },
     /// No answer came in time. A write may or may not have taken effect.
-    #[snafu(display("{object}: the Kubernetes API did not answer within {seconds} s"))]
+    #[snafu(display("{object}: the Kubernetes API did not respond within {seconds} s"))]
     Late {
         /// The kind and name of the object that was asked for.
         object: String,
@@ -44,7 +44,7 @@ pub enum Error {
         seconds: u64,
     },
     /// The API server could not be reached, or its answer made no sense. A write may or may not have taken effect.
-    #[snafu(display("{object}: no usable answer of the Kubernetes API: {why}"))]
+    #[snafu(display("{object}: Kubernetes API request failed: {why}"))]
     Unreached {
         /// The kind and name of the object that was asked for.
         object: String,
@@ -106,9 +106,9 @@ impl Error {
                 format!("the Kubernetes API refused: {message} (code {code})")
             }
             Self::Late { seconds, .. } => {
-                format!("the Kubernetes API did not answer within {seconds} s")
+                format!("the Kubernetes API did not respond within {seconds} s")
             }
-            Self::Unreached { why, .. } => format!("no usable answer of the Kubernetes API: {why}"),
+            Self::Unreached { why, .. } => format!("Kubernetes API request failed: {why}"),
             Self::Unreadable { why, .. }
             | Self::NoConfiguration { why }
             | Self::Unusable { why } => why.clone(),
@@ -126,7 +126,7 @@ impl Error {
             Self::Refused { code, causes, .. } if *code == 429 && causes.iter().any(|cause| cause == "DisruptionBudget") => {
                 CommandFault::Declined(Unanswered {
                     object: self.object().to_owned(),
-                    why: "its disruption budget allows no eviction now; another pod of the budget is not ready".to_owned(),
+                    why: "eviction blocked by a PodDisruptionBudget: another pod that it covers is not ready".to_owned(),
                 })
             }
             Self::Refused { code, .. } if declined(*code) => CommandFault::Declined(self.unanswered()),
@@ -269,7 +269,7 @@ mod tests {
         assert!(
             unanswered
                 .why
-                .starts_with("its disruption budget allows no eviction"),
+                .starts_with("eviction blocked by a PodDisruptionBudget"),
             "{}",
             unanswered.why
         );

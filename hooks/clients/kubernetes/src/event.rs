@@ -27,6 +27,10 @@ pub enum Reason {
     OperationUnwound,
     /// Another run took over.
     OperationSuperseded,
+    /// An operation waits for a pod that cannot start.
+    OperationWaiting,
+    /// An existing release has a configuration that a new one would be refused for.
+    ConfigurationWarning,
 }
 
 impl Reason {
@@ -40,6 +44,8 @@ impl Reason {
             Self::OperationStuck => "OperationStuck",
             Self::OperationUnwound => "OperationUnwound",
             Self::OperationSuperseded => "OperationSuperseded",
+            Self::OperationWaiting => "OperationWaiting",
+            Self::ConfigurationWarning => "ConfigurationWarning",
         }
     }
 
@@ -48,7 +54,11 @@ impl Reason {
     pub fn kind(self) -> &'static str {
         match self {
             Self::OperationStarted | Self::OperationDone | Self::OperationSuperseded => "Normal",
-            Self::OperationRefused | Self::OperationStuck | Self::OperationUnwound => "Warning",
+            Self::OperationRefused
+            | Self::OperationStuck
+            | Self::OperationUnwound
+            | Self::OperationWaiting
+            | Self::ConfigurationWarning => "Warning",
         }
     }
 }

@@ -87,9 +87,9 @@ pub fn growth(grown: &[GrownClaim], claims: &[Claim]) -> Result<Growth, Problem>
     for wanted in grown {
         let Some(claim) = claims.iter().find(|claim| claim.name == wanted.name) else {
             return Err(Problem {
-                object: format!("volume claim {}", wanted.name),
-                why: "it does not exist any more".to_owned(),
-                remedy: "look who has removed it, then run the upgrade again".to_owned(),
+                object: format!("PVC {}", wanted.name),
+                why: "the PVC no longer exists".to_owned(),
+                remedy: "find out why it was deleted, then retry the upgrade".to_owned(),
             });
         };
         if !wanted.is_asked(claim) {
@@ -100,7 +100,7 @@ pub fn growth(grown: &[GrownClaim], claims: &[Claim]) -> Result<Growth, Problem>
                 mebibytes: wanted.mebibytes,
             });
         } else if !wanted.is_there(claim) {
-            let state = claim.growth.as_deref().unwrap_or("asked for");
+            let state = claim.growth.as_deref().unwrap_or("expansion requested");
             growth.under_way.push(format!("{} ({state})", claim.name));
         }
     }
@@ -152,7 +152,7 @@ pub fn clear_room(
         let wanted = GrownClaim::of(&name, mebibytes);
         let claim = claims.iter().find(|claim| claim.name == wanted.name);
         if !claim.is_some_and(|claim| wanted.is_there(claim)) {
-            return Err(format!("volume claim {} has not grown", wanted.name));
+            return Err(format!("PVC {} has not been expanded yet", wanted.name));
         }
     }
     Ok(Room {
@@ -187,12 +187,12 @@ impl Resized<'_> {
         (after < before && !is_rollback).then(|| Problem {
             object: (*field).to_owned(),
             why: format!(
-                "StatefulSet {} has volumes of {before} MiB and the new values say {after}: a volume cannot \
+                "StatefulSet {} has volumes of {before} MiB but the new values request {after} MiB: a volume cannot \
                  become smaller",
                 set.name
             ),
             remedy: format!(
-                "set `{field}` to at least {before}Mi; for smaller volumes install a second release and move to it"
+                "set `{field}` to at least {before}Mi; for smaller volumes, install a new release and migrate the data"
             ),
         })
     }

@@ -4,10 +4,12 @@
 //! [`release`] reads Helm's own record of a release for people's commands.
 
 pub mod client;
+pub mod diagnosis;
 pub mod error;
 pub mod event;
 pub mod growth;
 pub mod inventory;
+pub mod job;
 pub mod objects;
 pub mod pinning;
 pub mod release;

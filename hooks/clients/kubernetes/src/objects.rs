@@ -91,7 +91,7 @@ impl Pod {
     pub fn described(&self) -> String {
         let node = self.node.as_deref().unwrap_or("no node yet");
         let state = if self.terminating {
-            "stopping"
+            "terminating"
         } else if self.ready {
             "ready"
         } else {
@@ -136,8 +136,8 @@ impl StatefulSet {
     pub fn is_newer_than(&self, pod: &Pod) -> Result<bool, &'static str> {
         match (&self.revision, &pod.revision) {
             (Some(now), Some(made_of)) => Ok(now != made_of),
-            (None, _) => Err("Kubernetes has not looked at its last change yet"),
-            (_, None) => Err("its pod does not tell which template it was made of"),
+            (None, _) => Err("the StatefulSet controller has not observed the latest change yet"),
+            (_, None) => Err("the pod has no controller-revision-hash label"),
         }
     }
 }

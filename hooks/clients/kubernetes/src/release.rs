@@ -60,7 +60,9 @@ impl Revision {
             .data
             .as_ref()
             .and_then(|data| data.get("release"))
-            .ok_or_else(|| unreadable("has no key release, which Helm writes".to_owned()))?;
+            .ok_or_else(|| {
+                unreadable("not a Helm release Secret: it has no key release".to_owned())
+            })?;
         let record = unpack(&packed.0).map_err(&unreadable)?;
         let text = |pointer: &str| {
             record
@@ -69,14 +71,14 @@ impl Revision {
                 .map(str::to_owned)
         };
         let release =
-            text("/name").ok_or_else(|| unreadable("its record has no name".to_owned()))?;
+            text("/name").ok_or_else(|| unreadable("the release record has no name".to_owned()))?;
         let status = text("/info/status")
-            .ok_or_else(|| unreadable("its record has no info.status".to_owned()))?;
+            .ok_or_else(|| unreadable("the release record has no info.status".to_owned()))?;
         let description = text("/info/description").unwrap_or_default();
         let number = record
             .get("version")
             .and_then(Value::as_u64)
-            .ok_or_else(|| unreadable("its record has no version".to_owned()))?;
+            .ok_or_else(|| unreadable("the release record has no version".to_owned()))?;
         Ok(Self {
             release,
             number,
@@ -101,7 +103,7 @@ impl Revision {
         let information = record
             .get_mut("info")
             .and_then(Value::as_object_mut)
-            .ok_or_else(|| unreadable("its record has no info".to_owned()))?;
+            .ok_or_else(|| unreadable("the release record has no info".to_owned()))?;
         information.insert("status".to_owned(), Value::from("failed"));
         information.insert("description".to_owned(), Value::from(description));
         let packed = pack(&record).map_err(unreadable)?;
@@ -128,7 +130,7 @@ impl Client {
     pub async fn newest_revision(&self, release: &str) -> Result<Option<Revision>> {
         let api: Api<core::Secret> = Api::namespaced(self.api.clone(), &self.namespace);
         let parameters = ListParams::default().labels(&format!("owner=helm,name={release}"));
-        let object = format!("Secrets of Helm for the release {release}");
+        let object = format!("Helm Secrets of release {release}");
         // Metadata alone: the records hold all values of every revision.
         let list = self.bounded(object, api.list_metadata(&parameters)).await?;
         let newest = list
@@ -174,26 +176,27 @@ impl Client {
 fn unpack(packed: &[u8]) -> std::result::Result<Value, String> {
     let zipped = STANDARD
         .decode(packed)
-        .map_err(|error| format!("its key release is not base64: {error}"))?;
+        .map_err(|error| format!("key `release` is not base64: {error}"))?;
     let mut text = Vec::new();
     GzDecoder::new(zipped.as_slice())
         .take(LARGEST + 1)
         .read_to_end(&mut text)
-        .map_err(|error| format!("its key release is not gzip: {error}"))?;
+        .map_err(|error| format!("key `release` is not gzip: {error}"))?;
     if u64::try_from(text.len()).unwrap_or(u64::MAX) > LARGEST {
-        return Err(format!("its record is larger than {LARGEST} bytes"));
+        return Err(format!("the release record is larger than {LARGEST} bytes"));
     }
-    serde_json::from_slice(&text).map_err(|error| format!("its record is not JSON: {error}"))
+    serde_json::from_slice(&text)
+        .map_err(|error| format!("the release record is not JSON: {error}"))
 }
 
 fn pack(record: &Value) -> std::result::Result<Vec<u8>, String> {
     let text = serde_json::to_vec(record)
-        .map_err(|error| format!("its record cannot be written: {error}"))?;
+        .map_err(|error| format!("the release record cannot be written: {error}"))?;
     let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
     let zipped = encoder
         .write_all(&text)
         .and_then(|()| encoder.finish())
-        .map_err(|error| format!("its record cannot be packed: {error}"))?;
+        .map_err(|error| format!("the release record cannot be compressed: {error}"))?;
     Ok(STANDARD.encode(zipped).into_bytes())
 }
 

@@ -40,6 +40,8 @@ pub struct Store {
     client: Client,
     journal: Kept,
     lease: Kept,
+    /// Extra keys that every write of the lease sets.
+    marks: Data,
 }
 
 /// A `ConfigMap` and what was last seen of it.
@@ -123,6 +125,7 @@ impl Store {
             client,
             journal: Kept::new(format!("{full_name}-journal")),
             lease: Kept::new(format!("{full_name}-operations")),
+            marks: Data::new(),
         }
     }
 
@@ -177,10 +180,24 @@ impl Store {
         let written = self
             .lease
             .replace(&self.client, &lease.version, |old| {
-                Ok(next_data(old, lease, Timestamp::now()))
+                let mut data = next_data(old, lease, Timestamp::now());
+                data.extend(self.marks.clone());
+                Ok(data)
             })
             .await?;
         record(&self.lease.name, &written).map_err(|error| error.store_fault())
+    }
+
+    /// Sets an extra key with every later write of the lease. Other writers preserve such keys.
+    pub fn mark_lease(&mut self, key: &str, value: String) {
+        self.marks.insert(key.to_owned(), value);
+    }
+
+    /// The value of an extra key in the lease as last read or written.
+    #[must_use]
+    pub fn lease_mark(&self, key: &str) -> Option<&str> {
+        let data = self.lease.seen.as_ref()?.data.as_ref()?;
+        data.get(key).map(String::as_str)
     }
 
     /// Frees the lease if it is still exactly what this store last wrote or read and the holder is the
@@ -236,7 +253,7 @@ fn number(name: &str, data: &Data, key: &str) -> Result<u64> {
     text.parse().map_err(|_| Error::Unreadable {
         object: format!("ConfigMap {name}"),
         why: format!(
-            "{key} is `{text}`, allowed are whole numbers from 0; remove all of its data while no Job of the release runs"
+            "{key} is `{text}`, expected a non-negative integer; clear the ConfigMap's data while no hook Job of the release is running"
         ),
     })
 }

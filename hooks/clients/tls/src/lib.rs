@@ -22,25 +22,25 @@ use tokio_rustls::client::TlsStream;
 #[derive(Debug, Snafu)]
 pub enum TlsError {
     /// One of the authorities has no certificate that can be read.
-    #[snafu(display("an authority has no certificate that can be read: {source}"))]
+    #[snafu(display("invalid CA certificate: {source}"))]
     Authority {
         /// What is wrong.
         source: rustls::Error,
     },
     /// There is no authority.
-    #[snafu(display("there is no certificate of an authority: {source}"))]
+    #[snafu(display("no CA certificate found: {source}"))]
     NoAuthority {
         /// What is wrong.
         source: VerifierBuilderError,
     },
     /// TLS cannot be spoken at all.
-    #[snafu(display("TLS cannot be spoken: {source}"))]
+    #[snafu(display("cannot initialize TLS: {source}"))]
     Suites {
         /// What is wrong.
         source: rustls::Error,
     },
     /// The certificate and the private key of who asks cannot be used, or do not belong together.
-    #[snafu(display("the certificate and the private key of who asks cannot be used: {source}"))]
+    #[snafu(display("invalid client certificate or private key: {source}"))]
     Identity {
         /// What is wrong.
         source: rustls::Error,

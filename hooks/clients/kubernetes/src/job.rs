@@ -1,0 +1,47 @@
+//! Reads the hook Jobs of a release, so that concurrent runs can tell which is newer.
+
+use k8s_openapi::api::batch::v1 as batch;
+use kube::api::Api;
+use midships_engine::step::Moment;
+
+use crate::client::Client;
+use crate::error::Result;
+
+/// A hook Job.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Job {
+    /// When it was created, by the API server's clock, to the second.
+    pub created: Moment,
+    /// Whether one of its pods is running.
+    pub is_running: bool,
+}
+
+impl From<batch::Job> for Job {
+    fn from(job: batch::Job) -> Self {
+        let created = job
+            .metadata
+            .creation_timestamp
+            .map_or(0, |time| time.0.as_millisecond());
+        Self {
+            created: Moment::try_from(created).unwrap_or(0),
+            is_running: job
+                .status
+                .and_then(|status| status.ready)
+                .is_some_and(|pods| pods > 0),
+        }
+    }
+}
+
+impl Client {
+    /// The Job with this name, if it exists.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn job(&self, name: &str) -> Result<Option<Job>> {
+        let api: Api<batch::Job> = Api::namespaced(self.api.clone(), &self.namespace);
+        let job = self
+            .bounded(format!("Job {name}"), api.get_opt(name))
+            .await?;
+        Ok(job.map(Job::from))
+    }
+}
