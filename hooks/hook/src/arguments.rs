@@ -6,15 +6,14 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 
 pub mod redis;
 
-/// Runs, plans and explains the operations of a release's stateful middleware.
+/// Run, preview and inspect operations on midships releases of Redis, Valkey and RocketMQ.
 ///
-/// Inside a pod it uses the pod's token; elsewhere it uses the kubeconfig that KUBECONFIG or
-/// ~/.kube/config gives.
+/// In a pod it authenticates with the service account token. Elsewhere it uses $KUBECONFIG or
+/// ~/.kube/config.
 #[derive(Debug, Parser)]
 #[command(name = "midships-hook", version, arg_required_else_help = true)]
 #[command(
-    after_help = "Exit codes: 0 Done, 1 a check failed or a question was not wholly answered, 10 Refused, 11 Stuck, 12 Unwound, 13 Superseded, 64 usage, 70 a bug; \
-any other end is a crash, after which the same command may be run again."
+    after_help = "Exit codes: 0 Done, 1 a check failed or a query returned partial results, 10 Refused, 11 Stuck, 12 Unwound, 13 Superseded, 64 usage error, 70 internal error. Any other code is a temporary failure that is safe to retry."
 )]
 pub struct Arguments {
     /// What is to be done.
@@ -25,41 +24,46 @@ pub struct Arguments {
 /// What is to be done.
 #[derive(Debug, Subcommand)]
 pub enum Action {
-    /// Bring a cluster to its desired state. The hook Jobs run this.
+    /// Reconcile a release with its values (used by the hook Jobs).
     Run(Run),
-    /// Print what `run` would do, and change nothing.
+    /// Print the steps that `run` would take (dry run).
     Plan(Plan),
-    /// Send a message to every master of a release and read it back. `helm test` runs this.
+    /// Send a test message to each RocketMQ master and read it back (used by `helm test`).
     Check(Check),
-    /// List releases of this project's charts with how they are.
+    /// List midships releases and their health.
     Releases(Releases),
-    /// List what operations do and did, release by release.
+    /// List the running and past operations of each release.
     Operations(Releases),
-    /// Ask the servers of a release who serves: roles, links, lag, slots.
+    /// Show a release's topology: roles, replication links, lag and slots.
     Topology(TopologyOf),
-    /// Print the journal of a release's cluster and who holds its lease.
+    /// Show a release's journal and lease holder.
     Status(Status),
-    /// Follow the operations of a release, with how far they are, until nobody is at work any more.
+    /// Follow the progress of a release's operations until they finish.
     Watch(Watch),
-    /// Mark a release failed that a killed helm client left pending, so that `helm upgrade` works again.
+    /// Mark a pending-install, pending-upgrade or pending-rollback release as failed, to unblock `helm upgrade`.
     Unlock(Unlock),
-    /// Ask clusters of `RocketMQ`, of this project or not, about brokers, topics and groups; nothing is changed.
+    /// Query the brokers, topics and consumer groups of any RocketMQ cluster (read-only).
     Rocketmq(Rocketmq),
-    /// Ask servers of Redis and Valkey, of this project or not, about topology, keys and clients; nothing is changed without `--write`.
+    /// Query the topology, keys and clients of any Redis or Valkey server (read-only without `--write`).
     Redis(redis::Redis),
-    /// Make a Secret with a password, unless it is there. Charts run this before anything else.
+    /// Print a shell completion script.
+    Completions {
+        /// Shell to generate the script for
+        shell: clap_complete::Shell,
+    },
+    /// Create a Secret with a random password if it does not exist.
     #[command(hide = true)]
     MakePassword(MakePassword),
-    /// Wait until so many nodes are found for pods that must keep apart, or refuse. Charts run this in as many pods.
+    /// Check that there are enough nodes for hard anti-affinity. Runs in one pod per required node.
     #[command(hide = true)]
     CountNodes(CountNodes),
-    /// Copy this program into a directory of a pod. The chart's pods run this where servers speak TLS.
+    /// Copy this program into a directory, for pod scripts that need a TLS client.
     #[command(hide = true)]
     Place(Place),
-    /// Send a command to a server and print its answer. The scripts of the chart's pods run this where servers speak TLS.
+    /// Send a request to a RocketMQ server and print the response (used by pod scripts with TLS).
     #[command(hide = true)]
     Send(Send),
-    /// Wait until all brokers of a cluster present certificates that are trusted. Proxies that speak TLS start afterwards.
+    /// Wait until all brokers of a cluster present trusted certificates (used before TLS proxies start).
     #[command(hide = true)]
     Encrypted(Encrypted),
 }
@@ -70,10 +74,10 @@ pub struct MakePassword {
     /// The name of the Secret
     #[arg(value_name = "SECRET")]
     pub secret: String,
-    /// Its namespace
+    /// Namespace of the Secret
     #[arg(long, value_name = "NAME")]
     pub namespace: String,
-    /// The full name of the release that it is for
+    /// Full name of the release
     #[arg(long, value_name = "NAME")]
     pub cluster: String,
 }
@@ -81,22 +85,22 @@ pub struct MakePassword {
 /// For whom nodes are counted.
 #[derive(Args, Debug)]
 pub struct CountNodes {
-    /// How many are needed
+    /// Number of nodes required
     #[arg(value_name = "NUMBER")]
     pub wanted: usize,
-    /// The field that has the pods keep apart
+    /// Values field that sets the anti-affinity
     #[arg(long, value_name = "PATH")]
     pub field: String,
-    /// The component that they are of
+    /// Component label of the pods
     #[arg(long, value_name = "NAME")]
     pub component: String,
-    /// Their namespace
+    /// Namespace of the release
     #[arg(long, value_name = "NAME")]
     pub namespace: String,
-    /// The full name of their release
+    /// Full name of the release
     #[arg(long, value_name = "NAME")]
     pub cluster: String,
-    /// The pod that this runs in
+    /// Name of this pod
     #[arg(long, value_name = "POD")]
     pub identity: String,
 }
@@ -107,10 +111,10 @@ pub struct Encrypted {
     /// The name servers that list the brokers
     #[arg(value_delimiter = ';', value_parser = address, required = true, value_name = "HOST:PORT[;HOST:PORT]")]
     pub name_servers: Vec<String>,
-    /// The cluster
+    /// RocketMQ cluster name
     #[arg(long, value_name = "NAME")]
     pub cluster: String,
-    /// How long to wait
+    /// Timeout in seconds
     #[arg(long, value_name = "SECONDS")]
     pub seconds: u64,
     /// How servers are asked
@@ -121,7 +125,7 @@ pub struct Encrypted {
 /// Where the program goes.
 #[derive(Args, Debug)]
 pub struct Place {
-    /// The directory
+    /// Destination directory
     #[arg(value_name = "DIRECTORY")]
     pub directory: PathBuf,
 }
@@ -129,13 +133,13 @@ pub struct Place {
 /// What a script sends.
 #[derive(Args, Debug)]
 pub struct Send {
-    /// The server
+    /// Server address
     #[arg(value_name = "HOST:PORT", value_parser = address)]
     pub address: String,
-    /// The command, by its code
+    /// Request code
     #[arg(value_enum, value_name = "CODE")]
     pub command: Command,
-    /// Speak nothing but TLS
+    /// Require TLS; never fall back to plaintext
     #[arg(long, requires = "tls")]
     pub only_tls: bool,
     /// How the server is asked
@@ -146,15 +150,15 @@ pub struct Send {
 /// A command that scripts send, by its code.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum Command {
-    /// Close a broker for writing
+    /// Make a broker read-only
     #[value(name = "25")]
     Close,
-    /// Open a broker for writing, which has the same code
+    /// Make a broker writable (also request code 25)
     Open,
-    /// A broker's configuration
+    /// Get a broker's configuration
     #[value(name = "26")]
     BrokerConfiguration,
-    /// The brokers that a name server lists
+    /// List the brokers registered with a name server
     #[value(name = "106")]
     ClusterInfo,
 }
@@ -162,11 +166,10 @@ pub enum Command {
 /// How servers are asked.
 #[derive(Args, Clone, Debug)]
 pub struct Access {
-    /// A directory with the files accessKey and secretKey of a user, as a Secret is mounted; without it, nothing is signed
+    /// Directory with credentials, laid out like a mounted Secret: accessKey and secretKey (RocketMQ) or password (Redis)
     #[arg(long, value_name = "DIRECTORY")]
     pub credentials: Option<PathBuf>,
-    /// A directory with the file ca.crt, the authorities of the servers' certificates, as a Secret is mounted; without it, plain
-    /// text is spoken
+    /// Directory with the CA certificate in ca.crt; enables TLS
     #[arg(long, value_name = "DIRECTORY")]
     pub tls: Option<PathBuf>,
 }
@@ -174,10 +177,10 @@ pub struct Access {
 /// What is to be brought about.
 #[derive(Args, Debug)]
 pub struct Run {
-    /// When Helm runs it
+    /// Hook phase to run
     #[arg(long, value_enum)]
     pub phase: Phase,
-    /// The file desired.json, as the hook's `ConfigMap` holds it
+    /// Path to desired.json, from the hook's `ConfigMap`
     #[arg(long, value_name = "FILE")]
     pub desired: PathBuf,
     /// How servers are asked
@@ -188,10 +191,10 @@ pub struct Run {
 /// What is looked at.
 #[derive(Args, Debug)]
 pub struct Plan {
-    /// When Helm would run it; without it, both are looked at
+    /// Hook phase to plan [default: before and after]
     #[arg(long, value_enum)]
     pub phase: Option<Phase>,
-    /// The file desired.json, as the hook's `ConfigMap` holds it
+    /// Path to desired.json, from the hook's `ConfigMap`
     #[arg(long, value_name = "FILE")]
     pub desired: PathBuf,
     /// How servers are asked
@@ -202,7 +205,7 @@ pub struct Plan {
 /// What is checked.
 #[derive(Args, Debug)]
 pub struct Check {
-    /// The file desired.json, as the hook's `ConfigMap` holds it
+    /// Path to desired.json, from the hook's `ConfigMap`
     #[arg(long, value_name = "FILE")]
     pub desired: PathBuf,
     /// How servers are asked
@@ -213,11 +216,11 @@ pub struct Check {
 /// When Helm runs an operation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum Phase {
-    /// Before Helm changes anything
+    /// Pre-upgrade and pre-rollback hook: validate the change and prepare the cluster
     Before,
-    /// After Helm has applied everything
+    /// Post-install, post-upgrade and post-rollback hook: reconcile the cluster
     After,
-    /// Before Helm deletes the release of an operation: what can be taken back is
+    /// Pre-delete hook: roll back the operation if that is still possible
     Delete,
 }
 
@@ -238,7 +241,7 @@ pub struct Releases {
     /// Where they are
     #[command(flatten)]
     pub whole: Whole,
-    /// How the answer is printed
+    /// Output format
     #[arg(long, value_enum, default_value_t = Output::Text)]
     pub output: Output,
 }
@@ -246,10 +249,10 @@ pub struct Releases {
 /// Where releases are looked for.
 #[derive(Args, Debug)]
 pub struct Whole {
-    /// Their namespace; without it, that of the kubeconfig's current context
+    /// Namespace to list [default: from the current kubeconfig context]
     #[arg(long, short, value_name = "NAMESPACE")]
     pub namespace: Option<String>,
-    /// Those of all namespaces
+    /// List releases in all namespaces
     #[arg(long, short = 'A', conflicts_with = "namespace")]
     pub all_namespaces: bool,
 }
@@ -257,13 +260,13 @@ pub struct Whole {
 /// Whose servers are asked.
 #[derive(Args, Debug)]
 pub struct TopologyOf {
-    /// The Helm release
+    /// Helm release name
     #[arg(value_name = "RELEASE")]
     pub release: String,
-    /// Its namespace; without it, that of the kubeconfig's current context
+    /// Namespace of the release [default: from the current kubeconfig context]
     #[arg(long, short, value_name = "NAMESPACE")]
     pub namespace: Option<String>,
-    /// How the answer is printed
+    /// Output format
     #[arg(long, value_enum, default_value_t = redis::Drawing::Text)]
     pub output: redis::Drawing,
 }
@@ -271,10 +274,10 @@ pub struct TopologyOf {
 /// Whose journal is printed.
 #[derive(Args, Debug)]
 pub struct Status {
-    /// The Helm release
+    /// Helm release name
     #[arg(long, value_name = "NAME")]
     pub release: String,
-    /// Its namespace; without it, that of the kubeconfig's current context
+    /// Namespace of the release [default: from the current kubeconfig context]
     #[arg(long, short, value_name = "NAMESPACE")]
     pub namespace: Option<String>,
 }
@@ -282,13 +285,13 @@ pub struct Status {
 /// Whose operations are followed.
 #[derive(Args, Debug)]
 pub struct Watch {
-    /// The Helm release
+    /// Helm release name
     #[arg(value_name = "RELEASE")]
     pub release: String,
-    /// Its namespace; without it, that of the kubeconfig's current context
+    /// Namespace of the release [default: from the current kubeconfig context]
     #[arg(long, short, value_name = "NAMESPACE")]
     pub namespace: Option<String>,
-    /// How long to wait for somebody to be at work, at first and again
+    /// Exit after no operation has run for this many seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 30)]
     pub wait_seconds: u64,
 }
@@ -296,10 +299,10 @@ pub struct Watch {
 /// Which release is unlocked.
 #[derive(Args, Debug)]
 pub struct Unlock {
-    /// The Helm release
+    /// Helm release name
     #[arg(value_name = "RELEASE")]
     pub release: String,
-    /// Its namespace; without it, that of the kubeconfig's current context
+    /// Namespace of the release [default: from the current kubeconfig context]
     #[arg(long, short, value_name = "NAMESPACE")]
     pub namespace: Option<String>,
 }
@@ -315,60 +318,60 @@ pub struct Rocketmq {
 /// A question about clusters of `RocketMQ`.
 #[derive(Debug, Subcommand)]
 pub enum Question {
-    /// Brokers: role, version, permission, messages a second and today, disk, how far replicas are behind.
+    /// List brokers with role, version, permission, throughput, disk usage and replication lag.
     Cluster {
         /// Whom is asked, and how the answer is printed
         #[command(flatten)]
         common: Common,
     },
-    /// Topics: queues, permission, order, attributes and messages at each broker.
+    /// List topics with queues, permission, ordering, attributes and message counts per broker.
     Topics {
         /// Whom is asked, and how the answer is printed
         #[command(flatten)]
         common: Common,
-        /// Only this topic, with each of its queues
+        /// Show only this topic, with per-queue details
         #[arg(long, value_name = "NAME")]
         topic: Option<String>,
-        /// Show what the product makes for itself, too
+        /// Include RocketMQ's system topics and groups
         #[arg(long)]
         system: bool,
     },
-    /// Groups: members that are connected, type, model, lag, and which brokers know them.
+    /// List consumer groups with connected clients, consume type, message model, lag and brokers.
     Groups {
         /// Whom is asked, and how the answer is printed
         #[command(flatten)]
         common: Common,
-        /// Only this group
+        /// Show only this consumer group
         #[arg(long, value_name = "NAME")]
         group: Option<String>,
-        /// Show what the product makes for itself, too
+        /// Include RocketMQ's system topics and groups
         #[arg(long)]
         system: bool,
     },
-    /// How many messages wait for each group in each topic, those to be tried again among them.
+    /// Show consumer lag per group and topic, including retry messages.
     Progress {
         /// Whom is asked, and how the answer is printed
         #[command(flatten)]
         common: Common,
-        /// Only this group, with each queue
+        /// Show only this consumer group, with per-queue details
         #[arg(long, value_name = "NAME")]
         group: Option<String>,
-        /// Only this topic, with each queue
+        /// Show only this topic, with per-queue details
         #[arg(long, value_name = "NAME")]
         topic: Option<String>,
-        /// Show what the product makes for itself, too
+        /// Include RocketMQ's system topics and groups
         #[arg(long)]
         system: bool,
     },
-    /// Where one group is in each queue, and when it consumed last.
+    /// Show a consumer group's offset and last consume time for each queue.
     Offsets {
         /// Whom is asked, and how the answer is printed
         #[command(flatten)]
         common: Common,
-        /// The group
+        /// Consumer group name
         #[arg(long, value_name = "NAME")]
         group: String,
-        /// Only this topic
+        /// Show only this topic
         #[arg(long, value_name = "NAME")]
         topic: Option<String>,
     },
@@ -390,7 +393,7 @@ impl Question {
 /// What all questions about clusters of `RocketMQ` have in common.
 #[derive(Args, Debug)]
 pub struct Common {
-    /// Name servers; may be given several times. All are asked, and it is told where they differ
+    /// Name server addresses (repeatable). All are queried, and differences between them are reported
     #[arg(
         long,
         required = true,
@@ -399,13 +402,13 @@ pub struct Common {
         value_name = "HOST:PORT[;HOST:PORT]"
     )]
     pub name_servers: Vec<String>,
-    /// Only this cluster
+    /// Show only this cluster
     #[arg(long, value_name = "NAME")]
     pub cluster: Option<String>,
     /// How servers are asked
     #[command(flatten)]
     pub access: Access,
-    /// How the answer is printed
+    /// Output format
     #[arg(long, value_enum, default_value_t = Output::Text)]
     pub output: Output,
 }
@@ -413,9 +416,9 @@ pub struct Common {
 /// How an answer is printed.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum Output {
-    /// As tables for people
+    /// Human-readable tables
     Text,
-    /// As one JSON document
+    /// One JSON document
     Json,
 }
 

@@ -130,7 +130,7 @@ pub fn judge(directory: &Path) -> Result<(), Problem> {
     if !matches!(key, PrivateKeyDer::Pkcs8(_)) {
         return Err(unusable(
             PRIVATE_KEY,
-            "servers read a private key as PKCS#8 only, which begins with `BEGIN PRIVATE KEY`",
+            "RocketMQ requires a PKCS#8 private key (`BEGIN PRIVATE KEY`)",
         ));
     }
     let key = any_supported_type(&key).map_err(|error| unusable(PRIVATE_KEY, error))?;
@@ -141,7 +141,10 @@ pub fn judge(directory: &Path) -> Result<(), Problem> {
     ) {
         return Err(unusable(
             PRIVATE_KEY,
-            format!("servers take RSA and EC, not {:?}", key.algorithm()),
+            format!(
+                "RocketMQ supports RSA and EC keys, not {:?}",
+                key.algorithm()
+            ),
         ));
     }
     CertifiedKey::new(presented.chain, key)
@@ -149,7 +152,7 @@ pub fn judge(directory: &Path) -> Result<(), Problem> {
         .map_err(|_| {
             unusable(
                 PRIVATE_KEY,
-                "it is not that of the certificate in `tls.crt`",
+                "the private key does not match the certificate in `tls.crt`",
             )
         })
 }
@@ -157,7 +160,7 @@ pub fn judge(directory: &Path) -> Result<(), Problem> {
 fn private_key(directory: &Path) -> Result<PrivateKeyDer<'static>, Problem> {
     let text = content(directory, PRIVATE_KEY)?;
     PrivateKeyDer::from_pem_slice(&text)
-        .map_err(|_| unusable(PRIVATE_KEY, "there is no private key in it"))
+        .map_err(|_| unusable(PRIVATE_KEY, "no PEM private key found"))
 }
 
 fn certificates(directory: &Path, key: &str) -> Result<Vec<CertificateDer<'static>>, Problem> {
@@ -165,7 +168,7 @@ fn certificates(directory: &Path, key: &str) -> Result<Vec<CertificateDer<'stati
     let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text).collect();
     match certificates {
         Ok(certificates) if !certificates.is_empty() => Ok(certificates),
-        _ => Err(unusable(key, "there is no certificate in it")),
+        _ => Err(unusable(key, "no PEM certificate found")),
     }
 }
 
@@ -176,7 +179,7 @@ fn content(directory: &Path, key: &str) -> Result<Vec<u8>, Problem> {
         Err(error) if error.kind() != ErrorKind::NotFound => {
             return Err(unusable(key, format!("{}: {error}", path.display())));
         }
-        _ => "its Secret does not exist, or has nothing under the key",
+        _ => "the Secret does not exist, or has no value for key",
     };
     Err(Problem {
         object: FIELD.to_owned(),
@@ -188,12 +191,11 @@ fn content(directory: &Path, key: &str) -> Result<Vec<u8>, Problem> {
 /// What can be done about a Secret whose key cannot be used.
 fn remedy(key: &str) -> String {
     format!(
-        "make a Secret whose key `{key}` has {} in the release's namespace, or name another one",
+        "set {FIELD} to a Secret in the release's namespace whose key `{key}` contains {}",
         match key {
-            AUTHORITIES_KEY => "the certificates of the authorities that are trusted",
-            CERTIFICATE_KEY =>
-                "the servers' certificate, which one of them has issued and which has not ended",
-            _ => "its private key, RSA or EC, as PKCS#8",
+            AUTHORITIES_KEY => "the trusted CA certificates",
+            CERTIFICATE_KEY => "an unexpired server certificate issued by a CA in `ca.crt`",
+            _ => "the certificate's RSA or EC private key in PKCS#8 format",
         }
     )
 }
@@ -202,7 +204,7 @@ fn remedy(key: &str) -> String {
 fn unusable(key: &str, why: impl std::fmt::Display) -> Problem {
     Problem {
         object: FIELD.to_owned(),
-        why: format!("the key `{key}` of its Secret cannot be used: {why}"),
+        why: format!("key `{key}` of the Secret is invalid: {why}"),
         remedy: remedy(key),
     }
 }
@@ -266,11 +268,11 @@ pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Optio
             why,
             remedy: match mode {
                 Mode::Plain => format!(
-                    "name the Secret with the servers' certificates in {FIELD}; to end TLS, first set {ENFORCED} to false alone"
+                    "set {FIELD} to the servers' TLS Secret; to disable TLS, first upgrade with only {ENFORCED}=false"
                 ),
                 Mode::Permissive | Mode::Enforcing => format!(
-                    "to turn TLS on, upgrade with {FIELD} alone first, let clients speak TLS, and then set {ENFORCED} to true; to change \
-                     the authority, have both in `{AUTHORITIES_KEY}` until all servers present new certificates"
+                    "to enable TLS, first upgrade with only {FIELD}, switch clients to TLS, then set {ENFORCED} to true; to change \
+                     the CA, keep both CAs in `{AUTHORITIES_KEY}` until all servers present new certificates"
                 ),
             },
         },
@@ -278,8 +280,7 @@ pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Optio
             object: FIELD.to_owned(),
             why,
             remedy: format!(
-                "name a Secret whose key `{AUTHORITIES_KEY}` has the authorities of the certificates of all these servers, or none where \
-                 they have no certificates"
+                "set {FIELD} to a Secret whose `{AUTHORITIES_KEY}` contains the CAs of all source and target servers, or leave it empty if they do not use TLS"
             ),
         },
     })
@@ -299,7 +300,7 @@ async fn asked(client: &Client, mode: Mode, address: &str, request: &Request) ->
     if mode == Mode::Enforcing {
         return match client.certificate(address).await {
             Err(CallError::Untrusted { source, .. }) => Some(format!(
-                "server {address} presents no certificate that an authority in `{AUTHORITIES_KEY}` of the Secret has issued: {source}"
+                "server {address} presents no certificate issued by a CA in the Secret's `{AUTHORITIES_KEY}`: {source}"
             )),
             _ => None,
         };
@@ -311,12 +312,12 @@ async fn asked(client: &Client, mode: Mode, address: &str, request: &Request) ->
         return None;
     }
     let why = match mode {
-        Mode::Plain => "and no Secret is named",
+        Mode::Plain => "but no TLS Secret is set",
         Mode::Permissive | Mode::Enforcing => {
-            "with a certificate that no authority in the Secret has issued"
+            "but its certificate was not issued by a CA in the Secret"
         }
     };
-    Some(format!("server {address} speaks nothing but TLS, {why}"))
+    Some(format!("server {address} requires TLS, {why}"))
 }
 
 #[cfg(test)]
@@ -402,7 +403,7 @@ mod tests {
             (vec![own.clone(), key.clone()], "`ca.crt`"),
             (vec![ca.clone(), words, key.clone()], "`tls.crt`"),
             (vec![other_ca, own.clone(), key.clone()], "`tls.crt`"),
-            (vec![ca.clone(), own.clone(), other_key], "is not that of"),
+            (vec![ca.clone(), own.clone(), other_key], "does not match"),
             (vec![ca.clone(), own, sec1], "PKCS#8"),
             (vec![ca, other, key], "`tls.crt`"),
             (secret_of(&PKCS_ED25519).to_vec(), "ED25519"),

@@ -48,8 +48,8 @@ const DAY: u64 = 86_400;
 const SOON: Duration = Duration::from_secs(7 * DAY);
 
 /// What is wrong with a server that has not taken a new certificate, or got another one.
-const ANOTHER_CERTIFICATE: &str = "it presents another certificate than that of the Secret in tls.secretName; name servers and brokers \
-     take a new one within two minutes, controllers when they are restarted";
+const ANOTHER_CERTIFICATE: &str = "its certificate differs from the one in tls.secretName; name servers and brokers \
+     reload certificates within two minutes, controllers only on restart";
 
 /// Of a queue's permission: it may be written.
 const WRITABLE: u32 = 2;
@@ -104,7 +104,10 @@ pub fn check(arguments: &arguments::Check) -> Exit {
         log::line(clock.now(), "passed");
         return Exit::Done;
     }
-    log::line(clock.now(), &format!("{} faults", check.faults.len()));
+    log::line(
+        clock.now(),
+        &format!("failed checks: {}", check.faults.len()),
+    );
     Exit::Failed
 }
 
@@ -151,7 +154,7 @@ impl Check {
         };
         tokio::select! {
             () = self.look() => (),
-            () = stopped => self.fault("the check", "it was told to stop before it had ended"),
+            () = stopped => self.fault("check", "interrupted by a signal"),
         }
         self.clean_up().await;
     }
@@ -176,7 +179,7 @@ impl Check {
         for master in masters {
             match self.round_trip(&master).await {
                 Ok(()) => self.told(&format!(
-                    "master {}: took a message and gave it back",
+                    "master {}: test message sent and received",
                     master.address
                 )),
                 Err(why) => self.fault(&format!("master {}", master.address), why),
@@ -194,7 +197,7 @@ impl Check {
             self.fault(
                 "tls.secretName",
                 format!(
-                    "the certificate of its Secret, or one above it, ends within {days} days; replace it there"
+                    "a certificate in the chain expires within {days} days; renew it in the Secret"
                 ),
             );
         }
@@ -252,7 +255,7 @@ impl Check {
                 Some(id) if id >= 0 => {
                     ids.insert(broker.address, id);
                 }
-                _ => self.fault(&object, "no controller has granted it an id"),
+                _ => self.fault(&object, "no controller has assigned it a broker ID"),
             }
         }
         self.desired = self.desired.with_ids(ids);
@@ -260,7 +263,10 @@ impl Check {
             let of_group = self.desired.masters().filter(|master| master.name == group);
             let count = of_group.count();
             if count != 1 {
-                self.fault(&format!("group {group}"), format!("it has {count} masters"));
+                self.fault(
+                    &format!("group {group}"),
+                    format!("has {count} masters, expected 1"),
+                );
             }
         }
     }
@@ -277,7 +283,7 @@ impl Check {
         .await;
         if faults.is_empty() {
             self.told(&format!(
-                "controllers: {} serve, and all brokers are in sync with their masters",
+                "controllers: {} available, and all brokers are in sync with their masters",
                 self.desired.controllers.len()
             ));
         }
@@ -304,7 +310,7 @@ impl Check {
             faults.push((format!("controller {controller}"), why));
         }
         let Some(elections) = leading else {
-            faults.push(("controllers".to_owned(), "none of them leads".to_owned()));
+            faults.push(("controllers".to_owned(), "no leader elected".to_owned()));
             return faults;
         };
         for broker in &self.desired.brokers {
@@ -334,11 +340,9 @@ impl Check {
         };
         if lacking.is_empty() {
             let count = self.desired.brokers.len();
-            self.told(&format!(
-                "{object}: lists all brokers of the release, {count}"
-            ));
+            self.told(&format!("{object}: all {count} brokers are registered"));
         } else {
-            self.fault(&object, format!("it does not list the broker {lacking}"));
+            self.fault(&object, format!("brokers not registered: {lacking}"));
         }
     }
 
@@ -404,12 +408,12 @@ impl Check {
                 Some(true) => {}
                 Some(false) => {
                     return Err(format!(
-                        "it is closed for writing: name server {server} routes no sends to it"
+                        "the broker is read-only: name server {server} has no writable route to it"
                     ));
                 }
                 None => {
                     return Err(format!(
-                        "name server {server} did not learn of a new topic of it within {} s",
+                        "name server {server} has no route for the test topic after {} s",
                         ROUTE_LIMIT.as_secs()
                     ));
                 }
@@ -437,14 +441,17 @@ impl Check {
         for master in &given {
             if let Err(error) = self.call(&master.address, &delete).await {
                 let object = format!("topic {}", self.topic);
-                self.fault(&object, format!("not removed: {error}"));
+                self.fault(&object, format!("cannot delete the test topic: {error}"));
             }
         }
         if let Some(master) = given.first() {
             for server in self.desired.name_servers.clone() {
                 if let Err(error) = self.forget(&server, &master.cluster).await {
                     let object = format!("topic {}", self.topic);
-                    self.fault(&object, format!("not forgotten by {server}: {error}"));
+                    self.fault(
+                        &object,
+                        format!("cannot delete its route from {server}: {error}"),
+                    );
                 }
             }
         }
@@ -464,7 +471,7 @@ impl Check {
         let is_over = |listed: &Result<bool, String>| *listed != Ok(true);
         if settled(end, look, is_over).await? {
             return Err(format!(
-                "it lists it after {} s still",
+                "the route still exists after {} s",
                 ROUTE_LIMIT.as_secs()
             ));
         }
@@ -511,17 +518,17 @@ fn same(messages: &[Message], offset: u64, sent: &str) -> Result<(), String> {
     match messages {
         [message] if message.offset == offset && message.body == sent.as_bytes() => Ok(()),
         [] => Err(format!(
-            "it stored a message at {offset} and gave none back within {PULL_MILLISECONDS} ms"
+            "the test message at offset {offset} could not be read within {PULL_MILLISECONDS} ms"
         )),
         others => Err(format!(
-            "it stored a message at {offset} and gave back other ones: {}",
+            "expected the test message at offset {offset}, but read {} other messages",
             others.len()
         )),
     }
 }
 
 fn unexpected(reply: &Reply) -> String {
-    format!("an answer to something else: {reply:?}")
+    format!("unexpected response: {reply:?}")
 }
 
 #[cfg(test)]

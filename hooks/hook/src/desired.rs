@@ -16,7 +16,7 @@ use snafu::{ResultExt, Snafu, ensure};
 pub enum Error {
     /// The file cannot be read.
     #[snafu(display(
-        "{path}: unable to read it: {source}; name the file desired.json with --desired"
+        "{path}: cannot read the file: {source}; pass the path of desired.json with --desired"
     ))]
     Unread {
         /// The file.
@@ -25,13 +25,15 @@ pub enum Error {
         source: std::io::Error,
     },
     /// The file is empty: a Job that a person starts gets it from an annotation.
-    #[snafu(display("{path}: it is empty, since the Job's pod has no annotation `{ANNOTATION}`"))]
+    #[snafu(display(
+        "{path}: the file is empty because the Job's pod has no annotation `{ANNOTATION}`"
+    ))]
     Absent {
         /// The file.
         path: String,
     },
     /// The file is no JSON object.
-    #[snafu(display("{path}: not JSON: {source}"))]
+    #[snafu(display("{path}: invalid JSON: {source}"))]
     NotJson {
         /// The file.
         path: String,
@@ -40,7 +42,7 @@ pub enum Error {
     },
     /// It was written in a format that this program does not know.
     #[snafu(display(
-        "{path}: format is {found}, this version of midships-hook reads {FORMAT} only"
+        "{path}: format is {found}, but this version of midships-hook supports only format {FORMAT}"
     ))]
     UnknownFormat {
         /// The file.
@@ -50,7 +52,7 @@ pub enum Error {
     },
     /// It is about a chart that this program does not know.
     #[snafu(display(
-        "{path}: chart is {found}; allowed here: `{}`", known.join("`, `")
+        "{path}: chart is {found}; supported charts: `{}`", known.join("`, `")
     ))]
     UnknownChart {
         /// The file.
@@ -61,7 +63,7 @@ pub enum Error {
         known: Vec<&'static str>,
     },
     /// Its fields are not those of the model.
-    #[snafu(display("{path}: not the values of this version of the chart: {source}"))]
+    #[snafu(display("{path}: the values do not match this version of midships-hook: {source}"))]
     Unfit {
         /// The file.
         path: String,
@@ -92,15 +94,15 @@ impl Error {
         let remedy = match self {
             Self::Unread { .. } => return None,
             Self::Absent { .. } => {
-                "start this operation from the console, or install its own chart"
+                "start the transfer from the console, or install the rocketmq-topic-transfer chart"
             }
             Self::NotJson { .. } | Self::UnknownChart { .. } => {
-                "use the file that the chart renders"
+                "use the desired.json rendered by the chart"
             }
             Self::UnknownFormat { .. } | Self::Unfit { .. } | Self::Describe { .. } => {
-                "use chart and hook image of the same version of midships (`hook.image`)"
+                "set `hook.image` to the same midships version as the chart"
             }
-            Self::Broken { .. } => "change the values as told and run helm again",
+            Self::Broken { .. } => "correct these values and run Helm again",
         };
         Some(Problem {
             object: "desired state".to_owned(),
@@ -167,9 +169,19 @@ impl Wanted {
 /// When the file cannot be read, is of another format or breaks the model's rules.
 pub fn read_any(path: &Path) -> Result<OfAnyFamily, Error> {
     let (name, text) = text_of(path)?;
-    let revision = std::fs::read_to_string(path.with_file_name("revision")).ok();
-    let revision = revision.and_then(|text| text.trim().parse().ok());
-    parse_any(&name, &text, revision)
+    parse_any(&name, &text, revision(path))
+}
+
+/// The Helm revision, from the file `revision` next to the desired state.
+pub fn revision(path: &Path) -> Option<u64> {
+    let text = std::fs::read_to_string(path.with_file_name("revision")).ok()?;
+    text.trim().parse().ok()
+}
+
+/// The desired state of a cluster chart with untyped values. `None` for a topic transfer or a file that [`read_any`] rejects.
+pub fn read_cluster(path: &Path) -> Option<Desired<Value>> {
+    let desired: Desired<Value> = serde_json::from_slice(&std::fs::read(path).ok()?).ok()?;
+    (desired.chart != rocketmq_topic_transfer::CHART).then_some(desired)
 }
 
 fn parse_any(path: &str, text: &[u8], revision: Option<u64>) -> Result<OfAnyFamily, Error> {
@@ -373,7 +385,7 @@ pub mod tests {
         assert!(
             error
                 .to_string()
-                .starts_with("/nonexistent/desired.json: unable to read it")
+                .starts_with("/nonexistent/desired.json: cannot read the file")
         );
     }
 
@@ -465,7 +477,9 @@ pub mod tests {
             assert_eq!(first, Some(address));
         }
         let told = refusal(&transfer_document());
-        assert!(told.contains("chart is \"rocketmq-topic-transfer\"; allowed here: `rocketmq`"));
+        assert!(
+            told.contains("chart is \"rocketmq-topic-transfer\"; supported charts: `rocketmq`")
+        );
         let mut unnamed = transfer_document();
         unnamed["values"]["target"]["release"] = json!("");
         let told = read(&unnamed).unwrap_err().to_string();

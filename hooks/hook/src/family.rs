@@ -40,6 +40,11 @@ pub trait Work {
     /// The operations, in their order.
     fn operations(&self) -> Vec<Box<dyn Operation<Step = Self::Step>>>;
 
+    /// The lossless repairs that self-healing runs, in their order. Each plans nothing on a healthy release.
+    fn repairs(&self) -> Vec<Box<dyn Operation<Step = Self::Step>>> {
+        Vec::new()
+    }
+
     /// When they are surveyed.
     fn surveys(&self) -> Surveys;
 }

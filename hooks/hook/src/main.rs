@@ -7,25 +7,33 @@ mod clock;
 mod clusters;
 mod desired;
 mod exit;
+mod failure;
 mod family;
+mod installation;
 mod log;
+mod log_filter;
 mod nodes;
 mod operate;
 mod password;
+mod plan;
 mod pod;
 mod questions;
 mod redis;
 mod releases;
+mod reporter;
 mod rocketmq;
+mod run;
+mod secrets;
 mod signing;
 mod status;
+mod succession;
 mod unlock;
 mod watch;
 mod world;
 
 use std::process::ExitCode;
 
-use clap::Parser;
+use clap::{CommandFactory, Parser};
 
 use crate::arguments::{Action, Arguments};
 use crate::exit::Exit;
@@ -34,7 +42,7 @@ fn main() -> ExitCode {
     // A panic is a bug, and the Job must not repeat it: its code is told apart from a crash.
     std::panic::set_hook(Box::new(|information| {
         log::complain(&format!(
-            "this is a bug of midships-hook; report it with this log: {information}"
+            "this is a midships-hook bug; report it with this log: {information}"
         ));
         std::process::exit(Exit::Bug.code());
     }));
@@ -51,8 +59,8 @@ fn main() -> ExitCode {
         }
     };
     let exit = match arguments.action {
-        Action::Run(arguments) => operate::run(&arguments),
-        Action::Plan(arguments) => operate::plan(&arguments),
+        Action::Run(arguments) => run::run(&arguments),
+        Action::Plan(arguments) => plan::plan(&arguments),
         Action::Check(arguments) => check::check(&arguments),
         Action::Releases(arguments) => releases::list(&arguments),
         Action::Operations(arguments) => releases::operations(&arguments),
@@ -62,6 +70,7 @@ fn main() -> ExitCode {
         Action::Unlock(arguments) => unlock::unlock(&arguments),
         Action::Rocketmq(arguments) => questions::rocketmq::ask(arguments),
         Action::Redis(arguments) => questions::redis::ask(&arguments),
+        Action::Completions { shell } => completions(shell),
         Action::MakePassword(arguments) => password::make(&arguments),
         Action::CountNodes(arguments) => nodes::count(&arguments),
         Action::Place(arguments) => pod::place(&arguments),
@@ -69,4 +78,17 @@ fn main() -> ExitCode {
         Action::Encrypted(arguments) => pod::encrypted(&arguments),
     };
     exit.into()
+}
+
+fn completions(shell: clap_complete::Shell) -> Exit {
+    // Buffered, because the generator panics on a closed pipe.
+    let mut script = Vec::new();
+    clap_complete::generate(
+        shell,
+        &mut Arguments::command(),
+        "midships-hook",
+        &mut script,
+    );
+    log::say(String::from_utf8_lossy(&script).trim_end());
+    Exit::Done
 }

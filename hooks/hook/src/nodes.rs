@@ -33,8 +33,7 @@ pub fn count(arguments: &CountNodes) -> Exit {
         Ok(nodes) if nodes.len() >= *wanted => Exit::Done,
         Ok(nodes) => {
             log::complain(&format!(
-                "Refused, and nothing was changed: {field}: Hard needs {wanted} nodes, and the scheduler has found {} within {} s ({}); \
-                 add nodes, widen the node selector or the tolerations, ask for fewer pods, or choose Soft",
+                ">>> REASON: Refused: {field}: Hard needs {wanted} nodes, but the scheduler found {} within {} s ({})\n>>> FIX: add nodes, relax the node selector or tolerations, run fewer pods, or set {field} to Soft",
                 nodes.len(),
                 PATIENCE.as_secs(),
                 nodes.join(", ")
@@ -63,7 +62,7 @@ async fn awaited(arguments: &CountNodes) -> Result<Vec<String>, Error> {
         }
         if found.len() != before {
             log::say(&format!(
-                "{} nodes are found, {} are needed",
+                "found {} of {} required nodes",
                 found.len(),
                 arguments.wanted
             ));

@@ -42,18 +42,18 @@ async fn kept(arguments: &MakePassword, password: SecretString) -> Result<String
     let client = Client::connect(Some(namespace)).await?;
     let made = client.create_secret(secret, PASSWORD_KEY, &password, cluster);
     Ok(if made.await? {
-        format!("Secret {secret}: made, with a password under the key `{PASSWORD_KEY}`")
+        format!("Secret {secret}: created with a random password in key `{PASSWORD_KEY}`")
     } else {
-        format!("Secret {secret}: is there, and stays as it is")
+        format!("Secret {secret}: already exists, left unchanged")
     })
 }
 
 /// A password from the system's own source.
 fn random() -> Result<SecretString, String> {
     let mut bytes = [0; BYTES];
-    SystemRandom::new()
-        .fill(&mut bytes)
-        .map_err(|_| "the system gives no random numbers".to_owned())?;
+    SystemRandom::new().fill(&mut bytes).map_err(|_| {
+        "cannot generate a password: the system random number generator failed".to_owned()
+    })?;
     Ok(hexadecimal(&bytes).into())
 }
 

@@ -33,7 +33,7 @@ pub fn place(arguments: &Place) -> Exit {
         Ok(_) => Exit::Done,
         Err(error) => {
             log::complain(&format!(
-                "{}: unable to write it: {error}",
+                "{}: cannot write the file: {error}",
                 target.display()
             ));
             Exit::Crash
@@ -79,14 +79,14 @@ pub fn encrypted(arguments: &Encrypted) -> Exit {
                 return Exit::Done;
             }
             if now >= end {
-                log::complain("not all brokers present certificates that are trusted");
+                log::complain("timed out waiting for all brokers to present trusted certificates");
                 return Exit::Failed;
             }
             if said.as_ref() != Some(&lacking) {
                 for why in &lacking {
                     log::complain(why);
                 }
-                log::say("waiting until all brokers present certificates that are trusted");
+                log::say("waiting for all brokers to present trusted certificates");
                 said = Some(lacking);
             }
             tokio::time::sleep(LOOK).await;

@@ -48,19 +48,19 @@ pub fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
         }
         let why = if content.is_empty() {
             format!(
-                "its Secret does not exist, or has nothing under the key `{key}` ({})",
+                "the Secret does not exist, or its key `{key}` is missing or empty ({})",
                 directory.display()
             )
         } else {
             format!(
-                "the key `{key}` of its Secret has other characters than letters, digits and {marks}, or more than {LONGEST_CREDENTIAL}"
+                "key `{key}` of the Secret must have at most {LONGEST_CREDENTIAL} characters, and only letters, digits and {marks}"
             )
         };
         Err(Problem {
             object: FIELD.to_owned(),
             why,
             remedy: format!(
-                "make a Secret with the keys `{ACCESS_KEY}` and `{SECRET_KEY}` in the release's namespace, or name another one"
+                "create a Secret with valid keys `{ACCESS_KEY}` and `{SECRET_KEY}` in the release's namespace, or set {FIELD} to another Secret"
             ),
         })
     };
@@ -88,14 +88,13 @@ pub fn judge_accounts(directory: Option<&Path>, values: &Values) -> Result<(), P
         object: FIELD.to_owned(),
         why,
         remedy: format!(
-            "correct the Secret; `{ACCOUNTS_KEY}` has a line `accounts:`, below it lines with each account, and names and keys of at \
-             least {SHORTEST_OF_ACCOUNTS} characters"
+            "correct the Secret: `{ACCOUNTS_KEY}` needs an `accounts:` line followed by a YAML block list, and each accessKey and secretKey needs at least {SHORTEST_OF_ACCOUNTS} characters"
         ),
     };
     for (key, length) in administrator {
         if length < SHORTEST_OF_ACCOUNTS {
             return Err(problem(format!(
-                "the key `{key}` of its Secret has {length} characters, which brokers of version {} do not take",
+                "key `{key}` of the Secret has {length} characters, which is too short for RocketMQ {}",
                 values.brokers.image.tag
             )));
         }
@@ -106,9 +105,7 @@ pub fn judge_accounts(directory: Option<&Path>, values: &Values) -> Result<(), P
     }
     let name = text(ACCESS_KEY);
     unfit(&accounts, name.trim_end()).map_or(Ok(()), |why| {
-        Err(problem(format!(
-            "the key `{ACCOUNTS_KEY}` of its Secret {why}"
-        )))
+        Err(problem(format!("key `{ACCOUNTS_KEY}` of the Secret {why}")))
     })
 }
 
@@ -121,12 +118,12 @@ fn unfit(accounts: &str, administrator: &str) -> Option<String> {
         .enumerate()
         .filter(|(_, line)| line.starts_with("accounts:"));
     let (Some((head, &"accounts:")), None) = (heads.next(), heads.next()) else {
-        return Some("does not have one line that is `accounts:` alone".to_owned());
+        return Some("must have exactly one line that contains only `accounts:`".to_owned());
     };
     let mut below = lines[head + 1..].iter().map(|line| line.trim_start());
     let first = below.find(|line| !line.is_empty() && !line.starts_with('#'));
     if !first.is_some_and(|line| line.starts_with("- ")) {
-        return Some("has no account in the lines below `accounts:`".to_owned());
+        return Some("lists no account under `accounts:`".to_owned());
     }
     for (number, line) in (1..).zip(&lines) {
         let entry = line.trim_start().trim_start_matches("- ").trim_start();
@@ -141,11 +138,13 @@ fn unfit(accounts: &str, administrator: &str) -> Option<String> {
             .trim_matches(['"', '\'']);
         if [ACCESS_KEY, SECRET_KEY].contains(&key) && value.len() < SHORTEST_OF_ACCOUNTS {
             return Some(format!(
-                "has a `{key}` in line {number} that is too short for these brokers"
+                "has a `{key}` in line {number} that is too short for this RocketMQ version"
             ));
         }
         if key == ACCESS_KEY && value == administrator {
-            return Some(format!("has the administrator itself in line {number}"));
+            return Some(format!(
+                "lists the administrator in line {number}; remove that entry, because the chart adds it"
+            ));
         }
     }
     None
@@ -168,8 +167,8 @@ pub fn of_redis(
     };
     let password = read(PASSWORD).ok_or_else(|| Problem {
         object: directory.display().to_string(),
-        why: format!("there is nothing in the file `{PASSWORD}` of {}", directory.display()),
-        remedy: format!("name a directory with the file `{PASSWORD}`, and with `{USER}` where the user is not `default`"),
+        why: format!("the file `{PASSWORD}` in {} is missing or empty", directory.display()),
+        remedy: format!("check the password Secret, or pass --credentials a directory with the file `{PASSWORD}` (and `{USER}` for a user other than `default`)"),
     })?;
     Ok(Some(midships_client_redis::Credentials {
         user: read(USER),
@@ -241,21 +240,20 @@ fn judged(
             Some(credentials) => Problem {
                 object: FIELD.to_owned(),
                 why: format!(
-                    "broker {} refuses the user `{}` of its Secret: {remark}",
+                    "broker {} rejects the Secret's user `{}`: {remark}",
                     broker.address,
                     credentials.access_key()
                 ),
-                remedy: "name the Secret of an administrator that all brokers know; a user is made on each of them first, for example \
-                         with mqadmin createUser, and with version 4 is first among the accounts of the Secret that they have now"
+                remedy: "use the Secret of an administrator that exists on every broker. Create a new user first: with `mqadmin createUser` on RocketMQ 5, or in the accounts of the current Secret on RocketMQ 4"
                     .to_owned(),
             },
             None => Problem {
                 object: FIELD.to_owned(),
                 why: format!(
-                    "broker {} asks who one is, and no Secret is named: {remark}",
+                    "broker {} requires authentication, but no Secret is set: {remark}",
                     broker.address
                 ),
-                remedy: "name the Secret of an administrator; to end access control, first set accessControl.enforced to false alone"
+                remedy: "set accessControl.secretName to an administrator's Secret; to disable access control, first upgrade with only accessControl.enforced=false"
                     .to_owned(),
             },
             })
@@ -268,11 +266,11 @@ fn judged(
             Some(Problem {
                 object: "accessControl.enforced".to_owned(),
                 why: format!(
-                    "broker {} has no users yet: until it is restarted with the Secret, whoever signs would be refused elsewhere",
+                    "broker {} has no users yet; enforcing ACLs before it restarts with the Secret would cause authentication failures",
                     broker.address
                 ),
                 remedy: format!(
-                    "upgrade with {FIELD} alone first, let clients sign, and then set accessControl.enforced to true"
+                    "first upgrade with only {FIELD}, configure credentials in all clients, then set accessControl.enforced to true"
                 ),
             })
         }
@@ -420,7 +418,10 @@ mod tests {
         assert!(signed.why.contains("`admin`") && signed.why.contains("check signature failed."));
         assert!(!format!("{signed:?}").contains("s3cret"));
         let unsigned = judged(&master, Err(declined()), None, false).unwrap();
-        assert!(unsigned.why.contains("asks who one is"), "{unsigned:?}");
+        assert!(
+            unsigned.why.contains("requires authentication"),
+            "{unsigned:?}"
+        );
 
         let configuration = |keys: &[&str]| {
             let pairs = keys.iter().map(|key| ((*key).to_owned(), "x".to_owned()));

@@ -67,7 +67,7 @@ pub async fn read(client: &Client, full_name: &str) -> Result<(Stored, LeaseReco
 /// That there is no such release, in words.
 pub fn absent(release: &str) -> String {
     format!(
-        "release {release}: no journal found here; name the release and, with --namespace, its namespace as helm was told them"
+        "release {release}: no journal found; check the release name and --namespace with `helm list --all-namespaces`"
     )
 }
 
@@ -88,11 +88,11 @@ fn held(lease: &LeaseRecord) -> String {
 /// Why journal or lease could not be used, in words.
 pub fn unread(what: &str, fault: &StoreFault) -> String {
     match fault {
-        StoreFault::Conflict => format!("{what}: somebody else wrote in between"),
+        StoreFault::Conflict => format!("{what}: conflict with a concurrent update"),
         StoreFault::Forbidden { why } | StoreFault::Unanswered { why } => format!("{what}: {why}"),
         StoreFault::Missing { object } => {
             format!(
-                "{what}: {object} does not exist; `helm upgrade --no-hooks` with the same values restores it"
+                "{what}: {object} does not exist; recreate it with `helm upgrade --reuse-values`"
             )
         }
         StoreFault::Interrupted(interrupted) => format!("{what}: {}", interrupted.why),

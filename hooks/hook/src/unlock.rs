@@ -38,7 +38,7 @@ impl From<Error> for End {
             Error::Refused { code: 401 | 403, object, message, .. } => Self::Refused(Problem {
                 object: object.clone(),
                 why: message.clone(),
-                remedy: "use a kubeconfig that may read and update Secrets and ConfigMaps and read Jobs of this namespace"
+                remedy: "use a kubeconfig with RBAC permission to get, list and update Secrets and ConfigMaps and to get Jobs in this namespace"
                     .to_owned(),
             }),
             _ => Self::Crash(error.to_string()),
@@ -83,10 +83,10 @@ async fn unlocked(arguments: &arguments::Unlock) -> Result<String, End> {
         return Err(refused(
             format!("release {release}"),
             format!(
-                "Helm keeps no Secret of it in the namespace {}",
+                "no Helm release Secret found in namespace {}",
                 client.namespace()
             ),
-            "name the release and, with --namespace, its namespace as helm was told them",
+            "check the release name and --namespace with `helm list --all-namespaces --pending`",
         ));
     };
     if !revision.pending() {
@@ -106,14 +106,14 @@ async fn unlocked(arguments: &arguments::Unlock) -> Result<String, End> {
     for (mut store, identity) in held {
         if let Err(fault) = store.release_lease(&identity).await {
             log::complain(&format!(
-                "not released, it runs out by itself: {}",
+                "cannot release the lease; it will expire: {}",
                 unread("lease", &fault)
             ));
         }
     }
     marked?;
     Ok(format!(
-        "release {release} revision {} was {} and is failed now; run `helm upgrade` or `helm rollback`",
+        "release {release} revision {} was {} and is now marked failed; run `helm upgrade` or `helm rollback`",
         revision.number, revision.status
     ))
 }
@@ -129,8 +129,9 @@ async fn take_all(
     if found.is_empty() && revision.status != "pending-install" {
         return Err(refused(
             format!("release {}", revision.release),
-            "it has no journal, so it is not known whether an operation is at work; it is no release of a chart of midships".to_owned(),
-            "use `helm rollback`, which both Helms allow on a pending release",
+            "no journal found, so this is not a release of a midships chart with hook Jobs"
+                .to_owned(),
+            "use `helm rollback`, which Helm 3 and 4 allow on a pending release",
         ));
     }
     refuse_while_a_job_runs(client, found).await?;
@@ -160,10 +161,10 @@ async fn mark(
     if !found.is_empty()
         && clock.now().saturating_sub(since) + longest_request() > DURATION_MILLISECONDS
     {
-        return Err(End::Crash("the API server is too slow: the lease could run out before the release is marked; run again".to_owned()));
+        return Err(End::Crash("the API server is too slow: the lease could expire before the release is updated; retry".to_owned()));
     }
     let description = format!(
-        "midships-hook unlock: the helm client at work ({}) is gone; revision {} marked failed",
+        "midships-hook unlock: Helm left the release {}; revision {} marked failed",
         revision.status, revision.number
     );
     match client.mark_failed(revision, &description).await {
@@ -172,8 +173,8 @@ async fn mark(
             code: 409, object, ..
         }) => Err(refused(
             object,
-            "Helm wrote it just now, so its client is alive".to_owned(),
-            "wait until helm has ended",
+            "Helm has just updated it, so a Helm command is still running".to_owned(),
+            "wait for that command to finish",
         )),
         Err(error) => Err(error.into()),
     }
@@ -186,9 +187,9 @@ async fn refuse_while_a_job_runs(client: &Client, found: &[String]) -> Result<()
             if client.job_unfinished(&name).await? {
                 return Err(refused(
                     format!("Job {name}"),
-                    "it has not ended".to_owned(),
+                    "still running".to_owned(),
                     &format!(
-                        "follow it with `kubectl logs --follow job/{name} --namespace {}` and run again when it has ended",
+                        "follow it with `kubectl logs --follow job/{name} --namespace {}` and retry when it finishes",
                         client.namespace()
                     ),
                 ));
@@ -231,7 +232,7 @@ async fn take(
                 if seen.is_none() {
                     let holder = record.holder.clone().unwrap_or_default();
                     log::say(&format!(
-                        "{object}: held by {holder}; watching whether it is still renewed"
+                        "{object}: held by {holder}; waiting to see whether the lease expires"
                     ));
                     seen = Some((record, clock.now()));
                 }
@@ -241,8 +242,8 @@ async fn take(
                 let holder = record.holder.unwrap_or_default();
                 return Err(refused(
                     object,
-                    format!("{holder} holds it and renews it"),
-                    "wait until it has ended and run again",
+                    format!("the lease is held by {holder}, which is still running"),
+                    "wait for it to finish, then retry",
                 ));
             }
         }
@@ -289,18 +290,18 @@ fn store_end(object: &str, fault: &StoreFault) -> End {
     match fault {
         StoreFault::Conflict => refused(
             object.to_owned(),
-            "somebody else took it just now".to_owned(),
-            "wait until it is free and run again",
+            "another run has just taken the lease".to_owned(),
+            "wait for it to finish, then retry",
         ),
         StoreFault::Forbidden { why } => refused(
             object.to_owned(),
             why.clone(),
-            "use a kubeconfig that may read and update ConfigMaps of this namespace",
+            "use a kubeconfig with RBAC permission to get and update ConfigMaps in this namespace",
         ),
         StoreFault::Missing { object } => refused(
             object.clone(),
-            "it does not exist, so it is not known whether an operation is at work".to_owned(),
-            "use `helm rollback`, which both Helms allow on a pending release",
+            "not found, so a running operation cannot be ruled out".to_owned(),
+            "use `helm rollback`, which Helm 3 and 4 allow on a pending release",
         ),
         StoreFault::Unanswered { .. } | StoreFault::Interrupted(_) => {
             End::Crash(unread(object, fault))

@@ -73,7 +73,9 @@ async fn followed(arguments: &arguments::Watch) -> Result<Exit, String> {
                  remedy,
              }| { format!(": {object}: {why}; {remedy}") },
         );
-        log::complain(&format!("{operation} is open, and nobody is at work{why}"));
+        log::complain(&format!(
+            "{operation} is unfinished and no Job is running it{why}"
+        ));
         exit = Exit::Stuck;
     }
     Ok(exit)

@@ -6,11 +6,12 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
-use midships_client_kubernetes::{Reason, Store, TIMEOUT};
-use midships_engine::report::{Outcome, Report};
+use midships_client_kubernetes::diagnosis::Finding;
+use midships_client_kubernetes::{Store, TIMEOUT};
+use midships_engine::report::Report;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::{
-    CommandFault, Interrupted, LeaseRecord, Permit, StoreFault, Stored, World,
+    CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, Stored, World,
 };
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{Signal, SignalKind};
@@ -18,12 +19,11 @@ use tokio::signal::unix::{Signal, SignalKind};
 use crate::clock::Clock;
 use crate::family::Family;
 use crate::log;
+use crate::reporter::Reporter;
+use crate::succession::Succession;
 
 /// How many questions are open at the same time.
 const QUESTIONS_AT_ONCE: usize = 32;
-
-/// How long a wait for the same thing is not told again, in milliseconds.
-const WAIT_TOLD_EVERY: u64 = 10_000;
 
 /// The world as a Job of a release meets it.
 #[derive(Debug)]
@@ -36,10 +36,11 @@ pub struct RealWorld<F> {
     signals: Vec<(&'static str, Signal)>,
     /// Why everything is refused from now on.
     stopped: Option<Interrupted>,
-    /// Whether this run has told of a start, so that its end is worth an Event too.
-    announced: bool,
-    /// The wait that was told last, without its figures, and when.
-    told: Option<(String, Moment)>,
+    reporter: Reporter,
+    /// This Job's place among the Jobs of its release; none outside such a Job.
+    succession: Option<Succession>,
+    /// Whether an operation has failed, in which case Helm will not apply the revision.
+    has_failed: bool,
     /// Whether this world is only looked at: nothing is told, no Event written and nothing waited for.
     glance: bool,
     /// What a look would have waited for.
@@ -76,14 +77,26 @@ impl<F: Family> RealWorld<F> {
             clock,
             store,
             family,
+            reporter: Reporter::new(identity.clone(), None),
             identity,
             signals,
             stopped: None,
-            announced: false,
-            told: None,
+            succession: None,
+            has_failed: false,
             glance: false,
             awaited: None,
         })
+    }
+
+    /// Makes this a run on a cluster: its pods are diagnosed, and its Jobs are ranked.
+    pub fn join(&mut self, cluster: &str, succession: Option<Succession>) {
+        self.reporter = Reporter::new(self.identity.clone(), Some(cluster.to_owned()));
+        self.succession = succession;
+    }
+
+    /// Why pods did not start, as of the last wait or failure.
+    pub fn findings(&self) -> &[Finding] {
+        self.reporter.findings()
     }
 
     /// The name of this run, which no other has.
@@ -114,7 +127,7 @@ impl<F: Family> RealWorld<F> {
         let text = match released {
             Ok(true) => "lease released".to_owned(),
             Ok(false) => return,
-            Err(fault) => format!("lease not released, it runs out by itself: {fault:?}"),
+            Err(fault) => format!("cannot release the lease; it will expire: {fault:?}"),
         };
         log::line(self.clock.now(), &text);
     }
@@ -167,22 +180,6 @@ impl<F: Family> RealWorld<F> {
     ) -> Result<T, StoreFault> {
         self.check().map_err(StoreFault::Interrupted)?;
         self.runtime.block_on(work(&mut self.store))
-    }
-
-    fn event(&mut self, reason: Reason, text: &str) {
-        // After a signal there is no time for people's convenience.
-        if self.stopped.is_some() {
-            return;
-        }
-        let written = self
-            .runtime
-            .block_on(self.store.create_event(reason, text, &self.identity));
-        if let Err(error) = written {
-            log::line(
-                self.clock.now(),
-                &format!("an Event was not written, which changes nothing else: {error}"),
-            );
-        }
     }
 }
 
@@ -257,7 +254,7 @@ impl<F: Family> World for RealWorld<F> {
         if !in_time(self.clock.now(), permit.until()) {
             return Err(CommandFault::Declined(Unanswered {
                 object: "lease".to_owned(),
-                why: "it would run out before the command has surely taken effect".to_owned(),
+                why: "would expire before the command completes".to_owned(),
             }));
         }
         // To its end, even if a signal comes: the lease is given back only when nothing is under way.
@@ -278,7 +275,25 @@ impl<F: Family> World for RealWorld<F> {
     }
 
     fn write_lease(&mut self, lease: &LeaseRecord) -> Result<LeaseRecord, StoreFault> {
+        if let Some(succession) = &self.succession {
+            succession.mark(&mut self.store, lease.epoch, self.has_failed);
+        }
         self.settle(async |store| store.write_lease(lease).await)
+    }
+
+    fn priority(&mut self, lease: &LeaseRecord) -> Priority {
+        self.succession.as_ref().map_or(Priority::Queue, |job| {
+            self.runtime
+                .block_on(job.priority(&self.store, lease, self.clock.now()))
+        })
+    }
+
+    fn has_successor(&mut self) -> bool {
+        let job = self.succession.as_ref();
+        job.is_some_and(|job| {
+            self.runtime
+                .block_on(job.has_successor(self.store.client()))
+        })
     }
 
     fn report(&mut self, report: &Report) {
@@ -289,48 +304,15 @@ impl<F: Family> World for RealWorld<F> {
             return;
         }
         let now = self.clock.now();
-        if let Some(wait) = wait(report) {
-            if self
-                .told
-                .as_ref()
-                .is_some_and(|(told, since)| *told == wait && now < since + WAIT_TOLD_EVERY)
-            {
-                return;
-            }
-            self.told = Some((wait, now));
+        self.has_failed |=
+            matches!(report, Report::Ended { outcome, .. } if outcome.problem().is_some());
+        if self.stopped.is_some() {
+            // After a signal there is no time for Events.
+            log::line(now, &report.to_string());
+        } else {
+            self.runtime
+                .block_on(self.reporter.report(&self.store, report, now));
         }
-        let text = report.to_string();
-        log::line(now, &text);
-        if let Some(reason) = reason(report, self.announced) {
-            self.announced |= reason == Reason::OperationStarted;
-            self.event(reason, &text);
-        }
-    }
-}
-
-/// What a report waits for before there is a plan, without the figures that change with every look.
-/// The waits of steps are told as the engine tells them, with their progress.
-fn wait(report: &Report) -> Option<String> {
-    match report {
-        Report::LeaseHeld { holder, .. } => Some(holder.clone()),
-        Report::SurveyWaiting { why, .. } => Some(why.clone()),
-        _ => None,
-    }
-}
-
-/// The Event that a report is worth, if any: starts, outcomes and refusals. A run that found
-/// nothing to do is worth none.
-fn reason(report: &Report, announced: bool) -> Option<Reason> {
-    match report {
-        Report::PlanMade { .. } | Report::Resumed { .. } => Some(Reason::OperationStarted),
-        Report::Ended { outcome, .. } => match outcome {
-            Outcome::Done { changed } => (*changed || announced).then_some(Reason::OperationDone),
-            Outcome::Refused(_) => Some(Reason::OperationRefused),
-            Outcome::Stuck(_) => Some(Reason::OperationStuck),
-            Outcome::Unwound(_) => Some(Reason::OperationUnwound),
-            Outcome::Superseded => Some(Reason::OperationSuperseded),
-        },
-        _ => None,
     }
 }
 
@@ -364,54 +346,5 @@ mod tests {
         }));
         assert_eq!(answers, queries);
         assert_eq!(most.get(), QUESTIONS_AT_ONCE);
-    }
-
-    #[test]
-    fn the_same_wait_is_known_by_its_reason_and_not_by_its_figures() {
-        let waiting = |why: &str, seconds| Report::SurveyWaiting {
-            why: why.to_owned(),
-            seconds,
-            limit: 60,
-        };
-        assert_eq!(
-            wait(&waiting("pods start", 1)),
-            wait(&waiting("pods start", 2))
-        );
-        assert_ne!(
-            wait(&waiting("pods start", 1)),
-            wait(&waiting("brokers register", 1))
-        );
-        assert_eq!(wait(&Report::LeaseTaken { epoch: 1 }), None);
-    }
-
-    #[test]
-    fn starts_outcomes_and_refusals_are_worth_an_event() {
-        let ended = |outcome| Report::Ended {
-            operation: "o".to_owned(),
-            outcome,
-            seconds: 1,
-        };
-        assert_eq!(
-            reason(&ended(Outcome::Done { changed: false }), false),
-            None
-        );
-        assert_eq!(
-            reason(&ended(Outcome::Done { changed: false }), true),
-            Some(Reason::OperationDone)
-        );
-        assert_eq!(
-            reason(&ended(Outcome::Done { changed: true }), false),
-            Some(Reason::OperationDone)
-        );
-        assert_eq!(
-            reason(&ended(Outcome::Superseded), false),
-            Some(Reason::OperationSuperseded)
-        );
-        assert_eq!(reason(&Report::LeaseTaken { epoch: 1 }, false), None);
-        let made = Report::PlanMade {
-            operation: "o".to_owned(),
-            steps: Vec::new(),
-        };
-        assert_eq!(reason(&made, false), Some(Reason::OperationStarted));
     }
 }

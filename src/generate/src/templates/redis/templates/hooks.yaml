@@ -1,5 +1,37 @@
 <% from "shared/macros" import hook_job %>
-<% from "shared/hooks" import bound, object, on_demand, removals %>
+<% from "shared/hooks" import bound, common_rules, object, on_demand, pinning_rules, removals %>
+<# Every pod that a release can have, with a prefix. The values alone do not name the pods that a scale-in removes. #>
+<% macro pods(prefix) %>
+<% if isCluster %>
+      {{- range $shard := until << mostShards >> }}
+      {{- range $server := until << mostReplicas + 1 >> }}
+      - << prefix >>{{ $name }}-shard-{{ $shard }}-{{ $server }}
+      {{- end }}
+      {{- end }}
+<%- elif isSentinel %>
+      {{- range $server := until << mostReplicas + 1 >> }}
+      - << prefix >>{{ $name }}-server-{{ $server }}
+      {{- end }}
+      {{- range $sentinel := until << mostSentinels >> }}
+      - << prefix >>{{ $name }}-sentinel-{{ $sentinel }}
+      {{- end }}
+<%- else %>
+      - << prefix >>{{ $name }}-server-0
+<%- endif %>
+<%- endmacro %>
+<# Every StatefulSet that a release can have. #>
+<% macro sets() %>
+<% if isCluster %>
+      {{- range $shard := until << mostShards >> }}
+      - {{ $name }}-shard-{{ $shard }}
+      {{- end }}
+<%- elif isSentinel %>
+      - {{ $name }}-server
+      - {{ $name }}-sentinel
+<%- else %>
+      - {{ $name }}-server
+<%- endif %>
+<%- endmacro %>
 <% macro job(phase) %>
 << hook_job(phase, "run, --phase, " ~ phase ~ ", --desired, /etc/midships/desired.json", '{{ include "' ~ chart ~ '.fullName" . }}-' ~ phase) >>
 <%- endmacro %>
@@ -10,7 +42,9 @@
 << job("after") >>
 {{- end }}
 << removals() >>
-<% for phase, events in [("before", "pre-upgrade,pre-rollback"), ("after", "post-install,post-upgrade,post-rollback")] %>
+<# Before an install there is nothing to check but the user's Secret. #>
+<% set before = '{{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback' %>
+<% for phase, events in [("before", before), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# Only the Job is a hook in both phases. #>
 <% set needs = events if phase == "before" else "" %>
 ---
@@ -23,89 +57,35 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 << object(phase, needs, 2) >>
 rules:
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
-    verbs: [get, update]
-<% if phase == "before" %>
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-after"]
-    verbs: [get]
-<% endif %>
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [pods]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create]
+<< common_rules(phase) >>
   - apiGroups: [""]
     resources: [pods/eviction]
-<% if isCluster %>
-    # Every server that a release may have, not only those of its values, which no longer name what leaves.
     resourceNames:
-      {{- range $shard := until << mostShards >> }}
-      {{- range $server := until << mostReplicas + 1 >> }}
-      - {{ $name }}-shard-{{ $shard }}-{{ $server }}
-      {{- end }}
-      {{- end }}
-<% elif isSentinel %>
-    # Every pod that a release may have, not only those of its values, which no longer name what leaves.
-    resourceNames:
-      {{- range $server := until << mostReplicas + 1 >> }}
-      - {{ $name }}-server-{{ $server }}
-      {{- end }}
-      {{- range $sentinel := until << mostSentinels >> }}
-      - {{ $name }}-sentinel-{{ $sentinel }}
-      {{- end }}
-<% else %>
-    resourceNames: ["{{ $name }}-server-0"]
-<% endif %>
+<< pods("") >>
     verbs: [create]
 <% if phase == "before" %>
-  # A volume grows before Helm applies its new size, which only a StatefulSet that is made anew can have.
+  # Volume expansion patches PVCs and recreates StatefulSets. Only PVCs that were never bound are deleted.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-<% if isCluster %>
-    # Of shards that stay: no other volume grows.
     resourceNames:
-      {{- range $shard := until (int .Values.shards.count) }}
-      {{- range $server := until << mostReplicas + 1 >> }}
-      - data-{{ $name }}-shard-{{ $shard }}-{{ $server }}
-      {{- end }}
-      {{- end }}
-<% elif isSentinel %>
-    resourceNames:
-      {{- range $server := until << mostReplicas + 1 >> }}
-      - data-{{ $name }}-server-{{ $server }}
-      {{- end }}
-      {{- range $sentinel := until << mostSentinels >> }}
-      - data-{{ $name }}-sentinel-{{ $sentinel }}
-      {{- end }}
-<% else %>
-    resourceNames: ["data-{{ $name }}-server-0"]
-<% endif %>
-    verbs: [patch]
+<< pods("data-") >>
+    verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
-<% if isCluster %>
     resourceNames:
-      {{- range $shard := until (int .Values.shards.count) }}
-      - {{ $name }}-shard-{{ $shard }}
-      {{- end }}
-<% elif isSentinel %>
-    resourceNames: ["{{ $name }}-server", "{{ $name }}-sentinel"]
-<% else %>
-    resourceNames: ["{{ $name }}-server"]
-<% endif %>
+<< sets() >>
+    verbs: [delete]
+<% elif isCluster %>
+  # Helm does not delete a StatefulSet that only a failed revision created.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+<< sets() >>
     verbs: [delete]
 <% endif %>
+  {{- if eq "HostPath" $.Values.persistence.storage.mode<% if isSentinel %> $.Values.sentinels.storage.mode<% endif %> }}
+<< pinning_rules(sets(), pods("")) >>
+  {{- end }}
 << bound(phase, needs) >>
 ---
 apiVersion: batch/v1
@@ -117,4 +97,4 @@ kind: Job
 << job(phase) >>
 <% endif %>
 <% endfor %>
-<< on_demand("after", "Brings the release to what its values ask for, again") >>
+<< on_demand("after", "Reconciles the release with its values; scheduled runs only repair it", heals=true) >>

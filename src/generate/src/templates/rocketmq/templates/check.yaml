@@ -1,4 +1,5 @@
 {{/* What `helm test` runs: asks every name server, and sends a message to every master and back. It never asks Kubernetes. */}}
+<% from "shared/hooks" import log_policy %>
 <% from "shared/macros" import hook_pod %>
 apiVersion: v1
 kind: Pod
@@ -15,7 +16,7 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    << log_policy() >>
     {{- with .Values.hook.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

@@ -1,5 +1,5 @@
 <% from "shared/macros" import hook_job %>
-<% from "shared/hooks" import bound, object, on_demand, removals %>
+<% from "shared/hooks" import bound, common_rules, object, on_demand, pinning_rules, removals %>
 <# Every broker that a release may have, not only those of its values, which no longer name what leaves; with text around. #>
 <% macro brokers(before, after) %>
       {{- range $group := until << mostGroups >> }}
@@ -37,7 +37,9 @@
 << job("after") >>
 {{- end }}
 << removals() >>
-<% for phase, events in [("before", "pre-upgrade,pre-rollback"), ("after", "post-install,post-upgrade,post-rollback")] %>
+<# Before an install there is nothing to check but the user's Secret. #>
+<% set before = '{{ if $.Values.accessControl.secretName }}pre-install,{{ end }}pre-upgrade,pre-rollback' %>
+<% for phase, events in [("before", before), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# Only the Job is a hook in both phases. #>
 <% set needs = events if phase == "before" else "" %>
 ---
@@ -50,23 +52,11 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 << object(phase, needs, 2) >>
 rules:
+<< common_rules(phase) >>
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
-    verbs: [get, update]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-brokers"<% if phase == "before" %>, "{{ $name }}-after"<% endif %>]
+    resourceNames: ["{{ $name }}-brokers"]
     verbs: [get]
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [pods]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create]
   {{- if $.Values.brokers.enabled }}
   - apiGroups: [""]
     resources: [pods/eviction]
@@ -89,16 +79,13 @@ rules:
     verbs: [create]
   {{- end }}
 <% if phase == "before" %>
-  # Volumes grow before Helm applies their new size, which only a StatefulSet that is made anew can have.
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    verbs: [list]
+  # Volume expansion patches PVCs and recreates StatefulSets. Only PVCs that were never bound are deleted.
   {{- if $.Values.brokers.enabled }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
 << brokers("data-", "-0") >>
-    verbs: [patch]
+    verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
@@ -110,7 +97,7 @@ rules:
     resources: [persistentvolumeclaims]
     resourceNames:
 << counted("data-", "controller", controller.most) >>
-    verbs: [patch]
+    verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: ["{{ $name }}-controller"]
@@ -121,13 +108,31 @@ rules:
     resources: [persistentvolumeclaims]
     resourceNames:
 << counted("data-", "name-server", mostNameServers) >>
-    verbs: [patch]
+    verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: ["{{ $name }}-name-server"]
     verbs: [delete]
   {{- end }}
+<% else %>
+  {{- if $.Values.brokers.enabled }}
+  # Helm does not delete a StatefulSet that only a failed revision created.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+<< brokers("", "") >>
+    verbs: [delete]
+  {{- end }}
 <% endif %>
+  {{- if and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "HostPath") }}
+<< pinning_rules(brokers("", ""), brokers("", "-0")) >>
+  {{- end }}
+  {{- if and $.Values.controllers.enabled (eq $.Values.controllers.storage.mode "HostPath") }}
+<< pinning_rules("      - {{ $name }}-controller", counted("", "controller", controller.most)) >>
+  {{- end }}
+  {{- if and (eq $.Values.nameServers.source "Own") (eq $.Values.nameServers.storage.mode "HostPath") }}
+<< pinning_rules("      - {{ $name }}-name-server", counted("", "name-server", mostNameServers)) >>
+  {{- end }}
 << bound(phase, needs) >>
 ---
 apiVersion: batch/v1
@@ -139,4 +144,4 @@ kind: Job
 << job(phase) >>
 <% endif %>
 <% endfor %>
-<< on_demand("after", "Brings the release to what its values ask for, again") >>
+<< on_demand("after", "Reconciles the release with its values; scheduled runs only repair it", heals=true) >>

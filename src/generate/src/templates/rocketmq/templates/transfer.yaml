@@ -10,5 +10,5 @@
 << writer("{{ $name }}-transfer", "{{ $name }}-transfer") >>
 ---
 << journal("{{ $name }}-transfer") >>
-<< on_demand("transfer", "Moves a topic to other brokers") >>
+<< on_demand("transfer", "Transfers a topic to other brokers") >>
 {{- end }}

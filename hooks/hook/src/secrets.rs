@@ -1,0 +1,200 @@
+//! Checks that clients can authenticate with a Secret's bytes exactly as they are stored.
+//!
+//! Server pods strip trailing newlines, but an application that gets the Secret through
+//! `secretKeyRef` does not, so the server rejects it.
+
+use std::path::Path;
+
+use midships_engine::step::Problem;
+use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX};
+use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
+use serde_json::Value;
+
+/// The longest password that Redis accepts, in bytes.
+const MAX_BYTES: usize = 512;
+
+/// What is wrong with the value of a key, from least to most severe.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub enum Flaw {
+    /// Servers run, but reject clients that send the value unchanged.
+    TrailingNewline,
+    /// The Secret or the key does not exist.
+    Missing,
+    /// Servers cannot use it, for this reason.
+    Unusable(&'static str),
+}
+
+impl Flaw {
+    fn of(bytes: &[u8]) -> Option<Self> {
+        let Ok(text) = str::from_utf8(bytes) else {
+            return Some(Self::Unusable("is not valid UTF-8"));
+        };
+        match text.trim_end_matches('\n') {
+            "" => Some(Self::Unusable("is empty")),
+            line if line.contains('\n') => Some(Self::Unusable("has more than one line")),
+            line if line.contains('\0') => Some(Self::Unusable("contains a NUL byte")),
+            line if line.len() > MAX_BYTES => Some(Self::Unusable("is longer than 512 bytes")),
+            line => (line != text).then_some(Self::TrailingNewline),
+        }
+    }
+}
+
+/// One key of the Secret.
+#[derive(Debug, Eq, PartialEq)]
+struct Key {
+    name: String,
+    /// The file that it is mounted as.
+    file: &'static str,
+    /// An optional key holds a former credential, which only has to be usable.
+    is_required: bool,
+}
+
+/// The user's Secret with a release's credentials.
+#[derive(Debug, Eq, PartialEq)]
+pub struct SecretReference {
+    field: &'static str,
+    name: String,
+    keys: Vec<Key>,
+}
+
+impl SecretReference {
+    /// The Secret that these values name, if any.
+    pub fn of(values: &Value) -> Option<Self> {
+        let text = |path| {
+            values
+                .pointer(path)?
+                .as_str()
+                .filter(|text| !text.is_empty())
+        };
+        let key = |name: &str, file, is_required| Key {
+            name: name.to_owned(),
+            file,
+            is_required,
+        };
+        if text("/authentication/source") == Some("Secret") {
+            let password = text("/authentication/secretKey")?;
+            return Some(Self {
+                field: "authentication.secretName",
+                name: text("/authentication/secretName")?.to_owned(),
+                keys: vec![
+                    key(password, PASSWORD_KEY, true),
+                    key(
+                        &format!("{PREVIOUS_PREFIX}{password}"),
+                        PREVIOUS_PASSWORD_KEY,
+                        false,
+                    ),
+                ],
+            });
+        }
+        Some(Self {
+            field: "accessControl.secretName",
+            name: text("/accessControl/secretName")?.to_owned(),
+            keys: [ACCESS_KEY, SECRET_KEY]
+                .map(|name| key(name, name, true))
+                .into(),
+        })
+    }
+
+    /// The most severe flaw of the Secret mounted at `directory`. The message never quotes a value.
+    pub fn check(&self, directory: &Path) -> Option<(Flaw, Problem)> {
+        let flaws = self.keys.iter().filter_map(|key| {
+            let bytes = std::fs::read(directory.join(key.file)).ok();
+            let flaw = bytes.as_deref().map_or(Some(Flaw::Missing), Flaw::of)?;
+            let is_set = bytes.is_some_and(|bytes| !bytes.trim_ascii().is_empty());
+            (key.is_required || (is_set && flaw != Flaw::TrailingNewline))
+                .then_some((flaw, &key.name))
+        });
+        let (flaw, key) = flaws.rev().max_by_key(|(flaw, _)| *flaw)?;
+        let name = &self.name;
+        let (why, remedy) = match flaw {
+            Flaw::Missing => (
+                format!("Secret {name} does not exist or has no key `{key}`"),
+                "create it in the release's namespace, or correct the name in the values",
+            ),
+            Flaw::TrailingNewline => (
+                format!(
+                    "key `{key}` of Secret {name} ends with a newline, so servers reject clients that send the value as stored"
+                ),
+                "store the value without the newline: use `kubectl create secret generic --from-literal`, or `printf %s` instead of `echo`",
+            ),
+            Flaw::Unusable(why) => (
+                format!("key `{key}` of Secret {name} {why}"),
+                "store a single line of text, without a trailing newline",
+            ),
+        };
+        Some((
+            flaw,
+            Problem {
+                object: self.field.to_owned(),
+                why,
+                remedy: remedy.to_owned(),
+            },
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn check(values: &Value, files: &[(&str, &[u8])]) -> Option<String> {
+        let directory = tempfile::tempdir().unwrap();
+        for (name, bytes) in files {
+            std::fs::write(directory.path().join(name), bytes).unwrap();
+        }
+        let (_, problem) = SecretReference::of(values)
+            .unwrap()
+            .check(directory.path())?;
+        assert!(!format!("{problem:?}").contains("s3cret"));
+        Some(problem.why)
+    }
+
+    #[test]
+    fn a_redis_password_must_work_as_stored() {
+        let values = json!({"authentication": {"source": "Secret", "secretName": "mine", "secretKey": "pw"}});
+        for (bytes, expected) in [
+            (&b"s3cret\n"[..], "ends with a newline"),
+            (b"s3cret\r\n", "ends with a newline"),
+            (b"s3cret\nmore", "has more than one line"),
+            (b"s3cret\0", "contains a NUL byte"),
+            (b"s3cret\xff", "is not valid UTF-8"),
+            (b"\n", "is empty"),
+            (&[b'a'; 513], "is longer"),
+        ] {
+            let why = check(&values, &[("password", bytes)]).unwrap();
+            assert!(
+                why.starts_with(&format!("key `pw` of Secret mine {expected}")),
+                "{why}"
+            );
+        }
+        assert!(check(&values, &[]).unwrap().contains("does not exist"));
+        let good = ("password", " s3cret \"密\\ ".as_bytes());
+        assert_eq!(check(&values, &[good]), None);
+        assert_eq!(
+            check(&values, &[good, ("previous-password", b"old\n")]),
+            None
+        );
+        assert_eq!(check(&values, &[good, ("previous-password", b"")]), None);
+        assert!(
+            check(&values, &[good, ("previous-password", b"\xff")])
+                .unwrap()
+                .contains("`previous-pw`")
+        );
+    }
+
+    #[test]
+    fn both_rocketmq_keys_are_checked() {
+        let values = json!({"accessControl": {"secretName": "admin"}});
+        let with =
+            |user: &[u8], key: &[u8]| check(&values, &[("accessKey", user), ("secretKey", key)]);
+        assert_eq!(with(b"admin", b"s3cret"), None);
+        assert!(with(b"admin\n", b"s3cret").unwrap().contains("`accessKey`"));
+        assert!(with(b"admin", b"s3cret\n").unwrap().contains("`secretKey`"));
+        assert_eq!(
+            SecretReference::of(&json!({"accessControl": {"secretName": ""}})),
+            None
+        );
+    }
+}
