@@ -1,39 +1,50 @@
 //! Writes a document anew with the same meaning: in lines, without aliases and keys `<<`, without comments.
 
 use std::cell::Cell;
-use std::collections::BTreeSet;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use granit_parser::ScalarStyle;
 use snafu::{OptionExt, Snafu, ensure};
 
-use crate::document::{Content, Document, Id, MOST_LEVELS, Node};
+use crate::document::{Content, Document, Id, MERGE, MOST_LEVELS, Node, TagKind};
 use crate::scalar;
 
 /// How long a document may become when its aliases are written out. Kubernetes takes objects of less than a tenth of it.
 const MOST_BYTES: usize = 16 * 1024 * 1024;
 /// How many nodes may be visited for it: aliases of aliases multiply.
 const MOST_WORK: usize = 4_000_000;
-/// The key that takes over the entries of other mappings.
-const MERGE: &str = "<<";
+
+/// Which value wins when a mapping sets a key and a later `<<` merges the same key.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Precedence {
+    /// The later one, as in Helm and kubectl.
+    Helm,
+    /// The mapping's own, as the YAML merge key specification says.
+    Specification,
+}
 
 /// Why a document cannot be written anew.
 #[derive(Debug, Snafu)]
 pub(crate) enum Error {
     /// Kubernetes has only keys that are text.
-    #[snafu(display("a key that is a list or a mapping; keys of Kubernetes objects are text"))]
+    #[snafu(display("a key is a list or a mapping; Kubernetes keys must be strings"))]
     Key,
     /// An alias of something around it, or one of many that multiply.
-    #[snafu(display("aliases that lead nowhere, to themselves, or to more than 16 MiB of text"))]
+    #[snafu(display(
+        "an alias is undefined or recursive, or the document expands to more than 16 MiB"
+    ))]
     Alias,
     /// The key `<<` with something else than mappings.
-    #[snafu(display("a key `<<` whose value is no mapping and no list of mappings"))]
+    #[snafu(display("the value of a merge key (`<<`) must be a mapping or a list of mappings"))]
     Merge,
 }
 
 /// Writes the document, without a line break at its end.
-pub(crate) fn write(document: &Document<'_>) -> Result<String, Error> {
+pub(crate) fn write(document: &Document<'_>, precedence: Precedence) -> Result<String, Error> {
     let mut writer = Writer {
         document,
+        precedence,
         text: String::new(),
         work: Cell::new(MOST_WORK),
     };
@@ -58,6 +69,7 @@ struct Writer<'d, 't> {
     document: &'d Document<'t>,
     text: String,
     work: Cell<usize>,
+    precedence: Precedence,
 }
 
 impl<'d, 't> Writer<'d, 't> {
@@ -169,9 +181,10 @@ impl<'d, 't> Writer<'d, 't> {
         let Content::Scalar { text, style } = &node.content else {
             return KeySnafu.fail();
         };
-        let makes_text = node.tag.as_ref().is_some_and(|tag| tag.makes_text);
+        // Real merge keys are gone by now, so this `<<` is a string and must stay one.
+        let is_string = text == MERGE || node.tag_kind() == Some(&TagKind::Text);
         let written = match &node.tag {
-            Some(_) if makes_text => scalar::quoted(text),
+            _ if is_string => scalar::quoted(text),
             Some(tag) => format!("{} {}", tag.written, scalar_text(text, *style, true)),
             None => scalar_text(text, *style, false),
         };
@@ -179,40 +192,48 @@ impl<'d, 't> Writer<'d, 't> {
         Ok(())
     }
 
-    /// The entries of a mapping with those that `<<` takes over: own ones win, then the mapping that is named first.
+    /// The entries of a mapping with its merges applied. Within one merge list the first mapping wins.
     fn entries(&self, id: Id, level: usize) -> Result<Vec<(Id, Id)>, Error> {
         self.visit(level)?;
-        let mut entries: Vec<(Id, Id)> = Vec::new();
-        let mut taken = Vec::new();
-        for (key, value) in self.document.entries(id) {
-            let open = self.document.node(key).is_some_and(Node::is_open);
-            if open && self.document.text(key) == Some(MERGE) {
-                taken.push(value);
-            } else {
-                entries.push((key, value));
-            }
-        }
-        if taken.is_empty() {
+        let is_merge = |key| self.document.node(key).is_some_and(Node::is_merge_key);
+        let (merges, own): (Vec<_>, Vec<_>) = self
+            .document
+            .entries(id)
+            .enumerate()
+            .partition(|(_, (key, _))| is_merge(*key));
+        let mut entries: Vec<(Id, Id)> = own.iter().map(|(_, entry)| *entry).collect();
+        if merges.is_empty() {
             return Ok(entries);
         }
-        let mut names = BTreeSet::new();
-        for &(key, _) in &entries {
-            names.insert(self.name(key)?);
+        // For each key: its index in `entries`, and the rank that a merged value must reach to replace it.
+        let mut winners = BTreeMap::new();
+        for (index, &(position, (key, _))) in own.iter().enumerate() {
+            let position = match self.precedence {
+                Precedence::Helm => position,
+                Precedence::Specification => usize::MAX,
+            };
+            winners.insert(self.name(key)?, (index, (position, Reverse(0))));
         }
-        for value in taken {
+        for (position, (_, value)) in merges {
             let (value, node) = self.resolved(value)?;
             let sources = match node.content {
                 Content::Mapping { .. } => vec![value],
                 Content::Sequence { .. } => self.document.items(value).collect(),
                 _ => return MergeSnafu.fail(),
             };
-            for source in sources {
+            for (order, source) in sources.into_iter().enumerate() {
+                let rank = (position, Reverse(order));
                 let (source, node) = self.resolved(source)?;
                 ensure!(matches!(node.content, Content::Mapping { .. }), MergeSnafu);
                 for (key, value) in self.entries(source, level + 1)? {
                     self.visit(level)?;
-                    if names.insert(self.name(key)?) {
-                        entries.push((key, value));
+                    let (index, best) = winners
+                        .entry(self.name(key)?)
+                        .or_insert((entries.len(), rank));
+                    match entries.get_mut(*index) {
+                        None => entries.push((key, value)),
+                        Some(entry) if rank >= *best => (*entry, *best) = ((key, value), rank),
+                        Some(_) => {}
                     }
                 }
             }
@@ -221,11 +242,8 @@ impl<'d, 't> Writer<'d, 't> {
     }
 
     fn name(&self, key: Id) -> Result<&'d str, Error> {
-        let (_, node) = self.resolved(key)?;
-        match &node.content {
-            Content::Scalar { text, .. } => Ok(text),
-            _ => KeySnafu.fail(),
-        }
+        let (key, _) = self.resolved(key)?;
+        self.document.text(key).context(KeySnafu)
     }
 }
 
@@ -248,7 +266,7 @@ mod tests {
 
     fn anew(text: &str) -> Result<String, String> {
         let document = Reader::new(text).next_document().unwrap().unwrap();
-        write(&document).map_err(|error| error.to_string())
+        write(&document, Precedence::Helm).map_err(|error| error.to_string())
     }
 
     #[test]

@@ -215,11 +215,11 @@ fn images(
                 faults.push(Fault {
                     rule: DIGEST_RULE.to_owned(),
                     what: format!(
-                        "`{}`: the lock file has no digest of `{}`",
+                        "`{}`: the lock file has no digest for `{}`",
                         place.path,
                         written.full()
                     ),
-                    advice: "add it there, or write the image with its digest".to_owned(),
+                    advice: "add the image to the lock file, or pin it by digest".to_owned(),
                 });
             }
         }

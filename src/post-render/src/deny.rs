@@ -79,7 +79,7 @@ pub(crate) fn judge(
         check_images(rule, document, object, &mut found);
         check_fields(rule, document, object, &mut found);
         if !rule.has_checks() {
-            found.push("such objects are not allowed".to_owned());
+            found.push("this object is not allowed".to_owned());
         }
         faults.extend(found.into_iter().map(|what| Fault {
             rule: rule.name.clone(),
@@ -122,7 +122,7 @@ fn check_images(
         if !matches_any(&check.allowed, &image) {
             let allowed = check.allowed.join("`, `");
             found.push(format!(
-                "`{path}`: the image `{image}` is not one of `{allowed}`"
+                "`{path}`: the image `{image}` does not match any of `{allowed}`"
             ));
         }
     }

@@ -3,13 +3,21 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use base64::engine::{Engine, GeneralPurpose, general_purpose::PAD};
 use granit_parser::{Event, Parser, ScalarStyle, ScanError, Span, StrInput, StructureStyle};
 use serde_json::{Map, Value};
 
 use crate::scalar;
 
-/// The tag of the YAML core schema that makes text of a scalar.
-const TEXT_TAG: &str = "str";
+/// Base64 as Go decodes it, ignoring unused trailing bits.
+const BASE64: GeneralPurpose = GeneralPurpose::new(
+    &base64::alphabet::STANDARD,
+    PAD.with_decode_allow_trailing_bits(true),
+);
+/// The prefix that `!!` stands for.
+const STANDARD_TAGS: &str = "tag:yaml.org,2002:";
+/// The key that merges other mappings into its own.
+pub(crate) const MERGE: &str = "<<";
 /// How deep a value may lie; aliases can nest deeper than the parser allows text to.
 pub(crate) const MOST_LEVELS: usize = 512;
 
@@ -48,8 +56,40 @@ pub(crate) struct Tag<'t> {
     pub(crate) written: &'t str,
     /// Where it begins, in bytes of the text.
     pub(crate) start: usize,
-    /// Whether it makes text of a scalar.
-    pub(crate) makes_text: bool,
+    /// What it does to a scalar.
+    pub(crate) kind: TagKind,
+}
+
+/// What a tag does to a scalar in Helm.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum TagKind {
+    /// `!!str`.
+    Text,
+    /// `!!null`.
+    Null,
+    /// `!!merge`, which Helm 4 adds to every merge key, or the non-specific tag `!`.
+    Merge,
+    /// `!!binary`, with the decoded string.
+    Binary(String),
+    /// Any other tag.
+    Other,
+}
+
+impl TagKind {
+    fn of(tag: &granit_parser::Tag, text: &str) -> Self {
+        match tag.suffix_in_namespace(STANDARD_TAGS).as_deref() {
+            Some("str") => Self::Text,
+            Some("null") => Self::Null,
+            Some("merge") => Self::Merge,
+            Some("binary") => BASE64
+                .decode(text.replace(['\n', '\r'], ""))
+                .map_or(Self::Other, |bytes| {
+                    Self::Binary(String::from_utf8_lossy(&bytes).into_owned())
+                }),
+            _ if matches!(tag.parts(), ("", "!") | ("!", "")) => Self::Merge,
+            _ => Self::Other,
+        }
+    }
 }
 
 /// A node and where it is written.
@@ -62,7 +102,7 @@ pub(crate) struct Node<'t> {
     /// Where it ends, in bytes of the text; for collections without brackets: where their last child ends.
     pub(crate) end: usize,
     /// Its tag.
-    pub(crate) tag: Option<Tag<'t>>,
+    pub(crate) tag: Option<Box<Tag<'t>>>,
     /// The number of its anchor; 0 without one.
     pub(crate) anchor: usize,
     first: Option<Id>,
@@ -70,6 +110,17 @@ pub(crate) struct Node<'t> {
 }
 
 impl Node<'_> {
+    /// The kind of its tag, if it has one.
+    pub(crate) fn tag_kind(&self) -> Option<&TagKind> {
+        self.tag.as_ref().map(|tag| &tag.kind)
+    }
+
+    /// Whether Helm treats it as a merge key. An alias of `<<` is an ordinary key.
+    pub(crate) fn is_merge_key(&self) -> bool {
+        matches!(&self.content, Content::Scalar { text, .. } if text == MERGE)
+            && (self.is_open() || self.tag_kind() == Some(&TagKind::Merge))
+    }
+
     /// Whether it is a value without quotes and tag, which may mean something else than its text.
     pub(crate) fn is_open(&self) -> bool {
         matches!(
@@ -237,8 +288,10 @@ impl<'t> Document<'t> {
 
     /// The text of a scalar, whatever it means.
     pub(crate) fn text(&self, id: Id) -> Option<&str> {
-        match &self.node(id)?.content {
-            Content::Scalar { text, .. } => Some(text),
+        let node = self.node(id)?;
+        match (&node.content, node.tag_kind()) {
+            (_, Some(TagKind::Binary(decoded))) => Some(decoded),
+            (Content::Scalar { text, .. }, _) => Some(text),
             _ => None,
         }
     }
@@ -250,8 +303,10 @@ impl<'t> Document<'t> {
 
     /// Whether a node is no value at all.
     pub(crate) fn is_null(&self, id: Id) -> bool {
-        self.node(id)
-            .is_some_and(|node| node.is_open() && self.text(id).is_some_and(scalar::is_null))
+        self.node(id).is_some_and(|node| {
+            (node.is_open() || node.tag_kind() == Some(&TagKind::Null))
+                && self.text(id).is_some_and(scalar::is_null)
+        })
     }
 
     /// What a node means. Aliases and keys `<<` are not followed: documents with them are written anew before.
@@ -261,9 +316,10 @@ impl<'t> Document<'t> {
         };
         match &node.content {
             Content::Scalar { text, .. } if node.is_open() => scalar::resolve(text),
-            Content::Scalar { text, .. } => match &node.tag {
-                Some(tag) if !tag.makes_text => scalar::resolve(text),
-                _ => Value::String(text.clone().into_owned()),
+            Content::Scalar { text, .. } => match node.tag_kind() {
+                None | Some(TagKind::Text) => Value::String(text.clone().into_owned()),
+                Some(TagKind::Binary(decoded)) => Value::String(decoded.clone()),
+                Some(_) => scalar::resolve(text),
             },
             Content::Sequence { .. } => self.items(id).map(|item| self.value(item)).collect(),
             Content::Mapping { .. } => {
@@ -316,6 +372,7 @@ impl<'t> Reader<'t> {
     pub(crate) fn new(text: &'t str) -> Self {
         let options = granit_parser::options! {
             emit_comments: false,
+            emit_anchor_events: true,
             disallow_directives: false,
             block_scalar_eof_without_line_feed: true,
         };
@@ -343,8 +400,27 @@ impl<'t> Reader<'t> {
                 Event::DocumentEnd => return Ok(Some(document)),
                 Event::StreamEnd => return Ok(None),
                 Event::SequenceEnd | Event::MappingEnd => self.close(&mut document, &span),
+                // Helm splits the next two into different tokens, so it would see fields that the policy does not.
+                Event::Anchor { .. }
+                    if span
+                        .slice(self.text)
+                        .is_some_and(|name| name.contains([':', '?'])) =>
+                {
+                    return Err(ScanError::new(
+                        span.start,
+                        "invalid anchor name; use only letters, digits, `-` and `_`",
+                    ));
+                }
+                Event::Scalar(text, ScalarStyle::Plain, ..)
+                    if text.starts_with('?') && self.is_in_flow(&document) =>
+                {
+                    return Err(ScanError::new(
+                        span.start,
+                        "ambiguous `?` inside brackets or braces; quote the string",
+                    ));
+                }
                 Event::Scalar(text, style, anchor, tag) => {
-                    let tag = tag.map(|tag| tag.is_yaml_core_schema_tag(TEXT_TAG));
+                    let tag = tag.map(|tag| TagKind::of(&tag, &text));
                     let content = Content::Scalar { text, style };
                     self.add(&mut document, content, &span, anchor, tag);
                 }
@@ -354,7 +430,7 @@ impl<'t> Reader<'t> {
                 }
                 Event::SequenceStart(style, anchor, tag) => {
                     let flow = matches!(style, StructureStyle::Flow);
-                    let tag = tag.map(|_| false);
+                    let tag = tag.map(|_| TagKind::Other);
                     let id = self.add(
                         &mut document,
                         Content::Sequence { flow },
@@ -366,7 +442,7 @@ impl<'t> Reader<'t> {
                 }
                 Event::MappingStart(style, anchor, tag) => {
                     let flow = matches!(style, StructureStyle::Flow);
-                    let tag = tag.map(|_| false);
+                    let tag = tag.map(|_| TagKind::Other);
                     let id = self.add(&mut document, Content::Mapping { flow }, &span, anchor, tag);
                     self.open.push((id, None));
                 }
@@ -376,13 +452,23 @@ impl<'t> Reader<'t> {
         Ok(None)
     }
 
+    fn is_in_flow(&self, document: &Document<'_>) -> bool {
+        let parent = self.open.last().and_then(|(id, _)| document.node(*id));
+        parent.is_some_and(|node| {
+            matches!(
+                node.content,
+                Content::Sequence { flow: true } | Content::Mapping { flow: true }
+            )
+        })
+    }
+
     fn add(
         &mut self,
         document: &mut Document<'t>,
         content: Content<'t>,
         span: &Span,
         anchor: usize,
-        makes_text: Option<bool>,
+        tag_kind: Option<TagKind>,
     ) -> Id {
         let (mut start, mut end) = (
             span.start.byte_offset().unwrap_or_default(),
@@ -392,23 +478,20 @@ impl<'t> Reader<'t> {
             text,
             style: ScalarStyle::Plain,
         } = &content
+            && (text.is_empty() || (text == "~" && self.text.get(start..end) != Some("~")))
         {
-            if text.is_empty() || (text == "~" && self.text.get(start..end) != Some("~")) {
-                end = self.end_of_nothing(end);
-                start = end;
-            }
-            // A value `<<` is text and costs at most a document that is written anew.
-            document.refers |= text == "<<";
+            end = self.end_of_nothing(end);
+            start = end;
         }
-        let tag = makes_text.and_then(|makes_text| {
+        let tag = tag_kind.and_then(|kind| {
             let span = span.tag_span()?;
             let written = span.slice(self.text)?;
             let start = span.start.byte_offset()?;
-            Some(Tag {
+            Some(Box::new(Tag {
                 written,
                 start,
-                makes_text,
-            })
+                kind,
+            }))
         });
         let id = document.push(content, start, end);
         if anchor != 0 {
@@ -417,6 +500,8 @@ impl<'t> Reader<'t> {
         if let Some(node) = document.nodes.get_mut(id.0) {
             node.tag = tag;
             node.anchor = anchor;
+            // A value `<<` is text and costs at most a document that is written anew.
+            document.refers |= node.is_merge_key();
         }
         if let Some((parent, last)) = self.open.last_mut() {
             document.link(*parent, *last, id);

@@ -3,7 +3,7 @@
 use granit_parser::ScalarStyle;
 use serde_json::{Map, Value};
 
-use crate::document::{Content, Document, Id, Node};
+use crate::document::{Content, Document, Id, Node, TagKind};
 use crate::scalar;
 
 /// A part of a text and what comes in its place.
@@ -112,12 +112,13 @@ impl<'d, 't> Editor<'d, 't> {
             return Err(OddLayout);
         };
         let block = matches!(style, ScalarStyle::Literal | ScalarStyle::Folded);
-        let custom = node.tag.as_ref().is_some_and(|tag| !tag.makes_text);
-        if node.start >= node.end || block || custom {
+        if node.start >= node.end || block {
             return Err(OddLayout);
         }
+        // Any tag but `!!str` would change the meaning of the new value.
+        let tag = node.tag.as_ref().filter(|tag| tag.kind != TagKind::Text);
         self.edits.push(Edit {
-            start: node.start,
+            start: tag.map_or(node.start, |tag| tag.start),
             end: node.end,
             text,
         });
@@ -204,7 +205,12 @@ impl<'d, 't> Editor<'d, 't> {
 
     /// Adds lines before what begins at a place, whose own indentation the first of them takes over.
     fn insert(&mut self, start: usize, lines: &str) {
-        let breaks = if self.text.contains("\r\n") {
+        // Only the nearest line ending is inspected: searching the whole text for each edit would be quadratic.
+        let line = self
+            .rest(start)
+            .split_once('\n')
+            .or_else(|| self.text.rsplit_once('\n'));
+        let breaks = if line.is_some_and(|(line, _)| line.ends_with('\r')) {
             "\r\n"
         } else {
             "\n"

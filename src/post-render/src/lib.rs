@@ -9,6 +9,7 @@
 mod canonical;
 mod change;
 mod deny;
+mod dialect;
 mod document;
 mod edit;
 mod field;

@@ -22,7 +22,7 @@ pub enum LockError {
     },
     /// A digest is none.
     #[snafu(display(
-        "`images`: the digest of `{image}` is `{digest}`; allowed: `sha256:` and 64 letters of 0-9 and a-f"
+        "`images`: the digest of `{image}` is `{digest}`; allowed: `sha256:` followed by 64 lowercase hex digits"
     ))]
     Digest {
         /// The image.
@@ -31,13 +31,13 @@ pub enum LockError {
         digest: String,
     },
     /// A reference has a digest of its own.
-    #[snafu(display("`images`: `{image}` has a digest already; name it by its tag"))]
+    #[snafu(display("`images`: `{image}` already includes a digest; use NAME:TAG as the key"))]
     Pinned {
         /// The image.
         image: String,
     },
     /// Two entries mean the same image.
-    #[snafu(display("`images`: two entries mean `{image}`; leave one of them"))]
+    #[snafu(display("`images`: duplicate entries for `{image}`; remove one of them"))]
     Twice {
         /// The image in full.
         image: String,
@@ -107,13 +107,13 @@ mod tests {
     fn a_lock_file_with_a_mistake_is_refused() {
         let digest = format!("sha256:{}", "0a".repeat(32));
         let refused = |text: &str| Lock::read(text).unwrap_err().to_string();
-        insta::assert_snapshot!(refused("images:\n  nginx: sha256:1\n"), @"`images`: the digest of `nginx` is `sha256:1`; allowed: `sha256:` and 64 letters of 0-9 and a-f");
+        insta::assert_snapshot!(refused("images:\n  nginx: sha256:1\n"), @"`images`: the digest of `nginx` is `sha256:1`; allowed: `sha256:` followed by 64 lowercase hex digits");
         let pinned = format!("images:\n  nginx@{digest}: {digest}\n");
-        assert!(refused(&pinned).ends_with("has a digest already; name it by its tag"));
+        assert!(refused(&pinned).ends_with("already includes a digest; use NAME:TAG as the key"));
         let twice =
             format!("images:\n  nginx: {digest}\n  docker.io/library/nginx:latest: {digest}\n");
         let expected =
-            "`images`: two entries mean `docker.io/library/nginx:latest`; leave one of them";
+            "`images`: duplicate entries for `docker.io/library/nginx:latest`; remove one of them";
         assert_eq!(refused(&twice), expected);
         assert!(Lock::read("digests: {}\n").is_err());
     }

@@ -23,7 +23,7 @@ pub enum PolicyError {
     },
     /// The prefix of a mirror names no registry.
     #[snafu(display(
-        "`images.mirrors`: `{prefix}` names no registry; begin with one, such as `docker.io/{prefix}`"
+        "`images.mirrors`: `{prefix}` has no registry host; add one, for example `docker.io/{prefix}`"
     ))]
     NoRegistry {
         /// The prefix.
@@ -31,21 +31,21 @@ pub enum PolicyError {
     },
     /// The prefix of a mirror has a tag, a digest, or letters that references have not.
     #[snafu(display(
-        "`images.mirrors`: `{prefix}` is no prefix of images; allowed: HOST[:PORT][/PATH] without tag and digest"
+        "`images.mirrors`: `{prefix}` is not a valid image prefix; use HOST[:PORT][/PATH] without a tag or digest"
     ))]
     Prefix {
         /// The prefix.
         prefix: String,
     },
     /// A prefix has two mirrors.
-    #[snafu(display("`images.mirrors`: `{prefix}` is mirrored twice; leave one of them"))]
+    #[snafu(display("`images.mirrors`: `{prefix}` is mirrored twice; remove one of the entries"))]
     Twice {
         /// The prefix.
         prefix: String,
     },
     /// What a mirror gives would be mirrored once more.
     #[snafu(display(
-        "`images.mirrors`: `{to}` is itself under the mirrored prefix `{from}`, so a second run would give another result; write the last mirror as `to`"
+        "`images.mirrors`: `{to}` is itself under the mirrored prefix `{from}`, but mirrors cannot be chained; set `to` to the final registry"
     ))]
     Chain {
         /// Where a mirror leads.
@@ -65,7 +65,7 @@ pub enum PolicyError {
     },
     /// A path of a field cannot be read.
     #[snafu(display(
-        "`deny`, rule `{rule}`: `{path}` is no path of a field; allowed: names with dots between them, `[*]` or `[NUMBER]` behind lists, names with other letters as `[\"name\"]`, and `pod` or `container` as the first"
+        "`deny`, rule `{rule}`: `{path}` is not a valid field path; separate keys with dots, index lists with `[*]` or `[NUMBER]`, quote special keys as `[\"name\"]`, and optionally start with `pod` or `container`"
     ))]
     Path {
         /// The rule.
@@ -74,211 +74,211 @@ pub enum PolicyError {
         path: String,
     },
     /// Two rules have one name.
-    #[snafu(display("`deny`: two rules are named `{name}`; each needs a name of its own"))]
+    #[snafu(display("`deny`: two rules are named `{name}`; rule names must be unique"))]
     Rule {
         /// The name.
         name: String,
     },
     /// A list that must name something is empty.
-    #[snafu(display("`{field}` is empty; name at least one, or leave out the entry"))]
+    #[snafu(display("`{field}` is empty; add at least one item, or remove the entry"))]
     Empty {
         /// The field.
         field: &'static str,
     },
 }
 
-/// What is changed in the manifests of a release, and what is refused. Without any entry nothing is.
+/// Rewrites and deny rules for a release's manifests. An empty policy changes nothing.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
-#[schemars(title = "Policy of midships post-render")]
+#[schemars(title = "midships post-render policy")]
 pub struct Policy {
-    /// Images of containers in pods and in the pod templates of workloads.
+    /// Image rewrites for pods and pod templates.
     pub images: Images,
-    /// Labels of objects, never those of selectors nor of volume claim templates.
+    /// Labels to set on objects. Selectors and volumeClaimTemplates are never changed.
     pub labels: Vec<Labels>,
-    /// Annotations of objects.
+    /// Annotations to set on objects.
     pub annotations: Vec<Annotations>,
-    /// Secrets for pulling images, for pods and pod templates.
+    /// `imagePullSecrets` to add to pods and pod templates.
     pub pull_secrets: Vec<PullSecrets>,
-    /// Nodes for pods and pod templates.
+    /// Node selectors and tolerations to add to pods and pod templates.
     pub placement: Vec<Placement>,
-    /// Objects that Helm leaves when the release no longer has them or is removed.
+    /// Objects to annotate with `helm.sh/resource-policy: keep`, so that Helm never deletes them.
     pub keep: Vec<Selector>,
-    /// What fails the release.
+    /// Rules that fail the release.
     pub deny: Vec<Deny>,
 }
 
-/// Images of containers.
+/// Container image rewrites.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Images {
-    /// Registries and directories of them with another place. Of several that fit, the longest prefix counts.
+    /// Registry mirrors. The longest matching prefix wins.
     pub mirrors: Vec<Mirror>,
-    /// Adding digests from a lock file.
+    /// Digest pinning from the lock file (`--lock`).
     pub digests: Digests,
 }
 
-/// Another place for images.
+/// A registry mirror.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Mirror {
-    /// Registry, with a path if wanted, that images are named under: `docker.io`, `quay.io/prometheus`.
+    /// Registry and optional path to replace: `docker.io`, `quay.io/prometheus`.
     pub from: String,
-    /// What stands there instead: `registry.example.org/hub`.
+    /// Replacement prefix: `registry.example.org/hub`.
     pub to: String,
 }
 
-/// Adding digests from a lock file.
+/// Digest pinning from the lock file (`--lock`).
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Digests {
-    /// What happens to an image without a digest that the lock file does not name.
+    /// How to handle an image that has no digest and is not in the lock file.
     pub unlocked: Unlocked,
 }
 
-/// What happens to an image without a digest that the lock file does not name.
+/// How to handle an image that has no digest and is not in the lock file.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Unlocked {
-    /// It stays without one.
+    /// Leave the image unpinned.
     #[default]
     Leave,
-    /// It fails the release.
+    /// Fail the release.
     Refuse,
 }
 
-/// Which objects an entry is for: those that each given list matches. In patterns `*` stands for any text.
+/// Selects objects that match all given criteria. In patterns, `*` matches any text.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Selector {
-    /// Patterns of `apiVersion`: `apps/v1`, `batch/*`.
+    /// Patterns for `apiVersion`: `apps/v1`, `batch/*`.
     pub api_versions: Vec<String>,
-    /// Patterns of `kind`.
+    /// Patterns for `kind`.
     pub kinds: Vec<String>,
-    /// Patterns of `metadata.name`.
+    /// Patterns for `metadata.name`.
     pub names: Vec<String>,
-    /// Patterns of the namespace: that of the object, or else that of the release if it is known.
+    /// Patterns for the object's namespace, which defaults to the release namespace if known.
     pub namespaces: Vec<String>,
-    /// Labels that the object has, with patterns of their values.
+    /// Required labels, with a pattern for each value.
     pub labels: BTreeMap<String, String>,
 }
 
-/// Labels of objects.
+/// Labels to set on objects.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Labels {
-    /// Which objects; all without it.
+    /// Objects to select. Defaults to all.
     #[serde(default, rename = "match")]
     pub selector: Selector,
-    /// The labels. A value that an object has already is replaced.
+    /// Labels to set. Existing values are overwritten.
     pub set: BTreeMap<String, String>,
-    /// Also in pod templates, where labels that are there already stay. The pods are replaced when they change.
+    /// Also label pod templates, keeping their existing values. A change restarts the pods.
     #[serde(default)]
     pub pod_templates: bool,
 }
 
-/// Annotations of objects.
+/// Annotations to set on objects.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Annotations {
-    /// Which objects; all without it.
+    /// Objects to select. Defaults to all.
     #[serde(default, rename = "match")]
     pub selector: Selector,
-    /// The annotations. A value that an object has already is replaced.
+    /// Annotations to set. Existing values are overwritten.
     pub set: BTreeMap<String, String>,
-    /// Also in pod templates. The pods are replaced when they change.
+    /// Also annotate pod templates. A change restarts the pods.
     #[serde(default)]
     pub pod_templates: bool,
 }
 
-/// Secrets for pulling images.
+/// Image pull Secrets.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct PullSecrets {
-    /// Which pods and workloads; all without it.
+    /// Pods and workloads to select. Defaults to all.
     #[serde(default, rename = "match")]
     pub selector: Selector,
-    /// Names of Secrets. Those that a pod names already stay.
+    /// Secret names to add. Existing entries are kept.
     pub names: Vec<String>,
 }
 
-/// Nodes for pods.
+/// Pod scheduling constraints.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Placement {
-    /// Which pods and workloads; all without it.
+    /// Pods and workloads to select. Defaults to all.
     #[serde(default, rename = "match")]
     pub selector: Selector,
-    /// Labels that a node must have. A value that a pod names already is replaced.
+    /// Entries to set in `nodeSelector`. Existing values are overwritten.
     #[serde(default)]
     pub node_selector: BTreeMap<String, String>,
-    /// Taints that are tolerated. Those that a pod tolerates already stay.
+    /// Tolerations to add. Existing entries are kept.
     #[serde(default)]
     pub tolerations: Vec<Toleration>,
 }
 
-/// A taint that is tolerated, in the words of Kubernetes.
+/// A Kubernetes toleration.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Toleration {
-    /// The key of the taint; every taint without it.
+    /// Taint key. Omit to match all taints.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
     /// `Exists` or `Equal`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operator: Option<String>,
-    /// The value of the taint, with `Equal`.
+    /// Taint value, for the `Equal` operator.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub value: Option<String>,
-    /// `NoSchedule`, `PreferNoSchedule` or `NoExecute`; all without it.
+    /// `NoSchedule`, `PreferNoSchedule` or `NoExecute`. Omit to match all effects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effect: Option<String>,
-    /// Seconds for which `NoExecute` is tolerated; for ever without it.
+    /// How long to tolerate a `NoExecute` taint, in seconds. Omit for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub toleration_seconds: Option<i64>,
 }
 
-/// A rule that fails the release: an object that matches and that one of the checks finds fault with, or, without checks, each
-/// object that matches. Objects are judged as they are after all changes.
+/// Fails the release if a selected object fails a check. A rule without checks denies every selected object.
+/// Rules are evaluated after all rewrites.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Deny {
-    /// The name of the rule, which the message names.
+    /// Unique rule name, shown in error messages.
     pub name: String,
-    /// What to do instead, for the message.
+    /// Suggested fix, shown in error messages.
     #[serde(default)]
     pub advice: String,
-    /// Which objects; all without it.
+    /// Objects to select. Defaults to all.
     #[serde(default, rename = "match")]
     pub selector: Selector,
-    /// Images of their containers.
+    /// Allowed and forbidden container images.
     #[serde(default)]
     pub images: ImageCheck,
-    /// Fields that must not be there, or not with these values.
+    /// Fields that must be absent or, with `values`, must not have those values.
     #[serde(default)]
     pub forbidden: Vec<Check>,
-    /// Fields that must be there, or have one of these values.
+    /// Fields that must be present and, with `values`, must have one of those values.
     #[serde(default)]
     pub required: Vec<Check>,
 }
 
-/// Which images are faulty. Images are compared in full: `docker.io/library/nginx:latest` for `nginx`.
+/// Image patterns, matched against the fully qualified reference: `docker.io/library/nginx:latest` for `nginx`.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct ImageCheck {
-    /// Patterns of which one must match; all images are allowed without one.
+    /// Every image must match one of these patterns. An empty list allows all images.
     pub allowed: Vec<String>,
-    /// Patterns of which none may match.
+    /// No image may match any of these patterns.
     pub forbidden: Vec<String>,
 }
 
-/// A field of an object.
+/// A check on one field.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Check {
-    /// The path: `spec.replicas`, `metadata.labels["example.org/team"]`, `spec.ports[*].nodePort`. `pod` as the first name
-    /// stands for the pod's spec in pods and workloads of every kind, `container` for each of its containers.
+    /// Field path: `spec.replicas`, `metadata.labels["example.org/team"]`, `spec.ports[*].nodePort`. A leading `pod`
+    /// refers to the pod spec of any workload kind, and `container` to each of its containers.
     pub path: String,
-    /// The values that are meant; any value without one.
+    /// Values to match. An empty list matches any value.
     #[serde(default)]
     pub values: Vec<Value>,
 }
@@ -348,7 +348,7 @@ impl Policy {
             let field = "pullSecrets.names";
             ensure!(!entry.names.is_empty(), EmptySnafu { field });
             for text in &entry.names {
-                let allowed = "a Secret's name has small letters, digits, `-` and `.`";
+                let allowed = "a Secret name consists of lowercase letters, digits, `-` and `.`";
                 let good = !text.is_empty()
                     && text.bytes().all(|letter| {
                         letter.is_ascii_lowercase()
@@ -411,7 +411,7 @@ fn is_prefix(text: &str) -> bool {
 fn check_keys(field: &'static str, set: &BTreeMap<String, String>) -> Result<(), PolicyError> {
     ensure!(!set.is_empty(), EmptySnafu { field });
     for text in set.keys() {
-        let allowed = "a key is NAME or DOMAIN/NAME; a name has at most 63 letters, digits, `-`, `_` and `.`, with a letter or digit at both ends";
+        let allowed = "a key is NAME or DOMAIN/NAME; a name has at most 63 letters, digits, `-`, `_` and `.`, and must start and end with a letter or digit";
         let (domain, name) = text.split_once('/').unwrap_or(("domain", text));
         let letters = |part: &str, more: &[u8]| {
             part.bytes()
@@ -438,7 +438,7 @@ fn check_label_values(
     set: &BTreeMap<String, String>,
 ) -> Result<(), PolicyError> {
     for text in set.values() {
-        let allowed = "a value has at most 63 letters, digits, `-`, `_` and `.`, with a letter or digit at both ends";
+        let allowed = "a value has at most 63 letters, digits, `-`, `_` and `.`, and must start and end with a letter or digit";
         ensure!(
             is_label_value(text),
             MetadataSnafu {
@@ -495,18 +495,18 @@ mod tests {
         ];
         let all: Vec<String> = texts.iter().map(|text| refused(text)).collect();
         insta::assert_snapshot!(all.join("\n"), @r#"
-        error: line 1 column 1: unknown field `image`, expected one of images, labels, annotations, pullSecrets, placement, keep, deny
-        `images.mirrors`: `nginx` names no registry; begin with one, such as `docker.io/nginx`
-        `images.mirrors`: `docker.io/a:1` is no prefix of images; allowed: HOST[:PORT][/PATH] without tag and digest
-        `images.mirrors`: `b.test` is itself under the mirrored prefix `b.test`, so a second run would give another result; write the last mirror as `to`
-        `images.mirrors`: `a.test/` is mirrored twice; leave one of them
-        error: line 1 column 30: unknown variant `Forget`, expected one of Leave, Refuse
-        `labels.set` is empty; name at least one, or leave out the entry
-        `labels.set`: `a/b/c` is not allowed; a key is NAME or DOMAIN/NAME; a name has at most 63 letters, digits, `-`, `_` and `.`, with a letter or digit at both ends
-        `labels.set`: `b c` is not allowed; a value has at most 63 letters, digits, `-`, `_` and `.`, with a letter or digit at both ends
-        `pullSecrets.names`: `Upper` is not allowed; a Secret's name has small letters, digits, `-` and `.`
-        `deny`: two rules are named `a`; each needs a name of its own
-        `deny`, rule `a`: `spec..x` is no path of a field; allowed: names with dots between them, `[*]` or `[NUMBER]` behind lists, names with other letters as `["name"]`, and `pod` or `container` as the first
+        line 1, column 1: `image`: unknown field `image`, expected one of images, labels, annotations, pullSecrets, placement, keep, deny
+        `images.mirrors`: `nginx` has no registry host; add one, for example `docker.io/nginx`
+        `images.mirrors`: `docker.io/a:1` is not a valid image prefix; use HOST[:PORT][/PATH] without a tag or digest
+        `images.mirrors`: `b.test` is itself under the mirrored prefix `b.test`, but mirrors cannot be chained; set `to` to the final registry
+        `images.mirrors`: `a.test/` is mirrored twice; remove one of the entries
+        line 1, column 30: `images.digests.unlocked`: unknown value `Forget`, expected one of Leave, Refuse
+        `labels.set` is empty; add at least one item, or remove the entry
+        `labels.set`: `a/b/c` is not allowed; a key is NAME or DOMAIN/NAME; a name has at most 63 letters, digits, `-`, `_` and `.`, and must start and end with a letter or digit
+        `labels.set`: `b c` is not allowed; a value has at most 63 letters, digits, `-`, `_` and `.`, and must start and end with a letter or digit
+        `pullSecrets.names`: `Upper` is not allowed; a Secret name consists of lowercase letters, digits, `-` and `.`
+        `deny`: two rules are named `a`; rule names must be unique
+        `deny`, rule `a`: `spec..x` is not a valid field path; separate keys with dots, index lists with `[*]` or `[NUMBER]`, quote special keys as `["name"]`, and optionally start with `pod` or `container`
         "#);
     }
 }

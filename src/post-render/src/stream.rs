@@ -6,9 +6,10 @@ use std::thread;
 use granit_parser::ScanError;
 use snafu::Snafu;
 
-use crate::canonical;
+use crate::canonical::{self, Precedence};
 use crate::change::change;
 use crate::deny::{Fault, Violation, judge};
+use crate::dialect;
 use crate::document::{Document, Reader};
 use crate::edit::{Edit, Editor, OddLayout, apply};
 use crate::lock::Lock;
@@ -77,7 +78,7 @@ fn listed(violations: &[Violation]) -> String {
         .iter()
         .map(|violation| format!("\n  {violation}"))
         .collect();
-    format!("the policy refuses this release: {count}{}", lines.concat())
+    format!("the policy denies this release: {count}{}", lines.concat())
 }
 
 /// A policy, ready to be applied to streams.
@@ -203,8 +204,7 @@ impl PostRenderer {
                 let bytes = error.into_bytes();
                 let before =
                     String::from_utf8_lossy(bytes.get(..good).unwrap_or_default()).into_owned();
-                let message =
-                    "bytes that are no UTF-8; write all files of the chart in UTF-8".to_owned();
+                let message = "invalid UTF-8; save all chart files as UTF-8".to_owned();
                 let fault = located(&before, before.len(), None, message);
                 return Err(Refusal::Document { fault });
             }
@@ -256,6 +256,7 @@ impl PostRenderer {
                 self.simple(chunk, &document)
             } else {
                 self.any(chunk)
+                    .or_else(|fault| self.any(&dialect::standardize(chunk).ok_or(fault)?))
             };
             let result = result.map_err(|fault| all.shifted(fault))?;
             all.add(chunk, result);
@@ -304,6 +305,15 @@ impl PostRenderer {
             begin = end;
             reader.recycle(document);
         }
+        if !self.idle()
+            && let Some((offset, character)) = dialect::hidden_line_break(text)
+        {
+            let code = u32::from(character);
+            let message = format!(
+                "Helm reads the invisible character U+{code:04X} as a line break; remove it, or write it as \\u{code:04X} in double quotes"
+            );
+            return Err(located(text, offset, None, message));
+        }
         Ok(Part::new(text, documents, edits, violations))
     }
 
@@ -319,9 +329,12 @@ impl PostRenderer {
         edits: &mut Vec<Edit>,
     ) -> Result<Vec<Violation>, Faulty> {
         let faults = self.document(place, document, edits)?;
+        let file = faults
+            .first()
+            .and_then(|_| source(place.text.get(place.begin..)?));
         let violation = |(object, fault): (String, Fault)| Violation {
             object,
-            file: source(place.text.get(place.begin..).unwrap_or_default()),
+            file: file.clone(),
             document: place.number,
             line: document.line,
             rule: fault.rule,
@@ -345,29 +358,47 @@ impl PostRenderer {
             edits.append(&mut own);
             return Ok(faults);
         }
-        let anew = canonical::write(document).map_err(|error| {
-            place.fault(
-                document,
-                format!("it cannot be written without aliases: {error}"),
-            )
+        let anew = canonical::write(document, Precedence::Helm).map_err(|error| {
+            place.fault(document, format!("cannot expand the document: {error}"))
         })?;
-        let again = one(&anew).map_err(|error| place.fault(document, error.info()))?;
-        let (mut own, mut faults) = self.changed(&anew, &again).map_err(|OddLayout| {
-            place.fault(document, "no place was found in it for a change".to_owned())
-        })?;
-        let whole = Extent {
-            text: &anew,
-            begin: 0,
-            end: anew.len(),
-            number: place.number,
+        let (mut own, faults) = self.evaluate_expanded(place, document, &anew)?;
+        // The output may be applied by a tool with the other merge precedence. If that reading would escape the policy,
+        // emit the expanded form, which every tool reads the same way.
+        let is_unambiguous = || {
+            canonical::write(document, Precedence::Specification).is_ok_and(|other| {
+                other == anew
+                    || self
+                        .evaluate_expanded(place, document, &other)
+                        .is_ok_and(|(edits, faults)| edits.is_empty() && faults.is_empty())
+            })
         };
-        faults.extend(self.judged(&whole, &again, &mut own)?);
-        if !own.is_empty() {
+        if !own.is_empty() || !is_unambiguous() {
             let mut text = String::new();
             apply(&anew, 0, &mut own, &mut text);
             edits.push(place.replacement(document, &text));
         }
         Ok(faults)
+    }
+
+    /// The edits and violations for `expanded`, which is `document` without aliases and merge keys.
+    fn evaluate_expanded(
+        &self,
+        place: &Extent<'_>,
+        document: &Document<'_>,
+        expanded: &str,
+    ) -> Result<(Vec<Edit>, Faults), Faulty> {
+        let again = one(expanded).map_err(|error| place.fault(document, error.info()))?;
+        let (mut edits, mut faults) = self.changed(expanded, &again).map_err(|OddLayout| {
+            place.fault(document, "cannot apply the policy to this YAML layout; use plain block mappings for the affected fields".to_owned())
+        })?;
+        let whole = Extent {
+            text: expanded,
+            begin: 0,
+            end: expanded.len(),
+            number: place.number,
+        };
+        faults.extend(self.judged(&whole, &again, &mut edits)?);
+        Ok((edits, faults))
     }
 
     /// The edits of a document, and what stands in their way.

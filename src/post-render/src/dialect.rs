@@ -1,0 +1,175 @@
+//! Bridges the differences between Helm's YAML 1.1 parser and the YAML 1.2 parser used here.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use granit_parser::{Event, Parser, ScalarStyle, StructureStyle};
+
+use crate::edit::{Edit, apply};
+
+/// Characters that end a line for Helm, but not in YAML 1.2.
+const LEGACY_BREAKS: [char; 3] = ['\u{85}', '\u{2028}', '\u{2029}'];
+
+/// Syntax that only Helm accepts.
+#[derive(Clone, Copy, PartialEq)]
+enum Quirk {
+    /// A lone dash in a flow collection: `[cat, -]`.
+    Dash,
+    /// An escaped apostrophe in double quotes: `"it\'s"`.
+    Apostrophe,
+    /// A comment with no space before it: `"nginx"# pinned`.
+    Comment,
+    /// An alias used as a key, with no space before the colon: `*name: value`.
+    AliasKey,
+    /// Tab indentation in a flow collection, as in embedded JSON.
+    Tab,
+}
+
+/// Respells Helm-only syntax as standard YAML with the same meaning and line numbers. Returns `None` if there is none.
+///
+/// Whether a character sequence is a quirk depends on its context, such as being inside a block scalar. To stay linear, all
+/// candidates are masked at once, and one parse of the masked text tells which of them are real.
+pub(crate) fn standardize(text: &str) -> Option<String> {
+    let (masked, mut candidates) = mask(text);
+    let mut edits = Vec::new();
+    let mut scalar_ends = BTreeSet::new();
+    let mut replace = |start: usize, length: usize, text: &str| {
+        edits.push(Edit {
+            start,
+            end: start + length,
+            text: text.to_owned(),
+        })
+    };
+    let (mut flow_depth, mut flow_start) = (0_usize, 0);
+    for (event, span) in parser(&masked).map_while(Result::ok) {
+        let (start, end) = (span.start.byte_offset()?, span.end.byte_offset()?);
+        match event {
+            Event::SequenceStart(StructureStyle::Flow, ..)
+            | Event::MappingStart(StructureStyle::Flow, ..) => {
+                if flow_depth == 0 {
+                    flow_start = start;
+                }
+                flow_depth += 1;
+            }
+            Event::SequenceEnd | Event::MappingEnd if flow_depth > 0 => {
+                flow_depth -= 1;
+                if flow_depth == 0 {
+                    for (_, (offset, _)) in candidates
+                        .extract_if(flow_start..end.max(flow_start), |_, (_, quirk)| {
+                            *quirk == Quirk::Tab
+                        })
+                    {
+                        replace(offset, 1, " ");
+                    }
+                }
+            }
+            Event::Alias(_) => {
+                if let Some(&(offset, Quirk::AliasKey)) = candidates.get(&end) {
+                    replace(offset, 0, " ");
+                }
+            }
+            _ => {}
+        }
+        let Event::Scalar(_, style, ..) = event else {
+            continue;
+        };
+        scalar_ends.insert(end);
+        for (_, (offset, quirk)) in candidates.extract_if(start..end.max(start), |_, _| true) {
+            match (quirk, style) {
+                (Quirk::Dash, ScalarStyle::Plain) if end == start + 1 => {
+                    replace(offset, 1, "\"-\"")
+                }
+                (Quirk::Apostrophe, ScalarStyle::DoubleQuoted) => replace(offset, 1, ""),
+                _ => {}
+            }
+        }
+        // In `url: a]#b` the mask cut a plain scalar short; the `#` starts no comment there.
+        if style == ScalarStyle::Plain && end > start {
+            candidates.remove(&end);
+        }
+    }
+    // The rest lie outside scalars. Only the first `#` on a line starts a comment.
+    let mut line_end = 0;
+    for (position, (offset, quirk)) in candidates {
+        if quirk == Quirk::Comment && position >= line_end {
+            let after_scalar = scalar_ends
+                .range(..=position)
+                .next_back()
+                .copied()
+                .unwrap_or_default();
+            let gap = masked.get(after_scalar.max(line_end)..position)?;
+            if !gap.rsplit('\n').next()?.contains('#') {
+                replace(offset, 0, " ");
+            }
+            line_end = masked
+                .get(position..)?
+                .find('\n')
+                .map_or(masked.len(), |length| position + length);
+        }
+    }
+    (!edits.is_empty()).then(|| {
+        let mut standard = String::new();
+        apply(text, 0, &mut edits, &mut standard);
+        standard
+    })
+}
+
+/// The text with every possible quirk neutralized, and each quirk's original offset by its offset in that text.
+fn mask(text: &str) -> (String, BTreeMap<usize, (usize, Quirk)>) {
+    let mut masked = String::with_capacity(text.len());
+    let mut candidates = BTreeMap::new();
+    let (mut previous, mut escaped) = ('\n', false);
+    let mut in_alias = false;
+    for (offset, character) in text.char_indices() {
+        let quirk = match (previous, character, text.as_bytes().get(offset + 1)) {
+            (_, '\t', _) => Some(Quirk::Tab),
+            (_, ':', _) if in_alias => Some(Quirk::AliasKey),
+            (_, '-', Some(b',' | b']' | b'}')) => Some(Quirk::Dash),
+            (_, '\\', Some(b'\'')) if !escaped => Some(Quirk::Apostrophe),
+            ('"' | '\'' | '[' | ']' | '{' | '}' | ',' | '|' | '>' | '-' | '+', '#', _) => {
+                Some(Quirk::Comment)
+            }
+            _ => None,
+        };
+        candidates.extend(quirk.map(|quirk| (masked.len(), (offset, quirk))));
+        match quirk {
+            Some(Quirk::Comment) => masked.push_str(" #"),
+            Some(Quirk::AliasKey) => masked.push_str(" :"),
+            Some(Quirk::Tab) => masked.push(' '),
+            Some(Quirk::Dash | Quirk::Apostrophe) => masked.push('x'),
+            None => masked.push(character),
+        }
+        in_alias = character == '*'
+            || (in_alias && (character.is_ascii_alphanumeric() || "-_".contains(character)));
+        (previous, escaped) = (character, character == '\\' && !escaped);
+    }
+    (masked, candidates)
+}
+
+/// Finds a YAML 1.1 line break if such breaks make Helm see fields that this parser does not, for example by ending a comment.
+pub(crate) fn hidden_line_break(text: &str) -> Option<(usize, char)> {
+    if text.is_ascii() {
+        return None;
+    }
+    let found = text
+        .char_indices()
+        .find(|(_, character)| LEGACY_BREAKS.contains(character))?;
+    (structure(text) != structure(&text.replace(LEGACY_BREAKS, "\n"))).then_some(found)
+}
+
+/// The parser events, with the text of plain scalars only.
+fn structure(text: &str) -> Vec<(std::mem::Discriminant<Event<'_>>, Option<String>)> {
+    let events = parser(text).map_while(Result::ok).map(|(event, _)| {
+        let plain = event
+            .scalar()
+            .filter(|(_, style)| *style == ScalarStyle::Plain);
+        (
+            std::mem::discriminant(&event),
+            plain.map(|(text, _)| text.to_owned()),
+        )
+    });
+    events.collect()
+}
+
+fn parser(text: &str) -> Parser<'_, granit_parser::StrInput<'_>> {
+    Parser::new_from_str_with_options(text, granit_parser::options! { emit_comments: false })
+}
