@@ -187,9 +187,9 @@ def refusals(trial: Trial, registry: Guarded) -> None:
     """Who is not let in is told what to do."""
     for options, expected in (
         ({"trusted": False}, "--ca-file"),
-        ({"secret": "another"}, "check the name and the secret"),
-        ({"who": "robot$nobody"}, "gives the user `robot$nobody` no token"),
-        ({"who": ""}, "gives an anonymous client no token"),
+        ({"secret": "another"}, "check the username and password"),
+        ({"who": "robot$nobody"}, "denied a push token to the user `robot$nobody`"),
+        ({"who": ""}, "denied a push token to an anonymous client"),
     ):
         result = registry.publish(**options)
         trial.equal(result.returncode, 1, f"the exit code of a push with {options}")
@@ -228,7 +228,7 @@ def publish_and_verify(trial: Trial, registry: Guarded) -> dict[str, str]:
     # Other bytes under the same versions are refused, and nothing has changed.
     result = registry.publish("--source-date-epoch", "1")
     trial.equal(result.returncode, 1, "the exit code of a push of other bytes")
-    trial.check("a published version never changes" in result.stderr, f"a push of other bytes said: {result.stderr}")
+    trial.check("published versions are immutable" in result.stderr, f"a push of other bytes said: {result.stderr}")
     trial.equal(digests(registry.midships(*signed)), digests(first), "what is published after the refusal")
     return published
 

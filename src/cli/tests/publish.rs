@@ -52,6 +52,7 @@ fn publish(front: &Front, directory: &Path, options: &[&str], input: &str) -> (i
 }
 
 #[test]
+#[ignore = "needs docker-registry and openssl"]
 fn a_robot_publishes_and_signs_over_tls_with_its_secret_from_standard_input() {
     let home = TempDir::new().unwrap();
     let front = Front::start(Rules {
@@ -69,7 +70,7 @@ fn a_robot_publishes_and_signs_over_tls_with_its_secret_from_standard_input() {
     let (code, said) = publish(&front, home.path(), &robot, SECRET);
     assert_eq!(code, 1, "{said}");
     assert!(
-        said.contains("give the authority's certificate with --ca-file FILE"),
+        said.contains("pass its certificate with --ca-file FILE"),
         "{said}"
     );
     let (code, said) = publish(
@@ -80,7 +81,7 @@ fn a_robot_publishes_and_signs_over_tls_with_its_secret_from_standard_input() {
     );
     assert_eq!(code, 1, "{said}");
     assert!(
-        said.contains("COSIGN_PASSWORD or with --sign-password-file"),
+        said.contains("COSIGN_PASSWORD or pass --sign-password-file"),
         "{said}"
     );
     assert!(
@@ -113,10 +114,11 @@ fn a_robot_publishes_and_signs_over_tls_with_its_secret_from_standard_input() {
         SECRET,
     );
     assert_eq!(code, 1, "{said}");
-    assert!(said.contains("a published version never changes"), "{said}");
+    assert!(said.contains("published versions are immutable"), "{said}");
 }
 
 #[test]
+#[ignore = "needs docker-registry"]
 fn a_stored_login_is_used_where_the_registry_asks() {
     let home = TempDir::new().unwrap();
     let front = Front::start(Rules {
@@ -194,7 +196,7 @@ fn an_index_lists_what_was_packed() {
     assert_eq!(code, 0, "{said}");
     let (code, said) = run(home.path(), &[&["index", "site"], &url[..]].concat(), "");
     assert_eq!(code, 1, "{said}");
-    assert!(said.contains("a published version never changes"), "{said}");
+    assert!(said.contains("published versions are immutable"), "{said}");
     assert_eq!(fs::read_to_string(&index).unwrap(), first);
     let (code, said) = run(
         home.path(),
@@ -208,7 +210,7 @@ fn an_index_lists_what_was_packed() {
     let (code, said) = run(home.path(), &[&["index", "empty"], &url[..]].concat(), "");
     assert_eq!(code, 1, "{said}");
     assert!(
-        said.contains("no archive (*.tgz) and no index.yaml"),
+        said.contains("no chart archives (*.tgz) or index.yaml found"),
         "{said}"
     );
     let merge = ["--merge", "site/index.yaml"];

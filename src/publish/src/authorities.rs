@@ -9,18 +9,16 @@ use snafu::{ResultExt, Snafu, ensure};
 #[derive(Debug, Snafu)]
 pub enum Error {
     /// The file is broken PEM.
-    #[snafu(display("unable to read it as PEM: {source}; {WANTED}"))]
+    #[snafu(display("invalid PEM: {source}; {WANTED}"))]
     Pem {
         /// Why.
         source: pem::Error,
     },
     /// The file has no certificate.
-    #[snafu(display("no certificate in it; {WANTED}"))]
+    #[snafu(display("no certificate found; {WANTED}"))]
     Empty,
     /// What is called a certificate is none.
-    #[snafu(display(
-        "certificate {number} of the file is not one of an authority: {source}; {WANTED}"
-    ))]
+    #[snafu(display("certificate {number} is not a valid CA certificate: {source}; {WANTED}"))]
     Certificate {
         /// Counted from 1.
         number: usize,
@@ -30,7 +28,7 @@ pub enum Error {
 }
 
 /// What every refusal ends with.
-const WANTED: &str = "allowed are certificates between `-----BEGIN CERTIFICATE-----` and `-----END CERTIFICATE-----`, \
+const WANTED: &str = "expected certificates between `-----BEGIN CERTIFICATE-----` and `-----END CERTIFICATE-----`, \
                       such as Harbor's `ca.crt`";
 
 /// Certificate authorities, none unless some are given.
@@ -69,19 +67,16 @@ mod tests {
     #[test]
     fn refuses_what_is_no_certificate_and_says_what_one_looks_like() {
         for (text, expected) in [
-            ("", "no certificate in it; allowed are"),
+            ("", "no certificate found; expected"),
             (
                 "-----BEGIN PRIVATE KEY-----\nMAA=\n-----END PRIVATE KEY-----\n",
-                "no certificate in it; allowed are",
+                "no certificate found; expected",
             ),
             (
                 "-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n",
-                "certificate 1 of the file is not one",
+                "certificate 1 is not a valid CA certificate",
             ),
-            (
-                "-----BEGIN CERTIFICATE-----\nMAA=\n",
-                "unable to read it as PEM",
-            ),
+            ("-----BEGIN CERTIFICATE-----\nMAA=\n", "invalid PEM"),
         ] {
             let message = Authorities::parse(text.as_bytes()).unwrap_err().to_string();
             assert!(message.starts_with(expected), "{message}");

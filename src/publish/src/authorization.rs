@@ -29,7 +29,7 @@ pub enum Error {
         source: NoAnswer,
     },
     /// The stored login is not usable.
-    #[snafu(display("registry {registry} asks who this is: {source}"))]
+    #[snafu(display("registry {registry} requires authentication: {source}"))]
     Login {
         /// Host and port.
         registry: String,
@@ -38,8 +38,7 @@ pub enum Error {
     },
     /// What answers is no registry.
     #[snafu(display(
-        "registry {registry}: answered the question for its version with {status}; a registry answers with 200 or \
-         401: check the address"
+        "registry {registry}: GET /v2/ returned {status} instead of 200 or 401; check the address"
     ))]
     NoRegistry {
         /// Host and port.
@@ -49,7 +48,7 @@ pub enum Error {
     },
     /// The registry asks for proof in a way that is not known here.
     #[snafu(display(
-        "registry {registry}: asks for a kind of proof that midships does not know; known are Basic and Bearer"
+        "registry {registry}: unsupported authentication scheme; only Basic and Bearer are supported"
     ))]
     Challenge {
         /// Host and port.
@@ -57,7 +56,7 @@ pub enum Error {
     },
     /// The registry asks for a password where only an identity token is at hand.
     #[snafu(display(
-        "registry {registry}: has no token server for the identity token of the stored login; give --username and \
+        "registry {registry}: the stored login is an identity token, but the registry has no token server; pass --username and \
          --password-stdin"
     ))]
     IdentityOnly {
@@ -66,7 +65,7 @@ pub enum Error {
     },
     /// The token server is named by a place that nothing is sent to.
     #[snafu(display(
-        "registry {registry}: names the token server `{realm}`, to which nothing is sent: {problem}"
+        "registry {registry}: refusing to contact the token server `{realm}`: {problem}"
     ))]
     Realm {
         /// Host and port.
@@ -78,8 +77,7 @@ pub enum Error {
     },
     /// The token server does not know who asks, or does not let them.
     #[snafu(display(
-        "{repository}: the token server `{server}` gives {who} no token to push: {status}; check the name and the \
-         secret, and whether it has expired"
+        "{repository}: the token server `{server}` denied a push token to {who}: {status}; check that the username and password are correct and have not expired"
     ))]
     Denied {
         /// The repository.
@@ -92,9 +90,7 @@ pub enum Error {
         status: StatusCode,
     },
     /// The token server's answer has no token.
-    #[snafu(display(
-        "{repository}: the answer of the token server `{server}` is not one: {problem}"
-    ))]
+    #[snafu(display("{repository}: invalid response from the token server `{server}`: {problem}"))]
     Answer {
         /// The repository.
         repository: String,
@@ -200,7 +196,9 @@ impl Authorizer {
             None | Some(Credentials::Anonymous) => {
                 "log in with --username NAME --password-stdin or `docker login`"
             }
-            Some(_) => "check the name and the secret, and that they may push to this path",
+            Some(_) => {
+                "check the username and password, and that the account can push to this path"
+            }
         }
     }
 
@@ -263,20 +261,19 @@ impl Authorizer {
         let mut url = Url::parse(realm)
             .ok()
             .filter(Url::has_host)
-            .context(refusal(String::new(), "it is not a web address"))?;
+            .context(refusal(String::new(), "it is not a valid URL"))?;
         let bare = url.username().is_empty() && url.password().is_none();
         // Nothing of what is shown may be somebody's secret.
         let mut shown = url.clone();
         shown.set_query(None);
         if !bare {
-            let hidden = "it has a user name in it";
+            let hidden = "the URL contains a username";
             return refusal(url.host_str().unwrap_or_default().to_owned(), hidden).fail();
         }
         let problem = match (url.scheme(), self.connection.protocol()) {
             ("https", _) | ("http", Protocol::PlainHttp) => None,
             ("http", Protocol::Https) => Some(
-                "it speaks no TLS, so others could read the password; have the registry name it with https, or give \
-                 --plain-http if all of this is a test",
+                "it does not use TLS, which would expose the password; configure an https token realm in the registry, or pass --plain-http for testing",
             ),
             _ => Some("its scheme is neither https nor http"),
         };
@@ -372,7 +369,7 @@ impl Authorizer {
         ensure!(!token.is_empty(), problem("its token is empty"));
         ensure!(
             token.bytes().all(|byte| byte.is_ascii_graphic()),
-            problem("its token has characters that no header can carry")
+            problem("its token is not a valid HTTP header value")
         );
         // Half of the time is left for the request that is sent with it.
         let good_for = answer.expires_in.min(MAXIMUM_TOKEN_SECONDS);

@@ -16,7 +16,7 @@ use crate::Authorities;
 pub enum NoAnswer {
     /// Nobody answers, or not in this protocol.
     #[snafu(display(
-        "{server}: no answer over {protocol}: {}; check that it runs there, and ask for {} if that is what it speaks",
+        "{server}: no response over {protocol}: {}; check the address, and whether the server expects {} (see --plain-http)",
         causes(source), protocol.other()
     ))]
     Unreachable {
@@ -29,8 +29,7 @@ pub enum NoAnswer {
     },
     /// The server's certificate comes from nobody who is trusted.
     #[snafu(display(
-        "{server}: its certificate is not trusted, its issuer is unknown to this machine; if an authority of your own \
-         issued it, give the authority's certificate with --ca-file FILE"
+        "{server}: certificate signed by an unknown authority; for a private CA, pass its certificate with --ca-file FILE"
     ))]
     Untrusted {
         /// What was asked.
@@ -40,7 +39,7 @@ pub enum NoAnswer {
     },
     /// The server's certificate is wrong in another way.
     #[snafu(display(
-        "{server}: its certificate is not accepted: {}; have it renewed, or ask by a name that it is for",
+        "{server}: invalid TLS certificate: {}; renew it, or use a hostname that it covers",
         causes(source)
     ))]
     Certificate {

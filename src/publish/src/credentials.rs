@@ -17,7 +17,7 @@ use snafu::{OptionExt, ResultExt, Snafu, ensure};
 pub enum Error {
     /// A user's name cannot be sent.
     #[snafu(display(
-        "user name: `{}` cannot be sent to a registry; allowed is text without `:` and control characters, such as \
+        "invalid username `{}`: expected a name without `:` or control characters, such as \
          `robot$team+ci`", user.escape_debug()
     ))]
     User {
@@ -25,9 +25,7 @@ pub enum Error {
         user: String,
     },
     /// A password cannot be sent.
-    #[snafu(display(
-        "password: {problem}; allowed is one line of text without control characters"
-    ))]
+    #[snafu(display("invalid password: {problem}; expected one line without control characters"))]
     Password {
         /// What is wrong with it.
         problem: &'static str,
@@ -42,8 +40,7 @@ pub enum Error {
     },
     /// A file is not what `docker login` or `helm registry login` writes.
     #[snafu(display(
-        "`{}`, line {line}, column {column}: not what `docker login` and `helm registry login` write; log in again, or \
-         give --username and --password-stdin", path.display()
+        "`{}`, line {line}, column {column}: not a valid Docker or Helm registry configuration; log in again, or pass --username and --password-stdin", path.display()
     ))]
     Syntax {
         /// The file.
@@ -55,7 +52,7 @@ pub enum Error {
     },
     /// What a file has for the registry is not usable.
     #[snafu(display(
-        "`{}`: auths[{key:?}]: {problem}; log in again, or give --username and --password-stdin", path.display()
+        "`{}`: auths[{key:?}]: {problem}; log in again, or pass --username and --password-stdin", path.display()
     ))]
     Entry {
         /// The file.
@@ -67,7 +64,7 @@ pub enum Error {
     },
     /// The name of a credential helper would run something else.
     #[snafu(display(
-        "`{}`: the credential helper {name:?} is not run; allowed are lower-case letters, digits and `-`, such as \
+        "`{}`: invalid credential helper name {name:?}; expected lowercase letters, digits and `-`, such as \
          `secretservice`", path.display()
     ))]
     HelperName {
@@ -78,7 +75,7 @@ pub enum Error {
     },
     /// A credential helper cannot be run.
     #[snafu(display(
-        "unable to run `docker-credential-{name}`, which `{}` names: {source}; install it, or give --username and \
+        "unable to run `docker-credential-{name}`, configured in `{}`: {source}; install it, or pass --username and \
          --password-stdin", path.display()
     ))]
     HelperStart {
@@ -91,7 +88,7 @@ pub enum Error {
     },
     /// A credential helper did not answer.
     #[snafu(display(
-        "`docker-credential-{name} get` {problem} for `{server}`; run it by hand to see why, or give --username and \
+        "`docker-credential-{name} get` {problem} for `{server}`; run it manually for details, or pass --username and \
          --password-stdin"
     ))]
     HelperAnswer {
@@ -327,7 +324,7 @@ impl<'a> File<'a> {
         } else {
             let bytes = STANDARD.decode(entry.auth.trim()).ok();
             let text = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
-            let text = text.context(problem("`auth` is not text in base64"))?;
+            let text = text.context(problem("`auth` is not base64-encoded text"))?;
             let (user, password) = text
                 .split_once(':')
                 .context(problem("`auth` is not USER:PASSWORD in base64"))?;
@@ -340,9 +337,7 @@ impl<'a> File<'a> {
         }
         Credentials::basic(&user, &password)
             .ok()
-            .context(problem(
-                "its user name or password cannot be sent to a registry",
-            ))
+            .context(problem("invalid username or password format"))
             .map(Some)
     }
 
@@ -388,7 +383,7 @@ impl<'a> File<'a> {
         }
         let answer: HelperAnswer = serde_json::from_slice(&answer.stdout)
             .ok()
-            .context(problem("gave no JSON with `Username` and `Secret`"))?;
+            .context(problem("did not return JSON with `Username` and `Secret`"))?;
         // The user name by which a helper says that the secret is an identity token.
         if answer.username == "<token>" {
             return Ok(Some(Credentials::Identity {
@@ -397,7 +392,7 @@ impl<'a> File<'a> {
         }
         Credentials::basic(&answer.username, &answer.secret)
             .ok()
-            .context(problem("gave a user name or password that cannot be sent"))
+            .context(problem("returned a malformed username or password"))
             .map(Some)
     }
 }

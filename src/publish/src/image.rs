@@ -14,7 +14,7 @@ use crate::{Artifact, Blob, Timestamp};
 pub enum Error {
     /// The file is not a program for Linux that this project builds.
     #[snafu(display(
-        "binary: {problem}; give the `midships-hook` that `cargo build --release -p midships-hook` makes"
+        "binary: {problem}; pass the path of a Linux midships-hook or midships-console executable"
     ))]
     NotAProgram {
         /// What is wrong with it.
@@ -22,7 +22,7 @@ pub enum Error {
     },
     /// The program is for a processor that images are not built for.
     #[snafu(display(
-        "binary: made for the processor with ELF machine number {machine}; allowed are 62 (amd64) and 183 (arm64)"
+        "binary: unsupported CPU architecture, ELF machine number {machine}; expected 62 (amd64) and 183 (arm64)"
     ))]
     Machine {
         /// `e_machine` of the ELF header.
@@ -30,7 +30,7 @@ pub enum Error {
     },
     /// The program needs a dynamic loader, which an empty file system does not have.
     #[snafu(display(
-        "binary: linked dynamically; an image made from scratch has no loader: link it with `-C \
+        "binary: linked dynamically, which cannot run in a scratch image; use the binary from the release archive, or rebuild with `-C \
          target-feature=+crt-static`"
     ))]
     Dynamic,
@@ -95,8 +95,8 @@ impl Program {
     /// What the image is for.
     fn about(self) -> &'static str {
         match self {
-            Self::Hook => "What the Jobs of midships charts run",
-            Self::Console => "Shows releases of midships charts over HTTP",
+            Self::Hook => "Runs the hook Jobs of midships charts",
+            Self::Console => "Web console for midships releases",
         }
     }
 }
@@ -129,7 +129,7 @@ impl Architecture {
             bytes.get(at..)?.first_chunk().copied()
         }
         const CUT: NotAProgramSnafu<&str> = NotAProgramSnafu {
-            problem: "its ELF header or its program headers are cut off",
+            problem: "truncated ELF headers",
         };
         const LOADER: u32 = 3;
 
@@ -149,7 +149,7 @@ impl Architecture {
         ensure!(
             matches!(kind, 2 | 3),
             NotAProgramSnafu {
-                problem: "an ELF file, but not a program"
+                problem: "not an ELF executable"
             }
         );
         let architecture = match u16::from_le_bytes(number(binary, 18).context(CUT)?) {
@@ -391,18 +391,12 @@ mod tests {
                 b"\x7fELF\x01\x01".to_vec(),
                 "binary: not a 64-bit little-endian ELF file",
             ),
-            (
-                b"\x7fELF\x02\x01".to_vec(),
-                "binary: its ELF header or its program headers are cut off",
-            ),
-            (
-                cut,
-                "binary: its ELF header or its program headers are cut off",
-            ),
-            (object, "binary: an ELF file, but not a program"),
+            (b"\x7fELF\x02\x01".to_vec(), "binary: truncated ELF headers"),
+            (cut, "binary: truncated ELF headers"),
+            (object, "binary: not an ELF executable"),
             (
                 program(40, &[]),
-                "binary: made for the processor with ELF machine number 40",
+                "binary: unsupported CPU architecture, ELF machine number 40",
             ),
             (program(62, &[1, 3]), "binary: linked dynamically"),
             (

@@ -19,7 +19,7 @@ use crate::{Existing, Metadata, MetadataError, Timestamp, yaml};
 pub enum Error {
     /// The text is no place on a web server.
     #[snafu(display(
-        "base: `{text}`: {problem}; allowed is http://HOST[:PORT][/PATH] or https://…, such as \
+        "invalid --url `{text}`: {problem}; expected http://HOST[:PORT][/PATH] or https://…, such as \
          `https://charts.example.org/stable`"
     ))]
     Base {
@@ -29,9 +29,7 @@ pub enum Error {
         problem: &'static str,
     },
     /// An archive cannot be read.
-    #[snafu(display(
-        "`{file}`: unable to read it as a chart's archive, a gzip of a tar: {source}"
-    ))]
+    #[snafu(display("`{file}`: not a valid chart archive (gzipped tar): {source}"))]
     Archive {
         /// The archive.
         file: String,
@@ -40,7 +38,7 @@ pub enum Error {
     },
     /// An archive has no chart in it.
     #[snafu(display(
-        "`{file}`: no CHART/Chart.yaml in it; `midships package` and `helm package` make archives that have one"
+        "`{file}`: the archive has no CHART/Chart.yaml; create it with `midships package` or `helm package`"
     ))]
     NoChart {
         /// The archive.
@@ -48,7 +46,7 @@ pub enum Error {
     },
     /// A Chart.yaml is too large or no text.
     #[snafu(display(
-        "`{file}`: its Chart.yaml is not text of at most {MAXIMUM_METADATA_BYTES} bytes in UTF-8"
+        "`{file}`: Chart.yaml must be UTF-8 and at most {MAXIMUM_METADATA_BYTES} bytes"
     ))]
     Text {
         /// The archive.
@@ -63,9 +61,7 @@ pub enum Error {
         source: MetadataError,
     },
     /// Two archives have the same chart in the same version.
-    #[snafu(display(
-        "`{first}` and `{second}` both are {name} {version}; a repository has each version once: remove one of them"
-    ))]
+    #[snafu(display("`{first}` and `{second}` both contain {name} {version}; remove one of them"))]
     Twice {
         /// Name of the chart.
         name: String,
@@ -77,20 +73,20 @@ pub enum Error {
         second: String,
     },
     /// The text is no index.
-    #[snafu(display("unable to read it as the index of a chart repository: {source}"))]
+    #[snafu(display("not a valid chart repository index: {}", yaml::describe(source)))]
     Syntax {
         /// Where and why.
         #[snafu(source(from(yaml::Error, Box::new)))]
         source: Box<yaml::Error>,
     },
     /// The index is of another format.
-    #[snafu(display("apiVersion: `{version}` is not known; the allowed value is `v1`"))]
+    #[snafu(display("apiVersion: `{version}` is not supported; expected `v1`"))]
     Format {
         /// What stands there.
         version: String,
     },
     /// An entry cannot be kept.
-    #[snafu(display("entries.{name}: {problem}; `helm repo index` writes a good one"))]
+    #[snafu(display("entries.{name}: {problem}; regenerate the index with `helm repo index`"))]
     Entry {
         /// Name of the chart.
         name: String,
@@ -99,7 +95,7 @@ pub enum Error {
     },
     /// Versions would change.
     #[snafu(display(
-        "{}; a published version never changes: raise the version, or force the replacement", changes.join("; ")
+        "{}; published versions are immutable: bump the version, or pass --force to replace it", changes.join("; ")
     ))]
     Changed {
         /// Each version that would.
@@ -127,12 +123,12 @@ impl BaseAddress {
         let url = Url::parse(text).ok().context(BaseSnafu {
             // What is not an address may have anything in it, but it was typed and is wanted back.
             text,
-            problem: "it is not a web address",
+            problem: "it is not a valid URL",
         })?;
         if !url.username().is_empty() || url.password().is_some() {
             // Not shown: it may be a password.
-            let text = "(an address with a user)";
-            let problem = "everybody reads the index, so no user and no password may be in it";
+            let text = "(redacted)";
+            let problem = "the index is public, so the URL must not contain credentials";
             return BaseSnafu { text, problem }.fail();
         }
         ensure!(
@@ -142,7 +138,7 @@ impl BaseAddress {
         ensure!(url.has_host(), problem("it has no host"));
         ensure!(
             url.query().is_none() && url.fragment().is_none(),
-            problem("it has a query or a fragment, after which no file's name can stand")
+            problem("it has a query string or fragment")
         );
         Ok(Self(url))
     }
@@ -202,7 +198,7 @@ impl Index {
                 let text = |key: &str| fields.get(key).and_then(Value::as_str).map(str::to_owned);
                 let version = text("version").context(EntrySnafu {
                     name: &name,
-                    problem: "an entry has no `version` that is text",
+                    problem: "an entry has no `version` string",
                 })?;
                 let digest = text("digest").unwrap_or_default();
                 let entry = Entry {
@@ -211,7 +207,7 @@ impl Index {
                     fields,
                 };
                 if index.find(&name, &entry.version).is_some() {
-                    let problem = format!("the version {} is there twice", entry.version);
+                    let problem = format!("duplicate version {}", entry.version);
                     return EntrySnafu { name, problem }.fail();
                 }
                 index.charts.entry(name.clone()).or_default().push(entry);
@@ -276,7 +272,7 @@ impl Index {
                     }
                 }
                 Some(new) if !old.digest.is_empty() => changes.push(format!(
-                    "{name} {}: listed with the digest {}, and now it would be {}",
+                    "{name} {}: already indexed with digest {}, but the new digest is {}",
                     old.version, old.digest, new.digest
                 )),
                 Some(_) => {}

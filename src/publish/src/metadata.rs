@@ -11,24 +11,21 @@ use crate::{Timestamp, yaml};
 #[derive(Debug, Snafu)]
 pub enum Error {
     /// The text is not a Chart.yaml.
-    #[snafu(display("Chart.yaml: unable to read it: {source}"))]
+    #[snafu(display("Chart.yaml: invalid YAML: {}", yaml::describe(source)))]
     Syntax {
         /// Where and why.
         #[snafu(source(from(yaml::Error, Box::new)))]
         source: Box<yaml::Error>,
     },
     /// Helm 3 and Helm 4 both read charts of version v2 only.
-    #[snafu(display(
-        "Chart.yaml: apiVersion: `{version}` is not supported; the allowed value is `v2`"
-    ))]
+    #[snafu(display("Chart.yaml: apiVersion: `{version}` is not supported; expected `v2`"))]
     ChartFormat {
         /// What stands there.
         version: String,
     },
     /// The name cannot be part of a registry's repository.
     #[snafu(display(
-        "Chart.yaml: name: `{name}` cannot name a repository; allowed are lower-case letters, digits and single `-` \
-         between them, such as `rocketmq`"
+        "Chart.yaml: name: `{name}` is not a valid repository name; use lowercase letters and digits, separated by single hyphens, such as `rocketmq`"
     ))]
     Name {
         /// What stands there.
@@ -36,7 +33,7 @@ pub enum Error {
     },
     /// The version is not one that Helm accepts from a registry.
     #[snafu(display(
-        "Chart.yaml: version: `{version}` is not a semantic version; allowed is MAJOR.MINOR.PATCH with an optional \
+        "Chart.yaml: version: `{version}` is not a semantic version; expected MAJOR.MINOR.PATCH with an optional \
          -PRERELEASE and +BUILD, at most 128 characters, such as `1.2.3-rc.1`"
     ))]
     Version {
@@ -299,11 +296,7 @@ mod tests {
                 "version: 1.2.3-rc.01",
                 "version: `1.2.3-rc.01`",
             ),
-            (
-                "type: application",
-                "kind: application",
-                "unable to read it",
-            ),
+            ("type: application", "kind: application", "invalid YAML"),
         ] {
             assert!(CHART.contains(from));
             let message = Metadata::parse(&CHART.replace(from, to))

@@ -12,7 +12,7 @@ use crate::{Blob, Timestamp};
 #[derive(Debug, Snafu)]
 pub enum Error {
     /// There is no Chart.yaml.
-    #[snafu(display("Chart.yaml: missing; a chart has one at its top"))]
+    #[snafu(display("Chart.yaml: missing from the chart's root directory"))]
     NoMetadata,
     /// Chart.yaml is not text.
     #[snafu(display("Chart.yaml: not UTF-8: {source}"))]
@@ -28,8 +28,7 @@ pub enum Error {
     },
     /// A path would leave the chart's directory.
     #[snafu(display(
-        "{path}: not a path inside of a chart; allowed are relative paths with `/` between parts that are neither \
-         empty nor `.` nor `..`"
+        "{path}: invalid chart file path; use a relative, slash-separated path without empty, `.` or `..` segments"
     ))]
     Path {
         /// The path.
@@ -37,7 +36,7 @@ pub enum Error {
     },
     /// Helm does not read files as large as this one.
     #[snafu(display(
-        "{path}: {bytes} bytes are more than the {MAXIMUM_FILE_BYTES} that Helm reads from a chart; split the file"
+        "{path}: {bytes} bytes exceeds Helm's limit of {MAXIMUM_FILE_BYTES} per file; split the file"
     ))]
     FileTooLarge {
         /// The path.

@@ -25,7 +25,7 @@ use crate::{Artifact, Blob, Connection, Image, Progress};
 pub enum Error {
     /// The text is no place in a registry.
     #[snafu(display(
-        "destination: `{text}`: {problem}; allowed is oci://HOST[:PORT][/PATH], such as \
+        "invalid destination `{text}`: {problem}; expected oci://HOST[:PORT][/PATH], such as \
          `oci://registry.example.org/midships`"
     ))]
     Destination {
@@ -36,7 +36,7 @@ pub enum Error {
     },
     /// The text is no name of a registry.
     #[snafu(display(
-        "registry: `{text}` is no name of a registry; allowed is HOST[:PORT], such as `registry.example.org:5000`"
+        "invalid registry `{text}`; expected HOST[:PORT], such as `registry.example.org:5000`"
     ))]
     RegistryName {
         /// What was given.
@@ -44,15 +44,17 @@ pub enum Error {
     },
     /// The name of the registry would be taken for the first part of a repository.
     #[snafu(display(
-        "registry: nodes would look for `{registry}` below their default registry; allowed is a lower-case name with \
-         a dot or a port, or `localhost`, such as `registry.example.org`"
+        "nodes would resolve `{registry}` as a path on their default registry; use `localhost` or a lowercase hostname with a dot or port in the destination or --pull-registry"
     ))]
     NotForNodes {
         /// Host and port.
         registry: String,
     },
     /// The client for HTTP cannot be made.
-    #[snafu(display("registry {registry}: unable to make a client: {}", causes(source)))]
+    #[snafu(display(
+        "registry {registry}: unable to create the HTTP client: {}",
+        causes(source)
+    ))]
     Client {
         /// Host and port.
         registry: String,
@@ -74,7 +76,7 @@ pub enum Error {
     },
     /// The registry wants to know who pushes, or does not let them.
     #[snafu(display(
-        "{reference}: the registry does not let {who} push: {}; {advice}",
+        "{reference}: push access denied for {who}: {}; {advice}",
         causes(source)
     ))]
     Unauthorized {
@@ -109,8 +111,7 @@ pub enum Error {
     },
     /// The tag names something else already.
     #[snafu(display(
-        "{reference}: the registry has {present} under this tag, and this would be {wanted}; a published version \
-         never changes: raise the version, or force the replacement"
+        "{reference}: the tag already exists with digest {present}, but the new digest is {wanted}; published versions are immutable: bump the version, or pass --force to replace it"
     ))]
     Taken {
         /// The tag.
@@ -122,7 +123,7 @@ pub enum Error {
     },
     /// What is there after the push is something else.
     #[snafu(display(
-        "{reference}: pushed {wanted}, but the registry now says {present}; somebody else pushes the same tag"
+        "{reference}: pushed {wanted}, but the registry now reports {present}; check for a concurrent push to the same tag"
     ))]
     Lost {
         /// The tag.
@@ -157,7 +158,7 @@ impl Destination {
     /// Reads `oci://HOST[:PORT][/PATH]`.
     ///
     /// # Errors
-    /// When the scheme is missing, the host is not a DNS name or an address, or a part of the path is not one that
+    /// When the scheme is missing, the host is not a DNS name or IP address, or a part of the path is not one that
     /// repositories may have.
     pub fn parse(text: &str) -> Result<Self, Error> {
         let rest = text.strip_prefix("oci://").context(DestinationSnafu {
@@ -169,7 +170,7 @@ impl Destination {
             is_registry(registry),
             DestinationSnafu {
                 text,
-                problem: "its host is not a DNS name or an address"
+                problem: "its host is not a DNS name or IP address"
             }
         );
         let path = path.trim_end_matches('/');
@@ -177,8 +178,7 @@ impl Destination {
             path.is_empty() || path.split('/').all(is_path_part),
             DestinationSnafu {
                 text,
-                problem: "each part of its path must be lower-case letters and digits with `-`, `_` or `.` between \
-                          them, without tag and digest"
+                problem: "path segments must be lowercase letters and digits separated by `-`, `_` or `.`, without a tag or digest"
             }
         );
         Ok(Self {
@@ -533,7 +533,7 @@ impl Session<'_> {
             Ok(digest) if digest == self.artifact.manifest().digest() => Ok(Standing::Same),
             Ok(digest) => Ok(Standing::Different { digest }),
             Err(error) if is_absent(&error) => Ok(Standing::Absent),
-            Err(error) => Err(self.failure("ask for the tag", error)),
+            Err(error) => Err(self.failure("look up the tag", error)),
         }
     }
 
@@ -552,7 +552,7 @@ impl Session<'_> {
         match pulled.await {
             Ok((bytes, _)) => Ok(Some(bytes.to_vec())),
             Err(error) if is_absent(&error) => Ok(None),
-            Err(error) => Err(self.failure("ask for the signatures", error)),
+            Err(error) => Err(self.failure("fetch the signatures", error)),
         }
     }
 
@@ -593,7 +593,7 @@ impl Session<'_> {
                 .client
                 .blob_exists(&self.reference, blob.digest())
                 .await
-                .map_err(|error| self.failure("ask for a blob", error))?;
+                .map_err(|error| self.failure("look up a blob", error))?;
             if present {
                 progress.advance(size);
                 continue;

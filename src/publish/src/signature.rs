@@ -28,19 +28,15 @@ pub enum Error {
         problem: String,
     },
     /// The key is encrypted and there is no password.
-    #[snafu(display(
-        "it is encrypted; give its password in the environment variable COSIGN_PASSWORD or with --sign-password-file"
-    ))]
+    #[snafu(display("the key is encrypted; set COSIGN_PASSWORD or pass --sign-password-file"))]
     NoPassword,
     /// The key is encrypted with another password.
-    #[snafu(display(
-        "the password does not open it; check COSIGN_PASSWORD or the file of --sign-password-file"
-    ))]
+    #[snafu(display("wrong password for the key; check COSIGN_PASSWORD or --sign-password-file"))]
     Password,
 }
 
 /// What keys are allowed.
-const WANTED: &str = "allowed are a key of `cosign generate-key-pair` and an ECDSA key on P-256 in PKCS#8, such as of \
+const WANTED: &str = "expected a key from `cosign generate-key-pair`, or an ECDSA P-256 key in PKCS#8 format from \
                       `openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256`";
 
 /// Where cosign keeps the signature of a statement.
@@ -93,20 +89,22 @@ impl SigningKey {
     /// When it is of another kind, encrypted without a password or with another one, or broken.
     pub fn parse(text: &[u8], password: Option<&str>) -> Result<Self, Error> {
         let problem = |problem: &'static str| KeySnafu { problem };
-        let block = pem::parse(text).ok().context(problem("not a key in PEM"))?;
+        let block = pem::parse(text)
+            .ok()
+            .context(problem("not a PEM-encoded key"))?;
         let key = match block.tag() {
             "ENCRYPTED SIGSTORE PRIVATE KEY" | "ENCRYPTED COSIGN PRIVATE KEY" => {
                 open(block.contents(), password.context(NoPasswordSnafu)?)?
             }
             "PRIVATE KEY" => block.into_contents(),
             other => {
-                let problem = format!("a block called {other} in PEM");
+                let problem = format!("unsupported PEM block {other}");
                 return KeySnafu { problem }.fail();
             }
         };
         ecdsa::SigningKey::from_pkcs8_der(&key)
             .ok()
-            .context(problem("not a private key on the curve P-256"))
+            .context(problem("not a P-256 private key"))
             .map(Self)
     }
 
@@ -178,7 +176,7 @@ pub(crate) fn signatures_tag(artifact: &Artifact) -> String {
 /// What stands under the tag of the signatures is something else.
 #[derive(Debug, Snafu)]
 #[snafu(display(
-    "what is there is no manifest of signatures; remove the tag if nobody needs it, and publish again"
+    "the existing tag is not a signature manifest; delete it if it is unused, then publish again"
 ))]
 pub struct PresentError;
 
@@ -200,12 +198,12 @@ fn open(text: &[u8], password: &str) -> Result<Vec<u8>, Error> {
     let problem = |problem: &'static str| KeySnafu { problem };
     let decode = |text: &str| {
         let bytes = STANDARD.decode(text).ok();
-        bytes.context(problem("an encrypted key with broken base64 in it"))
+        bytes.context(problem("the encrypted key contains invalid base64"))
     };
     // The parser's own words are left out: they quote what they did not expect.
     let sealed: Sealed = serde_json::from_slice(text)
         .ok()
-        .context(problem("an encrypted key, but not as cosign writes it"))?;
+        .context(problem("the encrypted key is not in cosign format"))?;
     let Parameters {
         cost,
         block_size,
@@ -213,17 +211,17 @@ fn open(text: &[u8], password: &str) -> Result<Vec<u8>, Error> {
     } = sealed.kdf.params;
     ensure!(
         sealed.kdf.name == "scrypt" && sealed.cipher.name == "nacl/secretbox",
-        problem("an encrypted key, but not with scrypt and nacl/secretbox")
+        problem("the key is not encrypted with scrypt and nacl/secretbox")
     );
     let bounded = cost.is_power_of_two() && (2..=MAXIMUM_COST).contains(&cost);
     ensure!(
         bounded && block_size == 8 && (1..=4).contains(&parallel),
-        problem("an encrypted key whose scrypt parameters are not among those of cosign")
+        problem("the encrypted key has unsupported scrypt parameters")
     );
     // Below 64, as the cost is at most 2^20.
     let log_cost = u8::try_from(cost.trailing_zeros()).unwrap_or(u8::MAX);
     let parameters = scrypt::Params::new(log_cost, block_size, parallel).ok();
-    let parameters = parameters.context(problem("an encrypted key with unusable parameters"))?;
+    let parameters = parameters.context(problem("the encrypted key has invalid parameters"))?;
     let mut key = [0; 32];
     scrypt::scrypt(
         password.as_bytes(),
@@ -232,13 +230,11 @@ fn open(text: &[u8], password: &str) -> Result<Vec<u8>, Error> {
         &mut key,
     )
     .ok()
-    .context(problem("an encrypted key with unusable parameters"))?;
+    .context(problem("the encrypted key has invalid parameters"))?;
     let nonce: [u8; 24] = decode(&sealed.cipher.nonce)?
         .try_into()
         .ok()
-        .context(problem(
-            "an encrypted key whose nonce does not have 24 bytes",
-        ))?;
+        .context(problem("the encrypted key's nonce is not 24 bytes long"))?;
     XSalsa20Poly1305::new(&key.into())
         .decrypt(&nonce.into(), decode(&sealed.ciphertext)?.as_slice())
         .ok()

@@ -9,8 +9,7 @@ use snafu::{OptionExt, ResultExt, Snafu};
 pub enum Error {
     /// The text is not a whole number of seconds.
     #[snafu(display(
-        "SOURCE_DATE_EPOCH: `{text}` is not a whole number of seconds since 1970-01-01T00:00:00Z; \
-         give one from 0 to {MAXIMUM_SECONDS}, such as the output of `git log -1 --format=%ct`"
+        "SOURCE_DATE_EPOCH: `{text}` is not a whole number of seconds since 1970-01-01T00:00:00Z; use a value from 0 to {MAXIMUM_SECONDS}, such as the output of `git log -1 --format=%ct`"
     ))]
     NotANumber {
         /// What was given.

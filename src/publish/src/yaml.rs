@@ -6,6 +6,13 @@ use serde_json::Value;
 /// Why a text is not the expected YAML document.
 pub type Error = serde_yaml::Error;
 
+/// Describes an error without the library's advice for Rust developers.
+pub fn describe(error: &Error) -> String {
+    error
+        .without_snippet()
+        .render_with_formatter(&serde_yaml::UserMessageFormatter)
+}
+
 /// Reads one document.
 ///
 /// # Errors

@@ -109,15 +109,15 @@ fn refuses_broken_files_without_showing_what_is_in_them() {
     .map(|text| find(text).unwrap_err())
     .collect();
     insta::assert_snapshot!(messages.join("\n"), @r#"
-    `config.json`, line 1, column 48: not what `docker login` and `helm registry login` write; log in again, or give --username and --password-stdin
-    `config.json`, line 1, column 58: not what `docker login` and `helm registry login` write; log in again, or give --username and --password-stdin
-    `config.json`: auths["registry.example.org:5000"]: `auth` is not text in base64; log in again, or give --username and --password-stdin
-    `config.json`: auths["registry.example.org:5000"]: `auth` is not USER:PASSWORD in base64; log in again, or give --username and --password-stdin
-    `config.json`: auths["registry.example.org:5000"]: its user name or password cannot be sent to a registry; log in again, or give --username and --password-stdin
-    `config.json`: auths["registry.example.org:5000"]: its user name or password cannot be sent to a registry; log in again, or give --username and --password-stdin
-    `config.json`: the credential helper "../other" is not run; allowed are lower-case letters, digits and `-`, such as `secretservice`
-    `config.json`: the credential helper "a b" is not run; allowed are lower-case letters, digits and `-`, such as `secretservice`
-    unable to run `docker-credential-that-nobody-has`, which `config.json` names: No such file or directory (os error 2); install it, or give --username and --password-stdin
+    `config.json`, line 1, column 48: not a valid Docker or Helm registry configuration; log in again, or pass --username and --password-stdin
+    `config.json`, line 1, column 58: not a valid Docker or Helm registry configuration; log in again, or pass --username and --password-stdin
+    `config.json`: auths["registry.example.org:5000"]: `auth` is not base64-encoded text; log in again, or pass --username and --password-stdin
+    `config.json`: auths["registry.example.org:5000"]: `auth` is not USER:PASSWORD in base64; log in again, or pass --username and --password-stdin
+    `config.json`: auths["registry.example.org:5000"]: invalid username or password format; log in again, or pass --username and --password-stdin
+    `config.json`: auths["registry.example.org:5000"]: invalid username or password format; log in again, or pass --username and --password-stdin
+    `config.json`: invalid credential helper name "../other"; expected lowercase letters, digits and `-`, such as `secretservice`
+    `config.json`: invalid credential helper name "a b"; expected lowercase letters, digits and `-`, such as `secretservice`
+    unable to run `docker-credential-that-nobody-has`, configured in `config.json`: No such file or directory (os error 2); install it, or pass --username and --password-stdin
     "#);
 }
 
@@ -133,13 +133,13 @@ fn names_and_passwords_are_what_http_can_carry() {
     .iter()
     .map(|(user, password)| Credentials::basic(user, password).unwrap_err().to_string())
     .collect();
-    insta::assert_snapshot!(messages.join("\n"), @r#"
-    user name: `` cannot be sent to a registry; allowed is text without `:` and control characters, such as `robot$team+ci`
-    user name: `a:b` cannot be sent to a registry; allowed is text without `:` and control characters, such as `robot$team+ci`
-    user name: `a\u{7}` cannot be sent to a registry; allowed is text without `:` and control characters, such as `robot$team+ci`
-    password: it is empty; allowed is one line of text without control characters
-    password: it has more than one line or a control character; allowed is one line of text without control characters
-    "#);
+    insta::assert_snapshot!(messages.join("\n"), @r"
+    invalid username ``: expected a name without `:` or control characters, such as `robot$team+ci`
+    invalid username `a:b`: expected a name without `:` or control characters, such as `robot$team+ci`
+    invalid username `a\u{7}`: expected a name without `:` or control characters, such as `robot$team+ci`
+    invalid password: it is empty; expected one line without control characters
+    invalid password: it has more than one line or a control character; expected one line without control characters
+    ");
     assert_eq!(robot("a b\r\n"), robot("a b"));
     assert_eq!(format!("{:?}", robot("hidden")), "the user `robot$team+ci`");
 }

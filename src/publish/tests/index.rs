@@ -131,11 +131,11 @@ fn older_versions_stay_and_no_version_changes_unless_forced() {
     let refusal = build(&changed, std::slice::from_ref(&first), Existing::Keep, "0").unwrap_err();
     let text = refusal.to_string();
     assert!(
-        text.starts_with("example 1.1.0: listed with the digest "),
+        text.starts_with("example 1.1.0: already indexed with digest "),
         "{text}"
     );
     assert!(
-        text.contains("; example 1.0.0: listed with the digest "),
+        text.contains("; example 1.0.0: already indexed with digest "),
         "{text}"
     );
     assert!(!text.contains("1.2.0"), "{text}");
@@ -189,16 +189,16 @@ fn refuses_what_is_no_archive_no_index_and_no_address() {
     ] {
         messages.push(BaseAddress::parse(address).unwrap_err().to_string());
     }
-    insta::assert_snapshot!(messages.join("\n"), @r#"
-    `copy.tgz` and `example-1.0.0.tgz` both are example 1.0.0; a repository has each version once: remove one of them
-    `text.tgz`: unable to read it as a chart's archive, a gzip of a tar: unexpected end of file
-    apiVersion: `v2` is not known; the allowed value is `v1`
-    entries.a: an entry has no `version` that is text; `helm repo index` writes a good one
-    entries.a: the version 1.0.0 is there twice; `helm repo index` writes a good one
-    base: `charts.example.org`: it is not a web address; allowed is http://HOST[:PORT][/PATH] or https://…, such as `https://charts.example.org/stable`
-    base: `oci://charts.example.org/a`: its scheme is neither http nor https; allowed is http://HOST[:PORT][/PATH] or https://…, such as `https://charts.example.org/stable`
-    base: `file:///srv/charts`: its scheme is neither http nor https; allowed is http://HOST[:PORT][/PATH] or https://…, such as `https://charts.example.org/stable`
-    base: `(an address with a user)`: everybody reads the index, so no user and no password may be in it; allowed is http://HOST[:PORT][/PATH] or https://…, such as `https://charts.example.org/stable`
-    base: `https://charts.example.org/?a=b`: it has a query or a fragment, after which no file's name can stand; allowed is http://HOST[:PORT][/PATH] or https://…, such as `https://charts.example.org/stable`
-    "#);
+    insta::assert_snapshot!(messages.join("\n"), @r"
+    `copy.tgz` and `example-1.0.0.tgz` both contain example 1.0.0; remove one of them
+    `text.tgz`: not a valid chart archive (gzipped tar): unexpected end of file
+    apiVersion: `v2` is not supported; expected `v1`
+    entries.a: an entry has no `version` string; regenerate the index with `helm repo index`
+    entries.a: duplicate version 1.0.0; regenerate the index with `helm repo index`
+    invalid --url `charts.example.org`: it is not a valid URL; expected http://HOST[:PORT][/PATH] or https://…, such as `https://charts.example.org/stable`
+    invalid --url `oci://charts.example.org/a`: its scheme is neither http nor https; expected http://HOST[:PORT][/PATH] or https://…, such as `https://charts.example.org/stable`
+    invalid --url `file:///srv/charts`: its scheme is neither http nor https; expected http://HOST[:PORT][/PATH] or https://…, such as `https://charts.example.org/stable`
+    invalid --url `(redacted)`: the index is public, so the URL must not contain credentials; expected http://HOST[:PORT][/PATH] or https://…, such as `https://charts.example.org/stable`
+    invalid --url `https://charts.example.org/?a=b`: it has a query string or fragment; expected http://HOST[:PORT][/PATH] or https://…, such as `https://charts.example.org/stable`
+    ");
 }

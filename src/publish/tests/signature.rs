@@ -98,6 +98,7 @@ fn verifies(directory: &Path, name: &str, (statement, signature): &(Vec<u8>, Vec
 }
 
 #[tokio::test(flavor = "current_thread")]
+#[ignore = "needs docker-registry and openssl"]
 async fn signs_once_and_keeps_the_signatures_of_others() {
     let directory = TempDir::new().unwrap();
     let path = directory.path();
@@ -161,6 +162,7 @@ async fn signs_once_and_keeps_the_signatures_of_others() {
 }
 
 #[test]
+#[ignore = "needs openssl"]
 fn keys_that_do_not_sign_are_refused_without_showing_them() {
     let directory = TempDir::new().unwrap();
     let path = directory.path();
@@ -192,13 +194,13 @@ fn keys_that_do_not_sign_are_refused_without_showing_them() {
             Err(error) => messages.push(error.to_string()),
         }
     }
-    insta::assert_snapshot!(messages.join("\n"), @r#"
-    it is encrypted; give its password in the environment variable COSIGN_PASSWORD or with --sign-password-file
-    the password does not open it; check COSIGN_PASSWORD or the file of --sign-password-file
-    an encrypted key, but not as cosign writes it; allowed are a key of `cosign generate-key-pair` and an ECDSA key on P-256 in PKCS#8, such as of `openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256`
-    not a private key on the curve P-256; allowed are a key of `cosign generate-key-pair` and an ECDSA key on P-256 in PKCS#8, such as of `openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256`
-    a block called EC PRIVATE KEY in PEM; allowed are a key of `cosign generate-key-pair` and an ECDSA key on P-256 in PKCS#8, such as of `openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256`
-    a block called PUBLIC KEY in PEM; allowed are a key of `cosign generate-key-pair` and an ECDSA key on P-256 in PKCS#8, such as of `openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256`
-    not a key in PEM; allowed are a key of `cosign generate-key-pair` and an ECDSA key on P-256 in PKCS#8, such as of `openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256`
-    "#);
+    insta::assert_snapshot!(messages.join("\n"), @r"
+    the key is encrypted; set COSIGN_PASSWORD or pass --sign-password-file
+    wrong password for the key; check COSIGN_PASSWORD or --sign-password-file
+    the encrypted key is not in cosign format; expected a key from `cosign generate-key-pair`, or an ECDSA P-256 key in PKCS#8 format from `openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256`
+    not a P-256 private key; expected a key from `cosign generate-key-pair`, or an ECDSA P-256 key in PKCS#8 format from `openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256`
+    unsupported PEM block EC PRIVATE KEY; expected a key from `cosign generate-key-pair`, or an ECDSA P-256 key in PKCS#8 format from `openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256`
+    unsupported PEM block PUBLIC KEY; expected a key from `cosign generate-key-pair`, or an ECDSA P-256 key in PKCS#8 format from `openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256`
+    not a PEM-encoded key; expected a key from `cosign generate-key-pair`, or an ECDSA P-256 key in PKCS#8 format from `openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256`
+    ");
 }
