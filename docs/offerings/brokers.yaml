@@ -1,9 +1,9 @@
-# Brokers that join name servers which are there already.
+# Brokers that register with existing name servers.
 chart: rocketmq
 name: team-brokers
 version: 0.3.0
-title: Brokers of a team
-description: RocketMQ brokers that register with name servers of the platform.
+title: Team brokers
+description: RocketMQ brokers that register with the platform's shared name servers.
 presets:
   brokers:
     groups: 1
@@ -15,7 +15,7 @@ locked:
     flush: Asynchronous
 exposed:
   - path: brokers.clusterName
-    title: Name of the cluster
+    title: Cluster name
     titleZh: 集群名称
     required: true
     maxLength: 20
@@ -31,7 +31,7 @@ exposed:
     level: advanced
   - path: nameServers.release.count
     level: advanced
-    title: Name servers of the platform
+    title: Platform name server count
     titleZh: 平台名称服务器数量
 hidden:
   - brokers.storage.accessMode

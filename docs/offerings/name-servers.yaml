@@ -1,9 +1,9 @@
-# Name servers alone, for clusters whose brokers are elsewhere.
+# Name servers only. Brokers are installed as separate releases.
 chart: rocketmq
 name: shared-name-servers
 version: 1.2.0
 title: Shared name servers
-description: RocketMQ name servers without brokers, for several clusters of brokers.
+description: RocketMQ name servers shared by several broker clusters.
 icon: name-servers.svg
 locked:
   nameServers: {source: Own}

@@ -1,4 +1,4 @@
-# RocketMQ for application teams: one choice of size, and what belongs to a team. All else is fixed.
+# RocketMQ for application teams: a size selector and a few team settings. All other fields are locked.
 chart: rocketmq
 name: order-queue
 version: 1.0.0
@@ -19,12 +19,12 @@ hidden:
 exposed:
   - path: brokers.storage.className
     choices: ["", fast, standard]
-    title: Disks
+    title: Storage class
     titleZh: 磁盘类型
-    help: The storage class of the disks. Empty is the cluster's default one.
+    help: StorageClass for the broker PVCs. Leave empty to use the cluster default.
     helpZh: 磁盘的存储类，空表示集群默认。
   - path: commonLabels
-    title: Labels of the team
+    title: Team labels
     titleZh: 团队标签
   - path: networkPolicy.clients
     level: advanced

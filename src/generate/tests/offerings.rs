@@ -247,7 +247,7 @@ exposed:
     let chart = offering.chart().unwrap();
     assert_eq!(offering.lint(&chart).unwrap(), Vec::<String>::new());
     let found = offering.validate("nfs: {server: other}\n", None).unwrap();
-    assert_eq!(found[0].found, "a field that team-files sets itself");
+    assert_eq!(found[0].found, "a field locked by the offering team-files");
     let page = String::from_utf8(chart.files["README.md"].clone()).unwrap();
     assert!(
         page.contains("`nfs-storage`") && !page.contains("helm test"),
@@ -278,10 +278,10 @@ fn a_picture_is_what_its_name_says_and_not_too_large() {
         with(png),
         "icon: \"data:image/png;base64,iVBORw0KGgpyZXN0\""
     );
-    assert!(with(b"<svg/>").contains("which is not what its name says"));
+    assert!(with(b"<svg/>").contains("whose content does not match its file extension"));
     let large = [&png[..], &vec![0; 64 * 1024]].concat();
     assert!(
-        with(&large).contains("a picture of 65548 bytes"),
+        with(&large).contains("an icon of 65548 bytes"),
         "{}",
         with(&large)
     );

@@ -12,26 +12,26 @@ use super::states::groups;
 /// Part of a chart's values, as in its `values.yaml`.
 pub(super) type Excerpt = Map<String, Value>;
 
-/// What becomes of the fields that an offering does not mention.
+/// How to treat fields that the offering does not list.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub(super) enum Others {
-    /// No form shows them, but values may set them.
+    /// Hide them in forms, but allow them in values files.
     #[default]
     Hidden,
-    /// They have the values of the base chart, or those under `presets`, and nothing can set them.
+    /// Lock them to the base chart's defaults, or to `presets`.
     Locked,
 }
 
-/// Who needs a field.
+/// The form level at which a field is shown.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Level {
-    /// Everybody.
+    /// Common settings.
     #[default]
     Basic,
-    /// Those who know what they want.
+    /// Less common settings.
     Advanced,
-    /// Those who know the product.
+    /// Settings that require detailed product knowledge.
     Expert,
 }
 
@@ -52,7 +52,7 @@ pub(super) struct Exposed {
     /// The path of the field, such as `brokers.replicasPerGroup`, or of a group of fields, such as `brokers.resources`.
     #[schemars(length(min = 1, max = 200))]
     pub path: String,
-    /// Another title. Of a group: of the group.
+    /// Overrides the title of the field or group.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 60))]
     pub title: Option<String>,
@@ -60,55 +60,55 @@ pub(super) struct Exposed {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 60))]
     pub title_zh: Option<String>,
-    /// Another help.
+    /// Overrides the help text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 1000))]
     pub help: Option<String>,
-    /// The help in Chinese.
+    /// The help text in Chinese.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 1000))]
     pub help_zh: Option<String>,
-    /// Who needs it.
+    /// The form level at which the field is shown.
     #[serde(default)]
     pub level: Level,
-    /// Whether it must not be empty.
+    /// Require a non-empty value.
     #[serde(default)]
     pub required: bool,
-    /// The least number, at least that of the base chart.
+    /// Minimum value. Cannot be lower than the base chart's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub minimum: Option<i64>,
-    /// The greatest number, at most that of the base chart.
+    /// Maximum value. Cannot be higher than the base chart's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub maximum: Option<i64>,
-    /// The only texts: some of the choices of the base chart, or texts of the form that it allows.
+    /// Allowed values. Each must be valid in the base chart.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 50), inner(length(max = 500)), extend("uniqueItems" = true))]
     pub choices: Vec<String>,
-    /// The most characters of a text, at most those of the base chart.
+    /// Maximum string length. Cannot be higher than the base chart's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub max_length: Option<u64>,
-    /// The most entries of a list, at most those of the base chart.
+    /// Maximum number of list items. Cannot be higher than the base chart's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub max_items: Option<u64>,
 }
 
-/// A size, and what it sets.
+/// A named size and the values it sets.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Size {
-    /// Its name, as values give it.
+    /// The name that selects this size in values files.
     #[schemars(regex(pattern = r"^[a-z][a-z0-9-]*$"), length(max = 30))]
     pub name: String,
-    /// What it means.
+    /// Help text.
     #[schemars(length(min = 1, max = 300))]
     pub help: String,
-    /// What it means, in Chinese.
+    /// Help text in Chinese.
     #[serde(default)]
     #[schemars(length(max = 300))]
     pub help_zh: String,
-    /// What it sets, as in `values.yaml`. Every size sets the same fields, and nothing else can set them.
+    /// Values in `values.yaml` format. All sizes must set the same fields, and users cannot override them.
     pub values: Excerpt,
 }
 
@@ -120,25 +120,25 @@ pub(super) struct Sizes {
     #[serde(default = "size")]
     #[schemars(regex(pattern = r"^[a-z][A-Za-z0-9]*$"), length(max = 30))]
     pub field: String,
-    /// Its title.
+    /// Form title.
     #[serde(default = "size_title")]
     #[schemars(length(min = 1, max = 60))]
     pub title: String,
-    /// Its title in Chinese.
+    /// Form title in Chinese.
     #[serde(default = "size_title_zh")]
     #[schemars(length(min = 1, max = 60))]
     pub title_zh: String,
-    /// What it means.
+    /// Help text.
     #[serde(default = "size_help")]
     #[schemars(length(min = 1, max = 1000))]
     pub help: String,
-    /// What it means, in Chinese.
+    /// Help text in Chinese.
     #[serde(default = "size_help_zh")]
     #[schemars(length(min = 1, max = 1000))]
     pub help_zh: String,
-    /// The size that is taken where none is given.
+    /// The name of the default size.
     pub default: String,
-    /// The sizes.
+    /// The available sizes.
     #[schemars(length(min = 1, max = 20))]
     pub choices: Vec<Size>,
 }
@@ -156,14 +156,14 @@ fn size_title_zh() -> String {
 }
 
 fn size_help() -> String {
-    "How large the cluster is.".to_owned()
+    "Cluster size.".to_owned()
 }
 
 fn size_help_zh() -> String {
     "集群的规格。".to_owned()
 }
 
-/// An offering: a chart that a platform team narrows from a chart of this project.
+/// An offering: a standalone chart that exposes a subset of a midships chart's fields.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(title = "Offering")]
@@ -181,30 +181,30 @@ pub(super) struct File {
         length(max = 60)
     )]
     pub version: String,
-    /// What people read as its name.
+    /// Display name.
     #[schemars(length(min = 1, max = 60))]
     pub title: String,
-    /// What it offers, in a sentence.
+    /// One-sentence chart description.
     #[schemars(length(min = 1, max = 300))]
     pub description: String,
-    /// Its picture: a file in SVG or PNG beside this one. Without it, that of the base chart.
+    /// An SVG or PNG file in the same directory as this file. Defaults to the base chart's icon.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(
         regex(pattern = r"^[A-Za-z0-9_-][A-Za-z0-9._-]*\.(svg|png)$"),
         length(max = 100)
     )]
     pub icon: Option<String>,
-    /// Words by which it is found.
+    /// Search keywords for Chart.yaml.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 20), inner(length(min = 1, max = 40)))]
     pub keywords: Vec<String>,
-    /// Defaults other than those of the base chart, as in `values.yaml`.
+    /// Overrides of the base chart's defaults, in `values.yaml` format.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     pub presets: Excerpt,
-    /// Values that nothing can change, as in `values.yaml`.
+    /// Values that users cannot change, in `values.yaml` format.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     pub locked: Excerpt,
-    /// Paths of fields and groups that no form shows, but that values may set.
+    /// Paths of fields and groups that are hidden in forms but allowed in values files.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 200), inner(length(min = 1, max = 200)))]
     pub hidden: Vec<String>,
@@ -212,10 +212,10 @@ pub(super) struct File {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 200))]
     pub exposed: Vec<Exposed>,
-    /// A field whose choices set several others.
+    /// A size selector that sets several fields at once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sizes: Option<Sizes>,
-    /// What becomes of the fields that are not mentioned.
+    /// How to treat fields that this file does not list.
     #[serde(default)]
     pub others: Others,
 }

@@ -99,7 +99,9 @@ pub fn offering_schema() -> Result<Value, DescriptionError> {
 /// elsewhere, which is refused with the rest.
 #[must_use]
 pub fn icon_of(text: &str) -> Option<String> {
-    let given = yaml::compose(text).root.value();
+    let given = yaml::compose(text.trim_start_matches('\u{feff}'))
+        .root
+        .value();
     let file: File = serde_json::from_value(given).ok()?;
     file.icon.filter(|name| {
         let parts: Vec<Component> = Path::new(name).components().collect();
@@ -117,7 +119,7 @@ impl Offering {
         icon: Option<&Icon>,
         images: &[OwnImage],
     ) -> Result<Reading, OfferingError> {
-        let composed = yaml::compose(text);
+        let composed = yaml::compose(text.trim_start_matches('\u{feff}'));
         if composed.is_broken {
             return Ok(Reading::Refused(validate::sorted(composed.findings)));
         }
@@ -125,8 +127,11 @@ impl Offering {
         let mut findings = composed.findings;
         let given = root.value();
         if !given.is_object() {
-            let found =
-                validate::document_finding(&root, &given, "write it as in the guide to offerings");
+            let found = validate::document_finding(
+                &root,
+                &given,
+                "start with the keys chart, name, version, title and description",
+            );
             return Ok(Reading::Refused(vec![found]));
         }
         let schema = file::plain_schema();
@@ -143,7 +148,7 @@ impl Offering {
                 "wrong-choice",
                 json!(file.chart).to_string(),
                 registry::names(),
-                "name a chart of this project".to_owned(),
+                "set chart to one of the built-in charts".to_owned(),
             ));
             return Ok(Reading::Refused(placed(findings, &root)));
         };
@@ -168,7 +173,7 @@ impl Offering {
                 &["name"],
                 "wrong-choice",
                 json!(file.name).to_string(),
-                "a name that is not that of the base chart".to_owned(),
+                "any name except the base chart's".to_owned(),
                 "choose another name".to_owned(),
             ));
         }
@@ -261,7 +266,7 @@ impl Offering {
                 finding.rule == "unknown-field" && self.base.schema_at(&finding.path).is_some();
             if is_set {
                 Finding {
-                    found: format!("a field that {} sets itself", self.file.name),
+                    found: format!("a field locked by the offering {}", self.file.name),
                     hint: "remove the field".to_owned(),
                     ..finding
                 }
@@ -428,7 +433,7 @@ fn placed(findings: Vec<Finding>, root: &yaml::Node) -> Vec<Finding> {
 fn picture(file: &File, icon: Option<&Icon>, findings: &mut Vec<Finding>) -> Option<String> {
     let name = file.icon.as_ref()?;
     let mut refuse = |found: String, hint: &str| {
-        let allowed = format!("a picture of at most {MOST_OF_ICON} bytes beside the file");
+        let allowed = format!("an SVG or PNG file of at most {MOST_OF_ICON} bytes");
         let hint = hint.to_owned();
         findings.push(finding(&["icon"], "wrong-choice", found, allowed, hint));
         None
@@ -436,11 +441,11 @@ fn picture(file: &File, icon: Option<&Icon>, findings: &mut Vec<Finding>) -> Opt
     match icon.filter(|icon| icon.name == *name) {
         None => refuse(
             format!("{}, which cannot be read", json!(name)),
-            "put the picture beside the file",
+            "put the icon in the same directory as the offering file",
         ),
         Some(icon) if icon.bytes.len() > MOST_OF_ICON => refuse(
-            format!("a picture of {} bytes", icon.bytes.len()),
-            "make it smaller",
+            format!("an icon of {} bytes", icon.bytes.len()),
+            "use a smaller icon",
         ),
         Some(icon) => {
             let is_png = name.ends_with("png");
@@ -452,8 +457,11 @@ fn picture(file: &File, icon: Option<&Icon>, findings: &mut Vec<Finding>) -> Opt
             };
             if !begins_well {
                 return refuse(
-                    format!("{}, which is not what its name says", json!(name)),
-                    "use a picture in SVG or PNG",
+                    format!(
+                        "{}, whose content does not match its file extension",
+                        json!(name)
+                    ),
+                    "convert the icon, or correct its extension",
                 );
             }
             let encoded = BASE64_STANDARD.encode(&icon.bytes);

@@ -278,10 +278,10 @@ impl<'a> States<'a> {
                 findings.add(
                     &["exposed", &index, "path"],
                     "offering-twice",
-                    format!("{}, of which nothing is left to show", entry.path),
+                    format!("{}, which has no fields left to expose", entry.path),
                     "fields that are not locked, hidden, set by the sizes or exposed elsewhere"
                         .to_owned(),
-                    "remove it".to_owned(),
+                    format!("remove {} from exposed", entry.path),
                 );
             }
             let is_group = base
@@ -292,9 +292,9 @@ impl<'a> States<'a> {
                     findings.add(
                         &["exposed", &index, bound],
                         "offering-bound",
-                        format!("a bound of the group {}", entry.path),
-                        "bounds of single fields".to_owned(),
-                        "expose the field itself with this bound".to_owned(),
+                        format!("a constraint on the group {}", entry.path),
+                        "constraints on individual fields".to_owned(),
+                        "expose a field of the group and move the constraint there".to_owned(),
                     );
                 }
             }
@@ -318,18 +318,17 @@ impl<'a> States<'a> {
         });
         if is_of_form {
             let when = if condition.is_always() {
-                "always".to_owned()
+                "in every configuration".to_owned()
             } else {
-                format!("while {condition}")
+                format!("when {condition}")
             };
             findings.add(
                 &[],
                 "offering-condition",
-                format!("nothing for {}, which is needed {when}", field.path),
-                "fields that have a value, or are exposed, whenever a form can make them matter"
-                    .to_owned(),
+                format!("no value for {}, which is required {when}", field.path),
+                "required fields that are exposed or have a value".to_owned(),
                 format!(
-                    "expose {}, give it a value, or take that choice away",
+                    "expose {}, set it in presets or locked, or remove the choice that requires it",
                     field.path
                 ),
             );
@@ -344,10 +343,10 @@ impl<'a> States<'a> {
                     &steps,
                     "offering-condition",
                     format!(
-                        "{}, which matters only while {}",
+                        "{}, which applies only when {}",
                         field.path, field.visible
                     ),
-                    format!("fields that depend on what is exposed, locked or set by the sizes; {} is hidden", term.path),
+                    format!("fields whose dependencies are exposed, locked or set by the sizes; {} is hidden", term.path),
                     format!("expose {} too, or lock it", term.path),
                 );
                 return;
@@ -357,9 +356,12 @@ impl<'a> States<'a> {
             findings.add(
                 &steps,
                 "offering-condition",
-                format!("{}, which matters only while {}", field.path, field.visible),
-                "fields that can matter with what is locked and what the sizes set".to_owned(),
-                "do not expose it, or do not lock what it depends on".to_owned(),
+                format!("{}, which applies only when {}", field.path, field.visible),
+                "fields that apply with the locked values and at least one size".to_owned(),
+                format!(
+                    "remove {} from exposed, or allow {}",
+                    field.path, field.visible
+                ),
             );
         }
     }
@@ -386,13 +388,13 @@ impl<'a> States<'a> {
                 let what = match field.schema["type"].as_str() {
                     _ if is_choice => "choice",
                     Some(kind) => kind,
-                    None => "text or number",
+                    None => "string or number",
                 };
                 add(
                     key,
                     format!("{key} for {}", field.path),
-                    format!("bounds that a field of its kind, {what}, can have"),
-                    "remove it",
+                    format!("constraints that apply to the field's type ({what})"),
+                    &format!("remove {key}"),
                 );
                 return;
             }
@@ -411,7 +413,7 @@ impl<'a> States<'a> {
                 entry.max_items.and_then(|length| length.try_into().ok()),
             ),
         ];
-        let loosened = "an offering tightens bounds and never loosens them";
+        let loosened = "an offering can only tighten the base chart's constraints";
         if let Some((number, Some(bound))) = least
             && number < bound
         {
@@ -441,14 +443,14 @@ impl<'a> States<'a> {
                 "maximum",
                 most.to_string(),
                 format!("at least the minimum, {least}"),
-                "exchange them",
+                "swap minimum and maximum",
             );
         }
         if entry.required && entry.choices.iter().any(String::is_empty) {
             add(
                 "choices",
-                "an empty choice of a field that is required".to_owned(),
-                "choices that are not empty".to_owned(),
+                "an empty choice for a required field".to_owned(),
+                "non-empty choices".to_owned(),
                 "remove the empty choice, or `required`",
             );
         }
@@ -486,8 +488,11 @@ impl<'a> States<'a> {
             findings.add(
                 &["exposed", index],
                 "offering-default",
-                format!("bounds without the default of {}, {default}", field.path),
-                "a default within the bounds".to_owned(),
+                format!(
+                    "constraints that exclude the default of {} ({default})",
+                    field.path
+                ),
+                "a default that satisfies the constraints".to_owned(),
                 format!("add {} to presets", field.path),
             );
         }
@@ -555,9 +560,9 @@ fn empty_groups(file: &File, base: &Description, findings: &mut Findings) {
             findings.add(
                 &place,
                 "offering-nothing",
-                format!("the group {group} without fields"),
+                format!("the empty group {group}"),
                 "fields with values".to_owned(),
-                "name the fields of the group, or remove it".to_owned(),
+                "set at least one field in the group, or remove the group".to_owned(),
             );
         }
     }
@@ -595,21 +600,21 @@ fn known_paths(file: &File, base: &Description, findings: &mut Findings) {
         if !known.contains(&path) {
             let hint = match nearest(path, &known) {
                 Some(near) => format!("did you mean `{near}`?"),
-                None => format!("the README of the chart {} lists its fields", file.chart),
+                None => format!("see the {} chart's README for its fields", file.chart),
             };
             findings.add(
                 &steps,
                 "unknown-field",
                 json!(path).to_string(),
-                format!("paths of fields and groups of the chart {}", file.chart),
+                format!("a field or group path of the {} chart", file.chart),
                 hint,
             );
         } else if seen.contains(&path) {
             findings.add(
                 &steps,
                 "offering-twice",
-                format!("{path} once more"),
-                "each path once among exposed and hidden".to_owned(),
+                format!("duplicate path {path}"),
+                "each path only once across exposed and hidden".to_owned(),
                 "remove one of them".to_owned(),
             );
         }
@@ -660,8 +665,8 @@ fn twice(
         findings.add(
             &steps,
             "offering-twice",
-            format!("{path}, which is {by} too"),
-            "each field in one way: locked, set by the sizes, exposed or hidden".to_owned(),
+            format!("{path}, which is also {by}"),
+            "a field set in locked or sizes must not be listed anywhere else".to_owned(),
             "remove one of them".to_owned(),
         );
     }
@@ -694,7 +699,7 @@ fn sized(file: &File, base: &Description, findings: &mut Findings) -> BTreeMap<S
             "offering-sizes",
             json!(sizes.default).to_string(),
             names.join(", "),
-            "name one of the sizes".to_owned(),
+            "use a name from sizes.choices".to_owned(),
         );
     }
     let first: Vec<String> = settings(&sizes.choices[0].values, base)
@@ -708,8 +713,8 @@ fn sized(file: &File, base: &Description, findings: &mut Findings) -> BTreeMap<S
             findings.add(
                 &["sizes", "choices", &place, "name"],
                 "offering-sizes",
-                format!("{} once more", size.name),
-                "each name once".to_owned(),
+                format!("duplicate size {}", size.name),
+                "unique size names".to_owned(),
                 "rename one of the sizes".to_owned(),
             );
         }
@@ -719,7 +724,7 @@ fn sized(file: &File, base: &Description, findings: &mut Findings) -> BTreeMap<S
         let beyond = paths.iter().find(|path| !first.contains(path));
         let found = match (lacking, beyond) {
             (Some(path), _) => Some(format!("a size that does not set {path}")),
-            (None, Some(path)) => Some(format!("a size that alone sets {path}")),
+            (None, Some(path)) => Some(format!("a size that sets {path}, unlike the first size")),
             (None, None) => None,
         };
         if let Some(found) = found {
@@ -741,7 +746,7 @@ fn sized(file: &File, base: &Description, findings: &mut Findings) -> BTreeMap<S
                 &["sizes", "choices", &index.to_string(), "name"],
                 "offering-sizes",
                 json!(size.name).to_string(),
-                "names that YAML takes for text".to_owned(),
+                "names that YAML does not read as a boolean or null".to_owned(),
                 "choose another name".to_owned(),
             );
         }
@@ -750,9 +755,9 @@ fn sized(file: &File, base: &Description, findings: &mut Findings) -> BTreeMap<S
         findings.add(
             &["sizes", "choices", "0", "values"],
             "offering-sizes",
-            "a size that sets nothing".to_owned(),
-            "sizes that set fields".to_owned(),
-            "name the fields that make the size".to_owned(),
+            "a size with no values".to_owned(),
+            "at least one value per size".to_owned(),
+            "add the fields that differ between sizes".to_owned(),
         );
     }
     values_of
