@@ -1,4 +1,5 @@
-# The Helm 4 plugin: `helm plugin install hooks/post-render` from a checkout, then `helm install --post-renderer midships …`.
+# Helm 4 plugin. Install it with `helm plugin install DIRECTORY` (helm-plugin/ in a release archive, hooks/post-render in a
+# checkout), then pass `--post-renderer midships` to Helm.
 apiVersion: v1
 type: postrenderer/v1
 name: midships
