@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use midships_publish::Timestamp;
 
-/// Makes Helm charts of middleware from a typed model, checks values, and packs and publishes the charts.
+/// Generate, validate, package and publish Helm charts for middleware.
 #[derive(Debug, Parser)]
-#[command(version, max_term_width = 100)]
+#[command(name = "midships", version, max_term_width = 100)]
 pub struct Arguments {
     /// What to do.
     #[command(subcommand)]
@@ -17,52 +17,68 @@ pub struct Arguments {
 /// What to do.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Write the charts and schemas of a checkout
+    /// Generate the Helm charts and form schemas
     Generate(Generate),
-    /// Check values for a chart as Helm and the chart would, without either
+    /// Validate values files against a chart, without Helm or a cluster
     Check(Check),
-    /// Tell what it takes to go from the values of a release to other ones
+    /// Preview the effects of a values change on a release
     Change(Change),
-    /// Make a stand-alone chart with a short form: an offering that its file narrows from one of the charts
+    /// Generate a standalone chart with a reduced form from an offering file
     Offering(Offering),
-    /// Pack the charts as Helm archives: the same input gives the same bytes
+    /// Package the charts as reproducible Helm archives
     Package(Package),
-    /// Push the charts to an OCI registry
+    /// Push the charts, and optionally their images, to an OCI registry
     Publish(Publish),
-    /// Pack the hook program, or that of the console, as an image in one file, for nodes without a registry
+    /// Build the hook or console image as a tar archive, for clusters without a registry
     Image(Image),
-    /// Write the index of a chart repository on a plain web server
+    /// Create or update index.yaml for an HTTP chart repository
     Index(Index),
-    /// Rewrite the manifests of any chart by a policy: a post-renderer of Helm, from standard input to standard output
+    /// Apply a policy to manifests from standard input (Helm post-renderer)
     PostRender(PostRender),
+    /// Print a shell completion script
+    Completions(Completions),
+}
+
+/// Options of `midships completions`.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: source <(midships completions bash)")]
+pub struct Completions {
+    /// Shell to generate the script for
+    pub shell: clap_complete::Shell,
 }
 
 /// Options of `midships generate`.
 #[derive(Debug, Args)]
 pub struct Generate {
-    /// Change nothing; fail and name the files when they are not what would be written
+    /// Write nothing; list out-of-date files and exit with code 1 if there are any
     #[arg(long)]
     pub check: bool,
-    /// Only this chart and its schemas
+    /// Generate only this chart and its schemas
     #[arg(long, value_name = "NAME")]
     pub chart: Option<String>,
-    /// The checkout [default: the directory above with the workspace's Cargo.toml]
-    #[arg(long, value_name = "DIRECTORY")]
-    pub root: Option<PathBuf>,
+    /// Output directory for charts/ and schemas/ [default: the enclosing Cargo workspace, or else the current directory]
+    #[arg(long, visible_alias = "root", value_name = "DIRECTORY")]
+    pub out: Option<PathBuf>,
+    /// Overwrite conflicting files that midships did not generate
+    #[arg(long, conflicts_with = "check")]
+    pub force: bool,
 }
 
 /// Options of `midships offering`.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Exit codes: 0 the offering is made, 1 its file is refused or, with --check, something differs, 2 it could not be read or written"
+    after_help = "Exit codes: 0 success, 1 invalid offering file or drift found by --check, 2 a file could not be read or written"
 )]
 pub struct Offering {
-    /// The file of the offering; its picture stands beside it
+    /// Offering file; its icon must be in the same directory
     pub file: PathBuf,
-    /// Directory for charts/NAME and schemas/NAME.*; what else stands under these names there is removed
+    /// Output directory for charts/NAME and schemas/NAME.*
     #[arg(long, value_name = "DIRECTORY", default_value = "offerings")]
     pub out: PathBuf,
-    /// Write nothing; fail and name the files when they are not what would be written
+    /// Overwrite conflicting files that midships did not generate
+    #[arg(long, conflicts_with = "check")]
+    pub force: bool,
+    /// Write nothing; list out-of-date files and exit with code 1 if there are any
     #[arg(long)]
     pub check: bool,
 }
@@ -71,10 +87,10 @@ pub struct Offering {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub struct Target {
-    /// The chart that the values are for
+    /// Built-in chart to validate against
     #[arg(long, value_name = "NAME")]
     pub chart: Option<String>,
-    /// The file of the offering that the values are for
+    /// Offering file to validate against
     #[arg(long, value_name = "FILE")]
     pub offering: Option<PathBuf>,
 }
@@ -82,10 +98,10 @@ pub struct Target {
 /// Which charts are packed.
 #[derive(Debug, Args)]
 pub struct Charts {
-    /// Only this chart; can be given more than once
+    /// Include this chart (repeatable) [default: all charts, unless --offering is set]
     #[arg(long = "chart", value_name = "NAME")]
     pub charts: Vec<String>,
-    /// The chart of the offering of this file; can be given more than once. All charts unless --chart or --offering is given
+    /// Include the chart generated from this offering file (repeatable)
     #[arg(long = "offering", value_name = "FILE")]
     pub offerings: Vec<PathBuf>,
 }
@@ -93,38 +109,47 @@ pub struct Charts {
 /// How `midships check` writes what it finds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Format {
-    /// For people, as a compiler does
+    /// Human-readable diagnostics
     Text,
-    /// For programs: one JSON document, good values or not
+    /// One JSON document, also when the values are valid
     Json,
 }
 
 /// Options of `midships check`.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Exit codes: 0 the values are good, 1 there are findings, 2 the values could not be checked"
-)]
+#[command(after_help = "Exit codes: 0 valid, 1 invalid values, 2 the check could not run")]
 pub struct Check {
-    /// A file of values as for `helm install --values`; `-` is standard input
-    pub values: PathBuf,
+    /// Values files, merged in order as Helm does; `-` reads standard input
+    #[arg(required_unless_present = "values_flags")]
+    pub values: Vec<PathBuf>,
+    /// Values file, as in Helm (repeatable); an alternative to the positional arguments
+    #[arg(
+        short = 'f',
+        long = "values",
+        value_name = "FILE",
+        value_delimiter = ',',
+        conflicts_with = "values"
+    )]
+    pub values_flags: Vec<PathBuf>,
     /// What the values are for.
     #[command(flatten)]
     pub target: Target,
-    /// The release's name, for the rules about names that are made from it
+    /// Release name, to also validate the object names derived from it
     #[arg(long, value_name = "NAME")]
     pub release: Option<String>,
-    /// The release's namespace
+    /// Release namespace
     #[arg(
+        short,
         long,
         value_name = "NAME",
         requires = "release",
         default_value = "default"
     )]
     pub namespace: String,
-    /// The values that the release has now: changes that would be refused are findings too
+    /// Current values of the release, to also report changes that an upgrade would reject
     #[arg(long, value_name = "FILE")]
     pub before: Option<PathBuf>,
-    /// How findings are written to standard output
+    /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     pub format: Format,
 }
@@ -132,14 +157,14 @@ pub struct Check {
 /// Options of `midships change`.
 #[derive(Debug, Args)]
 pub struct Change {
-    /// The values of the release as it stands, such as `helm get values` writes them; `-` is standard input
+    /// Current values, such as the output of `helm get values`; `-` reads standard input
     pub old: PathBuf,
-    /// The values that it shall have
+    /// New values
     pub new: PathBuf,
     /// What the values are for.
     #[command(flatten)]
     pub target: Target,
-    /// Write JSON
+    /// Print JSON
     #[arg(long)]
     pub json: bool,
 }
@@ -147,7 +172,7 @@ pub struct Change {
 /// The instant that archives carry.
 #[derive(Debug, Args)]
 pub struct Created {
-    /// Seconds since 1970 that files in archives and images carry as their time
+    /// Unix timestamp recorded in archives, images and index entries
     #[arg(
         long = "source-date-epoch",
         env = "SOURCE_DATE_EPOCH",
@@ -161,9 +186,12 @@ pub struct Created {
 /// Options of `midships package`.
 #[derive(Debug, Args)]
 pub struct Package {
-    /// Directory for the archives; made when it is missing
+    /// Output directory, created if needed
     #[arg(long, value_name = "DIRECTORY")]
     pub out: PathBuf,
+    /// Overwrite archives of the same name that are not midships charts
+    #[arg(long)]
+    pub force: bool,
     /// Which charts.
     #[command(flatten)]
     pub charts: Charts,
@@ -175,42 +203,42 @@ pub struct Package {
 /// Options of `midships publish`.
 #[derive(Debug, Args)]
 pub struct Publish {
-    /// Where to push: `oci://HOST[:PORT][/PATH]`; each chart goes to PATH/CHART:VERSION
+    /// Destination: `oci://HOST[:PORT][/PATH]`; each chart goes to PATH/CHART:VERSION
     pub destination: String,
     /// Which charts.
     #[command(flatten)]
     pub charts: Charts,
-    /// Speak HTTP without TLS to the registry
+    /// Connect to the registry over HTTP instead of HTTPS
     #[arg(long)]
     pub plain_http: bool,
-    /// Trust these certificate authorities, in PEM, beside those of the machine
+    /// CA bundle (PEM) to trust in addition to the system CAs
     #[arg(long, value_name = "FILE", conflicts_with = "plain_http")]
     pub ca_file: Option<PathBuf>,
-    /// The user to push as, such as 'robot$team+ci'; without it, the login of `helm registry login` or `docker login`
+    /// Registry username, such as 'robot$team+ci' [default: credentials from `helm registry login` or `docker login`]
     #[arg(long, value_name = "NAME", requires = "password_stdin")]
     pub username: Option<String>,
-    /// Read the user's password or secret from standard input
+    /// Read the registry password or token from standard input
     #[arg(long, requires = "username")]
     pub password_stdin: bool,
-    /// Sign what is pushed with this private key: of `cosign generate-key-pair`, or ECDSA P-256 in PKCS#8
+    /// Sign charts and images with this private key (cosign, or ECDSA P-256 in PKCS#8)
     #[arg(long, value_name = "FILE")]
     pub sign_key: Option<PathBuf>,
-    /// The password of the key [default: that in `COSIGN_PASSWORD`]
+    /// File containing the signing key's password [default: the value of `COSIGN_PASSWORD`]
     #[arg(long, value_name = "FILE", requires = "sign_key")]
     pub sign_password_file: Option<PathBuf>,
-    /// Also push this hook program, a static binary, as the image PATH/hook, and make it the default of the charts
+    /// Push this static midships-hook binary as the image PATH/hook and use it in the charts
     #[arg(long, value_name = "BINARY")]
     pub hook_image: Option<PathBuf>,
-    /// Also push this program of the console, a static binary, as the image PATH/console, and make it the default of its chart
+    /// Push this static midships-console binary as the image PATH/console and use it in the console chart
     #[arg(long, value_name = "BINARY")]
     pub console_image: Option<PathBuf>,
-    /// The name by which nodes know the registry, when it is another one
+    /// Registry host that nodes pull images from, if it differs from the destination
     #[arg(long, value_name = "HOST[:PORT]", requires = "hook_image")]
     pub pull_registry: Option<String>,
     /// Skip the image size limit (hook 20 MB, console 30 MB), for example for development builds
     #[arg(long)]
     pub allow_large_images: bool,
-    /// Replace what the registry has under the same version
+    /// Overwrite versions that already exist in the registry
     #[arg(long)]
     pub force: bool,
     /// The instant that archives carry.
@@ -221,42 +249,46 @@ pub struct Publish {
 /// Options of `midships post-render`.
 #[derive(Debug, Args)]
 pub struct PostRender {
-    /// The policy: what is changed and what is refused
+    /// Policy file with rewrites and deny rules
     #[arg(long, env = "MIDSHIPS_POLICY", value_name = "FILE")]
     pub policy: PathBuf,
-    /// The lock file with the digests of images
+    /// Lock file that maps images to digests
     #[arg(long, env = "MIDSHIPS_LOCK", value_name = "FILE")]
     pub lock: Option<PathBuf>,
-    /// The namespace of objects that name none, for rules about namespaces
+    /// Namespace to assume when matching objects that have none
     #[arg(long, env = "HELM_NAMESPACE", value_name = "NAME")]
     pub namespace: Option<String>,
+    /// Reject input larger than this many MiB
+    #[arg(long, env = "MIDSHIPS_MAX_INPUT_MIB", value_name = "MIB", default_value_t = crate::input::LIMIT_MIB, value_parser = clap::value_parser!(u64).range(1..))]
+    pub max_input_mib: u64,
 }
 
 /// A program that has an image.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum Program {
-    /// What the Jobs of charts run
+    /// midships-hook, which the charts' Jobs run
     Hook,
-    /// The server of the console
+    /// midships-console, the web console
     Console,
 }
 
 /// Options of `midships image`.
 #[derive(Debug, Args)]
 pub struct Image {
-    /// The program, a static binary
+    /// Statically linked binary to put in the image
     #[arg(long, value_name = "FILE")]
     pub binary: PathBuf,
-    /// Which program it is
+    /// Image to build
     #[arg(long, value_enum, default_value_t = Program::Hook)]
     pub program: Program,
-    /// The file to write: an OCI image layout that `ctr images import`, `podman load` and `docker load` read
+    /// Output file: an OCI archive for `ctr images import`, `podman load` or `docker load`
     #[arg(long, value_name = "TAR")]
     pub out: PathBuf,
-    /// What the image is called after loading
+    /// Image name and tag; with --program console, the default repository is midships/console
     #[arg(
         long,
         value_name = "REFERENCE",
+        default_value_if("program", "console", concat!("docker.io/midships/console:", env!("CARGO_PKG_VERSION"))),
         default_value = concat!("docker.io/midships/hook:", env!("CARGO_PKG_VERSION"))
     )]
     pub name: String,
@@ -271,15 +303,15 @@ pub struct Image {
 /// Options of `midships index`.
 #[derive(Debug, Args)]
 pub struct Index {
-    /// The directory with the archives (*.tgz); its index.yaml is written, and what it lists already is kept
+    /// Directory of chart archives (*.tgz); existing entries in its index.yaml are kept
     pub directory: PathBuf,
-    /// Where the web server has that directory: `https://HOST[:PORT][/PATH]`
+    /// URL at which the directory is served: `https://HOST[:PORT][/PATH]`
     #[arg(long, value_name = "BASE")]
     pub url: String,
-    /// Also keep what this index lists
+    /// Merge the entries of another index file
     #[arg(long, value_name = "FILE")]
     pub merge: Option<PathBuf>,
-    /// List a version even if it had another digest before
+    /// Replace existing entries whose digest has changed
     #[arg(long)]
     pub force: bool,
     /// The instant that new entries carry.

@@ -4,6 +4,7 @@
 
 mod arguments;
 mod commands;
+mod input;
 mod printer;
 
 use std::io;
@@ -13,7 +14,8 @@ use clap::Parser;
 
 use crate::arguments::{Arguments, Command};
 use crate::commands::{
-    Verdict, change, check, generate, image, index, offering, package, post_render, publish,
+    Verdict, change, check, completions, generate, image, index, offering, package, post_render,
+    publish,
 };
 use crate::printer::Printer;
 
@@ -33,6 +35,7 @@ fn main() -> ExitCode {
         Command::PostRender(options) => post_render::run(options, &mut printer),
         Command::Image(options) => image::run(options, &mut printer),
         Command::Index(options) => index::run(options, &mut printer),
+        Command::Completions(options) => completions::run(options, &mut printer),
     };
     match result {
         Ok(Verdict::Done) => ExitCode::SUCCESS,

@@ -23,7 +23,15 @@ struct Stage {
 impl Stage {
     fn new() -> Self {
         let directory = TempDir::new().unwrap();
-        let words = vec![(directory.path().display().to_string(), "DIRECTORY")];
+        let hook = Path::new(env!("CARGO_BIN_EXE_midships"))
+            .canonicalize()
+            .unwrap()
+            .with_file_name("midships-hook");
+        let words = vec![
+            (directory.path().display().to_string(), "DIRECTORY"),
+            (format!("'{}'", hook.display()), "PATH/TO/midships-hook"),
+            (hook.display().to_string(), "PATH/TO/midships-hook"),
+        ];
         Self { directory, words }
     }
 
@@ -45,6 +53,7 @@ impl Stage {
             "SOURCE_DATE_EPOCH",
             "MIDSHIPS_POLICY",
             "MIDSHIPS_LOCK",
+            "MIDSHIPS_MAX_INPUT_MIB",
             "HELM_NAMESPACE",
         ] {
             command.env_remove(variable);
@@ -93,37 +102,35 @@ fn without_digests(text: &str) -> String {
 #[test]
 fn generate_writes_once_and_finds_every_change() {
     let stage = Stage::new();
-    assert_snapshot!(stage.run("generate"), @r"
-    exit 1
-    notes: error: no checkout of midships at or above `DIRECTORY`; run this inside of one or give --root
-    ");
-    fs::write(stage.path().join("Cargo.toml"), "[workspace]\n").unwrap();
-    let below = stage.path().join("src/model");
-    fs::create_dir_all(&below).unwrap();
-
     let first = stage.run("generate");
     assert!(
-        first.starts_with("exit 0\noutput: charts/midships-console/.helmignore is missing\n"),
+        first.starts_with(
+            "exit 0\nnotes: Generated 7 charts in ./charts and form schemas in ./schemas ("
+        ),
         "{first}"
     );
+    assert_eq!(first.lines().count(), 5, "{first}");
     assert_snapshot!(stage.run("generate --check"), @r"
     exit 0
-    notes: charts and schemas are as the model makes them
+    notes: Charts and schemas are up to date.
     ");
     fs::write(stage.path().join("charts/rocketmq/values.yaml"), "").unwrap();
     assert_snapshot!(stage.run("generate --check --chart rocketmq"), @r"
     exit 1
     output: charts/rocketmq/values.yaml differs from the model
-    notes: error: 1 generated file differs from the model; run `midships generate` and commit the result
+    notes: error: 1 generated file out of date; run `midships generate --out . --chart rocketmq`
     ");
     assert_snapshot!(stage.run("generate --chart rocketmq"), @r"
     exit 0
-    output: charts/rocketmq/values.yaml differs from the model
-    notes: all of these are as the model makes them now
+    notes: warning: overwrote manual edits to charts/rocketmq/values.yaml
+    notes: Generated 1 chart in ./charts and form schemas in ./schemas (0 files created, 1 updated, 0 removed).
+    notes: Next, inspect the values, or publish with the hook image so that Helm can install from your registry:
+    notes:   helm show values ./charts/rocketmq
+    notes:   midships publish oci://REGISTRY/PATH --chart rocketmq --hook-image PATH/TO/midships-hook
     ");
     assert_snapshot!(stage.run("generate --chart rabbitmq --root ."), @r"
     exit 1
-    notes: error: no chart is named `rabbitmq`; there are: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, midships-console
+    notes: error: unknown chart `rabbitmq`; available charts: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, midships-console
     ");
 }
 
@@ -144,12 +151,12 @@ fn check_names_every_field_that_would_be_refused() {
     fs::write(stage.path().join("latin.yaml"), b"# caf\xe9\n").unwrap();
     assert_snapshot!(stage.run("check good.yaml --chart rocketmq --release events"), @r"
     exit 0
-    notes: good.yaml: good values for the chart rocketmq
+    notes: good.yaml: valid for chart rocketmq
     ");
     assert_snapshot!(stage.run("check good.yaml --chart rocketmq"), @r"
     exit 0
-    notes: good.yaml: good values for the chart rocketmq
-    notes: the names of objects were not checked; give --release NAME for that
+    notes: good.yaml: valid for chart rocketmq
+    notes: object names were not checked; pass --release NAME to check them
     ");
     assert_snapshot!(stage.run("check bad.yaml --chart rocketmq --release events"), @r"
     exit 1
@@ -173,7 +180,7 @@ fn check_names_every_field_that_would_be_refused() {
     output: 5 +     tag: x
     output:   |
     output:
-    notes: error: bad.yaml: 2 findings for the chart rocketmq
+    notes: error: bad.yaml: 2 errors for chart rocketmq
     ");
     assert_snapshot!(stage.run("check latin.yaml --chart rocketmq"), @r"
     exit 1
@@ -185,7 +192,7 @@ fn check_names_every_field_that_would_be_refused() {
     output:   |
     output:   = help: save the file as UTF-8
     output:
-    notes: error: latin.yaml: 1 finding for the chart rocketmq
+    notes: error: latin.yaml: 1 error for chart rocketmq
     ");
     assert_snapshot!(stage.run("check good.yaml --chart kafka"), @r"
     exit 2
@@ -243,7 +250,7 @@ fn check_writes_json_for_programs() {
     output:   ],
     output:   "warnings": []
     output: }
-    notes: error: bad.yaml: 2 findings for the chart rocketmq
+    notes: error: bad.yaml: 2 errors for chart rocketmq
     "#);
     assert_snapshot!(stage.run("check good.yaml --chart rocketmq --release events --format json"), @r#"
     exit 0
@@ -254,7 +261,7 @@ fn check_writes_json_for_programs() {
     output:   "findings": [],
     output:   "warnings": []
     output: }
-    notes: good.yaml: good values for the chart rocketmq
+    notes: good.yaml: valid for chart rocketmq
     "#);
 }
 
@@ -322,7 +329,7 @@ fn package_gives_the_same_bytes_twice() {
     ");
     assert_snapshot!(stage.run("package --chart kafka --out one"), @r"
     exit 1
-    notes: error: no chart is named `kafka`; there are: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, midships-console
+    notes: error: unknown chart `kafka`; available charts: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, midships-console
     ");
     stage.run("package --out second");
     let name = format!("rocketmq-{}.tgz", env!("CARGO_PKG_VERSION"));
@@ -332,7 +339,7 @@ fn package_gives_the_same_bytes_twice() {
     assert_ne!(read("first"), read("third"));
     assert_snapshot!(stage.run("package --out fourth --source-date-epoch soon"), @r"
     exit 2
-    notes: error: invalid value 'soon' for '--source-date-epoch <SECONDS>': SOURCE_DATE_EPOCH: `soon` is not a whole number of seconds since 1970-01-01T00:00:00Z; give one from 0 to 8589934591, such as the output of `git log -1 --format=%ct`
+    notes: error: invalid value 'soon' for '--source-date-epoch <SECONDS>': SOURCE_DATE_EPOCH: `soon` is not a whole number of seconds since 1970-01-01T00:00:00Z; use a value from 0 to 8589934591, such as the output of `git log -1 --format=%ct`
     notes:
     notes: For more information, try '--help'.
     ");
@@ -343,6 +350,8 @@ fn package_gives_the_same_bytes_twice() {
 fn place_program(stage: &Stage, name: &str) {
     let mut program = fs::read(env!("CARGO_BIN_EXE_midships")).unwrap();
     program.truncate(1 << 20);
+    // Without program headers it counts as static, however the test was built.
+    program[56..58].fill(0);
     fs::write(stage.path().join(name), program).unwrap();
 }
 
@@ -361,12 +370,13 @@ fn image_wants_a_static_program() {
     fs::write(stage.path().join("script"), "#!/bin/sh\n").unwrap();
     assert_snapshot!(stage.run("image --binary script --out image.tar"), @r"
     exit 1
-    notes: error: binary: not an ELF file; give the `midships-hook` that `cargo build --release -p midships-hook` makes
+    notes: error: binary: not an ELF file; pass the path of a Linux midships-hook or midships-console executable
     ");
     assert!(!stage.path().join("image.tar").exists());
 }
 
 #[test]
+#[ignore = "needs docker-registry"]
 fn publish_pushes_charts_and_hook_image_once() {
     let mut stage = Stage::new();
     let server = Server::start();
@@ -388,7 +398,7 @@ fn publish_pushes_charts_and_hook_image_once() {
     let other = format!("{plain} --source-date-epoch 1");
     assert_snapshot!(stage.run(&other), @r"
     exit 1
-    notes: error: REGISTRY/plain/rocketmq:VERSION: the registry has DIGEST under this tag, and this would be DIGEST; a published version never changes: raise the version, or force the replacement
+    notes: error: REGISTRY/plain/rocketmq:VERSION: the tag already exists with digest DIGEST, but the new digest is DIGEST; published versions are immutable: bump the version, or pass --force to replace it
     ");
     assert_snapshot!(stage.run(&format!("{other} --force")), @r"
     exit 0
@@ -435,7 +445,7 @@ fn publish_pushes_charts_and_hook_image_once() {
     let other = format!("{with_image} --source-date-epoch 1");
     assert_snapshot!(stage.run(&other), @r"
     exit 1
-    notes: error: REGISTRY/with/hook:VERSION: the registry has DIGEST under this tag, and this would be DIGEST; a published version never changes: raise the version, or force the replacement
+    notes: error: REGISTRY/with/hook:VERSION: the tag already exists with digest DIGEST, but the new digest is DIGEST; published versions are immutable: bump the version, or pass --force to replace it
     ");
     let all = 1 + midships_generate::models().count(); // with the image
     assert_eq!(
@@ -461,12 +471,12 @@ fn publish_refuses_before_it_connects() {
     let stage = Stage::new();
     assert_snapshot!(stage.run("publish registry.example.org/charts"), @r"
     exit 1
-    notes: error: destination: `registry.example.org/charts`: it does not begin with oci://; allowed is oci://HOST[:PORT][/PATH], such as `oci://registry.example.org/midships`
+    notes: error: invalid destination `registry.example.org/charts`: it does not begin with oci://; expected oci://HOST[:PORT][/PATH], such as `oci://registry.example.org/midships`
     ");
     place_program(&stage, "hook");
     assert_snapshot!(stage.run("publish oci://registry/charts --hook-image hook"), @r"
     exit 1
-    notes: error: registry: nodes would look for `registry` below their default registry; allowed is a lower-case name with a dot or a port, or `localhost`, such as `registry.example.org`
+    notes: error: nodes would resolve `registry` as a path on their default registry; use `localhost` or a lowercase hostname with a dot or port in the destination or --pull-registry
     ");
     assert_snapshot!(stage.run("publish oci://registry/charts --pull-registry other"), @r"
     exit 2
@@ -518,8 +528,8 @@ fn post_render_writes_everything_or_nothing() {
     let refused = "post-render --policy policy.yaml --namespace shop";
     assert_snapshot!(stage.run_with(refused, &format!("{good}{secret}")), @r"
     exit 1
-    notes: error: the policy refuses this release: 1 violation
-    notes:   Secret shop/s (x/b.yaml, document 2, line 7): rule `no-secrets`: such objects are not allowed; use another store
+    notes: error: the policy denies this release: 1 violation
+    notes:   Secret shop/s (x/b.yaml, document 2, line 7): rule `no-secrets`: this object is not allowed; use another store
     ");
     let digest = format!("sha256:{}", "0".repeat(64));
     let lock =
@@ -527,7 +537,7 @@ fn post_render_writes_everything_or_nothing() {
     fs::write(stage.path().join("lock.yaml"), lock).unwrap();
     assert_snapshot!(stage.run_with("post-render --policy policy.yaml --lock lock.yaml", good), @r"
     exit 1
-    notes: error: lock.yaml: `images`: two entries mean `docker.io/library/nginx:latest`; leave one of them
+    notes: error: lock.yaml: `images`: duplicate entries for `docker.io/library/nginx:latest`; remove one of them
     ");
     let without = stage.run_with("post-render", good);
     assert!(without.starts_with("exit 2\nnotes: error:"), "{without}");
@@ -555,14 +565,19 @@ sizes:
 fn an_offering_is_made_checked_and_packed() {
     let stage = Stage::new();
     fs::write(stage.path().join("queue.yaml"), OFFERING).unwrap();
-    assert_snapshot!(stage.run("offering queue.yaml --out made --check").lines().last().unwrap(), @"notes: error: queue is not as queue.yaml makes it; run `midships offering queue.yaml --out made`");
-    assert_snapshot!(stage.run("offering queue.yaml --out made"), @r"
+    let drift = stage.run("offering queue.yaml --out made --check");
+    let missing = drift.matches(" is missing").count();
+    assert_snapshot!(drift.lines().last().unwrap().replace(&missing.to_string(), "ALL"), @r"notes: error: ALL generated files out of date; run `midships offering queue.yaml --out made`");
+    assert_snapshot!(stage.run("offering queue.yaml --out made").replace(&format!("({missing} files"), "(ALL files"), @r"
     exit 0
-    notes: queue: the chart is in made/charts/queue, its forms are made/schemas/queue.*
+    notes: Generated 1 chart in made/charts and form schemas in made/schemas (ALL files created, 0 updated, 0 removed).
+    notes: Next, inspect the values, or publish with the hook image so that Helm can install from your registry:
+    notes:   helm show values made/charts/queue
+    notes:   midships publish oci://REGISTRY/PATH --offering queue.yaml --hook-image PATH/TO/midships-hook
     ");
     assert_snapshot!(stage.run("offering queue.yaml --out made --check"), @r"
     exit 0
-    notes: queue is as queue.yaml makes it
+    notes: Charts and schemas are up to date.
     ");
     let about = fs::read_to_string(stage.path().join("made/charts/queue/Chart.yaml")).unwrap();
     assert!(about.contains("\nname: queue\n"), "{about}");
@@ -575,7 +590,7 @@ fn an_offering_is_made_checked_and_packed() {
     .unwrap();
     assert_snapshot!(stage.run("check values.yaml --offering queue.yaml --release a"), @r"
     exit 0
-    notes: values.yaml: good values for the chart queue
+    notes: values.yaml: valid for chart queue
     ");
     assert_snapshot!(stage.run("check wrong.yaml --offering queue.yaml --release a"), @r#"
     exit 1
@@ -587,7 +602,7 @@ fn an_offering_is_made_checked_and_packed() {
     output:   |
     output:   = help: the default is "small"
     output:
-    output: error[unknown-field]: brokers: found a field that queue sets itself
+    output: error[unknown-field]: brokers: found a field locked by the offering queue
     output:  --> wrong.yaml:2:1
     output:   |
     output: 2 | brokers: {groups: 1}
@@ -595,7 +610,7 @@ fn an_offering_is_made_checked_and_packed() {
     output:   |
     output:   = help: remove the field
     output:
-    notes: error: wrong.yaml: 2 findings for the chart queue
+    notes: error: wrong.yaml: 2 errors for chart queue
     "#);
     assert_snapshot!(stage.run_with("change - values.yaml --offering queue.yaml", ""), @r"
     exit 0
@@ -613,14 +628,17 @@ fn an_offering_is_made_checked_and_packed() {
     fs::create_dir_all(&own).unwrap();
     fs::write(own.join("own.txt"), "").unwrap();
     let told = stage.run("offering queue.yaml --out mine");
-    assert!(told.contains("is not the chart of an offering"), "{told}");
+    assert!(
+        told.contains("was not generated from an offering"),
+        "{told}"
+    );
     assert!(own.join("own.txt").exists());
     assert_snapshot!(stage.run("check values.yaml"), @r"
     exit 2
     notes: error: the following required arguments were not provided:
     notes:   <--chart <NAME>|--offering <FILE>>
     notes:
-    notes: Usage: midships check <--chart <NAME>|--offering <FILE>> <VALUES>
+    notes: Usage: midships check <--chart <NAME>|--offering <FILE>> <VALUES>...
     notes:
     notes: For more information, try '--help'.
     ");
@@ -651,11 +669,11 @@ fn an_offering_that_makes_no_sense_is_shown_with_what_is_wrong() {
     output:  --> queue.yaml:8:11
     output:   |
     output: 8 |   - path: commonLables
-    output:   |           ^^^^^^^^^^^^ allowed: paths of fields and groups of the chart rocketmq
+    output:   |           ^^^^^^^^^^^^ allowed: a field or group path of the rocketmq chart
     output:   |
     output:   = help: did you mean `commonLabels`?
     output:
-    notes: error: queue.yaml: 1 finding about the offering
+    notes: error: queue.yaml: 1 error in the offering file
     "#);
     assert_snapshot!(stage.run("offering none.yaml"), @r"
     exit 2
@@ -682,12 +700,12 @@ fn a_check_warns_of_what_has_no_effect_and_refuses_changes_that_cannot_be() {
     output:   |
     output:   = help: remove it, or change what it depends on
     output:
-    notes: idle.yaml: 1 warning for the chart rocketmq
-    notes: idle.yaml: good values for the chart rocketmq
+    notes: idle.yaml: 1 warning for chart rocketmq
+    notes: idle.yaml: valid for chart rocketmq
     ");
     assert_snapshot!(stage.run("check less.yaml --chart rocketmq --release a"), @r"
     exit 0
-    notes: less.yaml: good values for the chart rocketmq
+    notes: less.yaml: valid for chart rocketmq
     ");
     assert_snapshot!(stage.run("check less.yaml --chart rocketmq --release a --before before.yaml"), @r#"
     exit 1
@@ -699,19 +717,159 @@ fn a_check_warns_of_what_has_no_effect_and_refuses_changes_that_cannot_be() {
     output:   |
     output:   = help: A change runs the operation grow_volumes: volumes grow while their pods go on. They never become smaller. Keep it, or install a release of its own with the new value.
     output:
-    notes: error: less.yaml: 1 finding for the chart rocketmq
+    notes: error: less.yaml: 1 error for chart rocketmq
     "#);
     fs::write(path("broken.yaml"), "brokers: {groups: 5").unwrap();
     let told = stage.run("check less.yaml --chart rocketmq --release a --before broken.yaml");
     assert!(told.starts_with("exit 2\nnotes: "), "{told}");
     assert!(
-        told.contains("nothing can be said of a change of them"),
+        told.contains("the current values (--before) are invalid"),
         "{told}"
     );
     let told = stage.run("check - --chart rocketmq --before -");
-    assert!(told.contains("both files are standard input"), "{told}");
+    assert!(told.contains("can be used for only one file"), "{told}");
     let report = stage.run("check idle.yaml --chart rocketmq --format json");
     assert!(report.starts_with("exit 0\n"), "{report}");
     assert!(report.contains("output:   \"findings\": [],\n"), "{report}");
     assert!(report.contains("\"rule\": \"no-effect\""), "{report}");
+}
+
+#[test]
+fn user_files_are_only_overwritten_with_force() {
+    let archive = concat!("out/redis-", env!("CARGO_PKG_VERSION"), ".tgz");
+    for (command, own) in [
+        (
+            "generate --chart redis --out out",
+            "out/charts/redis/Chart.yaml",
+        ),
+        (
+            "offering queue.yaml --out out",
+            "out/schemas/queue.values.json",
+        ),
+        ("package --chart redis --out out", archive),
+    ] {
+        let stage = Stage::new();
+        fs::write(stage.path().join("queue.yaml"), OFFERING).unwrap();
+        let path = stage.path().join(own);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(&path, "mine").unwrap();
+        let refused = stage.run(command);
+        assert!(
+            !refused.starts_with("exit 0") && refused.contains("--force"),
+            "{refused}"
+        );
+        assert_eq!(fs::read(&path).unwrap(), b"mine");
+        for command in [&format!("{command} --force"), command] {
+            assert!(stage.run(command).starts_with("exit 0"), "{command}");
+            assert_ne!(fs::read(&path).unwrap(), b"mine");
+        }
+    }
+}
+
+#[test]
+fn several_values_files_are_merged_and_errors_point_to_their_file() {
+    let stage = Stage::new();
+    write_values(&stage);
+    for files in [
+        "bad.yaml good.yaml",
+        "-f bad.yaml --values good.yaml",
+        "-f bad.yaml,good.yaml",
+    ] {
+        let text = stage.run(&format!("check {files} --chart rocketmq"));
+        assert!(
+            text.contains("--> bad.yaml:5:5") && text.contains(": 1 error for"),
+            "{text}"
+        );
+    }
+    let text = stage.run_with(
+        "check bad.yaml - --chart rocketmq --format json",
+        "nameServers: {count: 99}",
+    );
+    let json: String = text
+        .lines()
+        .filter_map(|line| line.strip_prefix("output:"))
+        .collect();
+    let report: serde_json::Value = serde_json::from_str(&json).unwrap();
+    let places: Vec<_> = report["findings"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|finding| {
+            (
+                finding["file"].as_str().unwrap(),
+                finding["line"].as_u64().unwrap(),
+            )
+        })
+        .collect();
+    assert_eq!(places, [("bad.yaml", 5), ("-", 1)]);
+}
+
+#[test]
+fn the_output_of_helm_get_values_is_accepted() {
+    let stage = Stage::new();
+    write_values(&stage);
+    for input in [
+        "USER-SUPPLIED VALUES:\nnull\n",
+        "COMPUTED VALUES:\r\nnameServers: {count: 2}\r\n",
+    ] {
+        let text = stage.run_with("change - good.yaml --chart rocketmq", input);
+        assert!(
+            text.starts_with("exit 0\noutput: nameServers.count: 2 -> 3"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn post_render_limits_its_input() {
+    let stage = Stage::new();
+    fs::write(stage.path().join("policy.yaml"), "").unwrap();
+    let run = |bytes| {
+        stage.run_with(
+            "post-render --policy policy.yaml --max-input-mib 1",
+            &"#".repeat(bytes),
+        )
+    };
+    assert!(run(1 << 20).starts_with("exit 0"));
+    assert!(
+        run((1 << 20) + 1)
+            .starts_with("exit 1\nnotes: error: the manifests exceed the input limit of 1 MiB")
+    );
+}
+
+#[test]
+fn large_images_need_a_flag() {
+    let stage = Stage::new();
+    place_program(&stage, "console");
+    fs::File::options()
+        .write(true)
+        .open(stage.path().join("console"))
+        .unwrap()
+        .set_len(30_000_000)
+        .unwrap();
+    let image = "image --program console --binary console --out image.tar";
+    for command in [image, "publish oci://127.0.0.1:1/a --hook-image console"] {
+        assert!(
+            stage.run(command).ends_with("pass --allow-large-images\n"),
+            "{command}"
+        );
+    }
+    let text = stage.run(&format!("{image} --allow-large-images"));
+    assert!(
+        text.starts_with("exit 0\noutput: docker.io/midships/console:VERSION"),
+        "{text}"
+    );
+}
+
+#[test]
+fn completions_cover_commands_and_flags() {
+    for shell in ["bash", "zsh", "fish"] {
+        let script = Stage::new().run(&format!("completions {shell}"));
+        assert!(
+            script.starts_with("exit 0")
+                && script.contains("post-render")
+                && script.contains("hook-image"),
+            "{shell}"
+        );
+    }
 }

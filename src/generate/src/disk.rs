@@ -1,15 +1,19 @@
 //! The generated files of a checkout: compared with the model, or written.
 
-use std::collections::BTreeMap;
+mod inventory;
+mod tree;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use snafu::{OptionExt, ResultExt, Snafu};
+use snafu::{OptionExt, ResultExt, Snafu, ensure};
 
 use crate::chart::{self, outputs, outputs_of};
 use crate::registry;
+use inventory::{Inventory, SHARED, digest, is_offering_template, owner_of};
+use tree::Tree;
 
 /// Why the files of a checkout could not be compared or written.
 #[derive(Debug, Snafu)]
@@ -21,7 +25,7 @@ pub enum DiskError {
         source: chart::Error,
     },
     /// There is no chart of that name.
-    #[snafu(display("no chart is named `{name}`; there are: {}", registry::names()))]
+    #[snafu(display("unknown chart `{name}`; available charts: {}", registry::names()))]
     UnknownChart {
         /// The name that was asked for.
         name: String,
@@ -34,6 +38,21 @@ pub enum DiskError {
         /// Why.
         source: io::Error,
     },
+    /// Files that midships did not write are in the way.
+    #[snafu(display(
+        "refusing to overwrite files that this command did not generate:\n  {}\nNothing was changed. Move them, choose another directory with --out, or pass --force to overwrite them.",
+        paths.iter().map(|path| path.display().to_string()).collect::<Vec<_>>().join("\n  ")
+    ))]
+    Foreign {
+        /// The files.
+        paths: Vec<PathBuf>,
+    },
+}
+
+impl From<tree::Failure> for DiskError {
+    fn from((path, source): tree::Failure) -> Self {
+        Self::Access { path, source }
+    }
 }
 
 /// A file of a checkout that is not as the model makes it.
@@ -62,7 +81,7 @@ impl fmt::Display for Difference {
 /// # Errors
 /// When the files cannot be generated or read, or when no chart has that name.
 pub fn check(root: &Path, chart: Option<&str>) -> Result<Vec<Difference>, DiskError> {
-    compare(root, chart, &wanted(chart)?)
+    Ok(OutputPlan::for_charts(root, chart)?.differences())
 }
 
 /// Compares `charts/NAME` and `schemas/NAME.*` below a root with what they shall be.
@@ -74,167 +93,293 @@ pub fn check_files(
     chart: &str,
     wanted: &BTreeMap<String, Vec<u8>>,
 ) -> Result<Vec<Difference>, DiskError> {
-    compare(root, Some(chart), wanted)
+    Ok(OutputPlan::for_files(root, chart, wanted.clone())?.differences())
 }
 
-/// Writes `charts/NAME` and `schemas/NAME.*` below a root, and removes files there that are not wanted. Returns what differed.
+/// Writes `charts/NAME` and `schemas/NAME.*` below a root, and removes stale generated files. Returns what differed.
 ///
 /// # Errors
-/// When the files cannot be read or written.
+/// When the files cannot be read or written, or a file that midships did not write is in the way.
 pub fn write_files(
     root: &Path,
     chart: &str,
     wanted: &BTreeMap<String, Vec<u8>>,
 ) -> Result<Vec<Difference>, DiskError> {
-    mend(root, Some(chart), wanted)
+    let plan = OutputPlan::for_files(root, chart, wanted.clone())?;
+    plan.apply()?;
+    Ok(plan.differences())
 }
 
-fn compare(
-    root: &Path,
-    chart: Option<&str>,
-    wanted: &BTreeMap<String, Vec<u8>>,
-) -> Result<Vec<Difference>, DiskError> {
-    let mut differences = Vec::new();
-    for (path, bytes) in wanted {
-        let file = root.join(path);
-        match fs::read(&file) {
-            Ok(found) if found == *bytes => {}
-            Ok(_) => differences.push(Difference::Changed(path.clone())),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                differences.push(Difference::Missing(path.clone()));
-            }
-            Err(source) => return Err(DiskError::Access { path: file, source }),
-        }
-    }
-    differences.extend(
-        strays(root, chart, wanted)?
-            .into_iter()
-            .map(Difference::Stray),
-    );
-    differences.sort();
-    Ok(differences)
-}
-
-/// Writes `charts/` and `schemas/` below a root, for one chart or for all, and removes files there that nothing makes.
+/// Writes `charts/` and `schemas/` below a root, for one chart or for all, and removes stale generated files.
 /// Returns what differed.
 ///
 /// # Errors
-/// When the files cannot be generated, read or written, or when no chart has that name.
+/// As [`check`] and [`write_files`].
 pub fn write(root: &Path, chart: Option<&str>) -> Result<Vec<Difference>, DiskError> {
-    mend(root, chart, &wanted(chart)?)
+    let plan = OutputPlan::for_charts(root, chart)?;
+    plan.apply()?;
+    Ok(plan.differences())
 }
 
-fn mend(
-    root: &Path,
-    chart: Option<&str>,
-    wanted: &BTreeMap<String, Vec<u8>>,
-) -> Result<Vec<Difference>, DiskError> {
-    let differences = compare(root, chart, wanted)?;
-    for difference in &differences {
-        match difference {
-            Difference::Missing(path) | Difference::Changed(path) => {
-                let file = root.join(path);
-                if let Some(directory) = file.parent() {
-                    fs::create_dir_all(directory).context(AccessSnafu { path: directory })?;
+/// The changes that bring an output directory up to date. All paths are relative to that directory.
+#[derive(Debug)]
+pub struct OutputPlan {
+    /// Files that do not exist yet.
+    pub created: Vec<String>,
+    /// Files whose content changes.
+    pub updated: Vec<String>,
+    /// The updated files that were edited since midships wrote them.
+    pub edited: Vec<String>,
+    /// Unedited generated files that are no longer generated.
+    pub removed: Vec<String>,
+    /// Other people's files that Helm renders as part of a generated chart. They count as drift but are never removed.
+    pub kept: Vec<String>,
+    /// The updated files that midships did not write.
+    conflicts: Vec<String>,
+    tree: Tree,
+    wanted: BTreeMap<String, Vec<u8>>,
+    owners: BTreeSet<String>,
+}
+
+impl OutputPlan {
+    /// Plans the output of one built-in chart, or of all.
+    ///
+    /// # Errors
+    /// When the files cannot be generated or read, or the chart is unknown.
+    pub fn for_charts(root: &Path, chart: Option<&str>) -> Result<Self, DiskError> {
+        if let Some(name) = chart {
+            let entry = registry::named(name).context(UnknownChartSnafu { name })?;
+            return Self::for_files(root, name, outputs_of(entry).context(GenerateSnafu)?);
+        }
+        let tree = Tree(root.to_owned());
+        // Includes built-in charts that an earlier version generated and this one does not.
+        let schemas = tree.entries("schemas")?;
+        let owners = schemas.iter().filter_map(|path| Inventory::owner(path));
+        let mut built_in = BTreeSet::new();
+        for owner in owners {
+            if recorded(&tree, owner)?
+                .is_some_and(|inventory| !inventory.files.contains_key(&offering_marker(owner)))
+            {
+                built_in.insert(owner.to_owned());
+            }
+        }
+        Self::new(tree, built_in, outputs().context(GenerateSnafu)?)
+    }
+
+    /// Plans the output of the given files of one chart, such as an offering.
+    ///
+    /// # Errors
+    /// When existing files cannot be read.
+    pub fn for_files(
+        root: &Path,
+        chart: &str,
+        wanted: BTreeMap<String, Vec<u8>>,
+    ) -> Result<Self, DiskError> {
+        Self::new(Tree(root.to_owned()), [chart.to_owned()].into(), wanted)
+    }
+
+    fn new(
+        tree: Tree,
+        mut owners: BTreeSet<String>,
+        wanted: BTreeMap<String, Vec<u8>>,
+    ) -> Result<Self, DiskError> {
+        owners.extend(
+            wanted
+                .keys()
+                .map(|path| owner_of(path).unwrap_or(SHARED).to_owned()),
+        );
+        let mut plan = Self {
+            created: Vec::new(),
+            updated: Vec::new(),
+            edited: Vec::new(),
+            removed: Vec::new(),
+            kept: Vec::new(),
+            conflicts: Vec::new(),
+            tree,
+            wanted,
+            owners: owners.clone(),
+        };
+        for owner in &owners {
+            plan.compare(owner)?;
+        }
+        Ok(plan)
+    }
+
+    /// The paths of all generated files, changed or not.
+    pub fn paths(&self) -> impl Iterator<Item = &str> {
+        self.wanted.keys().map(String::as_str)
+    }
+
+    /// The drift between the directory and the generated output, sorted.
+    #[must_use]
+    pub fn differences(&self) -> Vec<Difference> {
+        let missing = self.created.iter().cloned().map(Difference::Missing);
+        let changed = self.updated.iter().cloned().map(Difference::Changed);
+        let stray = self
+            .removed
+            .iter()
+            .chain(&self.kept)
+            .cloned()
+            .map(Difference::Stray);
+        let mut differences: Vec<_> = missing.chain(changed).chain(stray).collect();
+        differences.sort();
+        differences
+    }
+
+    /// Lets [`Self::apply`] overwrite files that midships did not write. It still deletes none of them.
+    pub fn allow_overwrite(&mut self) {
+        self.conflicts.clear();
+    }
+
+    /// Makes the changes.
+    ///
+    /// # Errors
+    /// Before any change, when a file that midships did not write is in the way; or when a file cannot be written.
+    pub fn apply(&self) -> Result<(), DiskError> {
+        let paths: Vec<PathBuf> = self
+            .conflicts
+            .iter()
+            .map(|path| self.tree.0.join(path))
+            .collect();
+        ensure!(paths.is_empty(), ForeignSnafu { paths });
+        for path in self.created.iter().chain(&self.updated) {
+            if let Some(content) = self.wanted.get(path) {
+                self.tree.write(path, content)?;
+            }
+        }
+        for path in &self.removed {
+            self.tree.remove(path)?;
+        }
+        for owner in &self.owners {
+            let files =
+                owned(&self.wanted, owner).map(|(path, content)| (path.clone(), digest(content)));
+            let inventory = Inventory {
+                files: files.collect(),
+            };
+            let (path, content) = (Inventory::path(owner), inventory.to_bytes());
+            match (inventory.files.is_empty(), self.tree.read(&path)?) {
+                (true, Some(_)) => self.tree.remove(&path)?,
+                (false, old) if old.as_ref() != Some(&content) => {
+                    self.tree.write(&path, &content)?
                 }
-                let bytes = wanted.get(path).map(Vec::as_slice).unwrap_or_default();
-                fs::write(&file, bytes).context(AccessSnafu { path: &file })?;
-            }
-            Difference::Stray(path) => {
-                let file = root.join(path);
-                fs::remove_file(&file).context(AccessSnafu { path: &file })?;
+                _ => {}
             }
         }
+        Ok(())
     }
-    Ok(differences)
-}
 
-fn wanted(chart: Option<&str>) -> Result<BTreeMap<String, Vec<u8>>, DiskError> {
-    let Some(chart) = chart else {
-        return outputs().context(GenerateSnafu);
-    };
-    let entry = registry::named(chart).context(UnknownChartSnafu { name: chart })?;
-    outputs_of(entry).context(GenerateSnafu)
-}
-
-/// The chart to which a generated path belongs: `charts/NAME/…` or `schemas/NAME.….json`. Other schemas belong to none.
-fn chart_of(path: &str) -> Option<&str> {
-    if let Some(rest) = path.strip_prefix("charts/") {
-        return rest.split('/').next();
-    }
-    let (name, rest) = path.strip_prefix("schemas/")?.split_once('.')?;
-    (rest != "json").then_some(name)
-}
-
-fn strays(
-    root: &Path,
-    chart: Option<&str>,
-    wanted: &BTreeMap<String, Vec<u8>>,
-) -> Result<Vec<String>, DiskError> {
-    let mut found = Vec::new();
-    for directory in ["charts", "schemas"] {
-        list(root, directory, &mut found)?;
-    }
-    found.retain(|path| {
-        !wanted.contains_key(path) && chart.is_none_or(|chart| chart_of(path) == Some(chart))
-    });
-    Ok(found)
-}
-
-fn list(root: &Path, directory: &str, found: &mut Vec<String>) -> Result<(), DiskError> {
-    let path = root.join(directory);
-    let entries = match fs::read_dir(&path) {
-        Ok(entries) => entries,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        Err(source) => return Err(DiskError::Access { path, source }),
-    };
-    for entry in entries {
-        let entry = entry.context(AccessSnafu { path: &path })?;
-        let name = format!("{directory}/{}", entry.file_name().to_string_lossy());
-        let kind = entry
-            .file_type()
-            .context(AccessSnafu { path: entry.path() })?;
-        if kind.is_dir() {
-            list(root, &name, found)?;
-        } else {
-            found.push(name);
+    fn compare(&mut self, owner: &str) -> Result<(), DiskError> {
+        let inventory = self.previous_output(owner)?;
+        for (path, content) in owned(&self.wanted, owner) {
+            let is_symlink = self.tree.is_symlink(path);
+            match self.tree.read(path)? {
+                Some(found) if found == *content => {}
+                None if !is_symlink => self.created.push(path.clone()),
+                found => {
+                    self.updated.push(path.clone());
+                    if is_symlink || !inventory.files.contains_key(path) {
+                        self.conflicts.push(path.clone());
+                    } else if !found.is_some_and(|found| inventory.matches(path, &found)) {
+                        self.edited.push(path.clone());
+                    }
+                }
+            }
         }
+        for path in inventory.files.keys() {
+            if !self.wanted.contains_key(path) && self.is_intact(&inventory, path)? {
+                self.removed.push(path.clone());
+            }
+        }
+        for directory in ["templates", "crds", "charts"] {
+            let mut files = self.tree.files(&format!("charts/{owner}/{directory}"))?;
+            files.retain(|path| !self.wanted.contains_key(path) && !self.removed.contains(path));
+            self.kept.extend(files);
+        }
+        Ok(())
     }
-    Ok(())
+
+    fn is_intact(&self, inventory: &Inventory, path: &str) -> Result<bool, DiskError> {
+        Ok(!self.tree.is_symlink(path)
+            && self
+                .tree
+                .read(path)?
+                .is_some_and(|found| inventory.matches(path, &found)))
+    }
+
+    /// The files that an earlier run wrote for this owner.
+    fn previous_output(&self, owner: &str) -> Result<Inventory, DiskError> {
+        let marker = offering_marker(owner);
+        let recorded = recorded(&self.tree, owner)?;
+        let was_offering = recorded.as_ref().map_or_else(
+            || self.tree.exists(&marker),
+            |inventory| inventory.files.contains_key(&marker),
+        );
+        let mut inventory = match recorded {
+            // An offering and a built-in chart of the same name must not replace each other.
+            _ if was_offering != self.wanted.contains_key(&marker) => {
+                return Ok(Inventory::default());
+            }
+            Some(inventory) if owner == SHARED => return Ok(inventory),
+            Some(inventory) => inventory,
+            None if was_offering => return self.unrecorded_offering(owner),
+            None => Inventory::first_release(owner),
+        };
+        let mut intact = BTreeSet::new();
+        for path in inventory.files.keys() {
+            if self.is_intact(&inventory, path)? {
+                intact.insert(path.clone());
+            }
+        }
+        // With no generated template left, this is somebody else's chart rather than an edited copy of ours.
+        if !intact.iter().any(|path| path.contains("/templates/")) {
+            inventory.files.retain(|path, _| intact.contains(path));
+        }
+        Ok(inventory)
+    }
+
+    /// Reconstructs the inventory of an offering that the first release generated.
+    fn unrecorded_offering(&self, owner: &str) -> Result<Inventory, DiskError> {
+        let templates = format!("charts/{owner}/templates");
+        let mut inventory = Inventory::default();
+        for path in self
+            .tree
+            .files(&templates)?
+            .iter()
+            .chain(self.wanted.keys())
+        {
+            let template = path
+                .strip_prefix(&templates)
+                .map(|rest| rest.trim_start_matches('/'));
+            if !self.tree.is_symlink(path)
+                && let Some(content) = self.tree.read(path)?
+                && template.is_none_or(|template| is_offering_template(owner, template, &content))
+            {
+                inventory.files.insert(path.clone(), digest(&content));
+            }
+        }
+        Ok(inventory)
+    }
+}
+
+fn recorded(tree: &Tree, owner: &str) -> Result<Option<Inventory>, DiskError> {
+    Ok(tree
+        .read(&Inventory::path(owner))?
+        .and_then(|bytes| Inventory::parse(owner, &bytes)))
+}
+
+/// The file that only the chart of an offering has.
+fn offering_marker(chart: &str) -> String {
+    format!("charts/{chart}/templates/_offering.tpl")
+}
+
+fn owned<'a>(
+    files: &'a BTreeMap<String, Vec<u8>>,
+    owner: &'a str,
+) -> impl Iterator<Item = (&'a String, &'a Vec<u8>)> {
+    files
+        .iter()
+        .filter(move |(path, _)| owner_of(path).unwrap_or(SHARED) == owner)
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn what_is_committed_is_what_the_model_makes() {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-        assert_eq!(check(&root, None).unwrap(), [], "run midships generate");
-    }
-
-    #[test]
-    fn what_is_written_is_found_unchanged_and_every_change_is_found() {
-        let root = tempfile::tempdir().unwrap();
-        let root = root.path();
-        assert!(check(root, None).unwrap().len() > 10);
-        write(root, None).unwrap();
-        assert_eq!(check(root, None).unwrap(), []);
-
-        fs::write(root.join("charts/rocketmq/values.yaml"), "a: 1\n").unwrap();
-        fs::write(root.join("charts/rocketmq/templates/extra.yaml"), "").unwrap();
-        fs::remove_file(root.join("schemas/rocketmq.model.json")).unwrap();
-        let expected = [
-            Difference::Missing("schemas/rocketmq.model.json".to_owned()),
-            Difference::Changed("charts/rocketmq/values.yaml".to_owned()),
-            Difference::Stray("charts/rocketmq/templates/extra.yaml".to_owned()),
-        ];
-        assert_eq!(check(root, Some("rocketmq")).unwrap(), expected);
-        assert_eq!(write(root, Some("rocketmq")).unwrap(), expected);
-        assert_eq!(check(root, None).unwrap(), []);
-        assert!(matches!(
-            check(root, Some("other")),
-            Err(DiskError::UnknownChart { .. })
-        ));
-    }
-}
+mod tests;

@@ -22,7 +22,7 @@ mod yaml;
 
 pub use change::{Answer, ChangeError, Changes, Side, change, shown};
 pub use chart::{CONSOLE_IMAGE, Chart, Error, HOOK_IMAGE, OwnImage, charts, charts_with, outputs};
-pub use disk::{Difference, DiskError, check, check_files, write, write_files};
+pub use disk::{Difference, DiskError, OutputPlan, check, check_files, write, write_files};
 pub use lint::{LintError, lint};
 pub use midships_model::change::{Change, Effect};
 pub use midships_model::model::Model;
@@ -33,3 +33,4 @@ pub use report::{Report, render, report_schema};
 pub use validate::{
     CHECKS, ValidateError, decode, forbidden_changes, merged, validate, without_effect,
 };
+pub use yaml::ValuesFiles;

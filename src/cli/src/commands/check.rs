@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use midships_generate::{Finding, Release, Report, Severity, decode, render};
+use midships_generate::{Finding, Release, Report, Severity, ValuesFiles, decode, render};
+use serde_json::Value;
 use snafu::{ResultExt, ensure};
 
 use super::offering::Target;
@@ -13,13 +14,32 @@ use super::{
 use crate::arguments::{self, Format};
 use crate::printer::Printer;
 
+/// A values file and the findings located in it.
+struct File {
+    name: String,
+    bytes: Vec<u8>,
+    findings: Vec<Finding>,
+}
+
 /// Writes all findings to standard output, sorted by their place in the file.
 ///
 /// # Errors
 /// When the file cannot be read or no chart has that name.
 pub fn run(options: &arguments::Check, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
-    let path = &options.values;
-    let bytes = read_given(path)?;
+    let paths = options.values.iter().chain(&options.values_flags);
+    let from_stdin = paths
+        .clone()
+        .chain(&options.before)
+        .filter(|path| *path == Path::new("-"));
+    ensure!(from_stdin.count() <= 1, BothInputSnafu);
+    let mut files = Vec::new();
+    for path in paths {
+        files.push(File {
+            name: path.display().to_string(),
+            bytes: read_given(path)?,
+            findings: Vec::new(),
+        });
+    }
     let release = options.release.as_ref().map(|name| Release {
         name: name.clone(),
         namespace: options.namespace.clone(),
@@ -27,57 +47,113 @@ pub fn run(options: &arguments::Check, printer: &mut Printer<'_>) -> Result<Verd
     let target = Target::of(&options.target, printer)?;
     let chart = target.chart();
     let before = match &options.before {
-        Some(before) => {
-            ensure!(before != path || path != Path::new("-"), BothInputSnafu);
-            Some(good(&target, before, printer)?)
-        }
+        Some(before) => Some(good(&target, before, printer)?),
         None => None,
     };
-    let findings = match decode(&bytes) {
-        Ok(text) => found(&target, text, before.as_deref(), release.as_ref())?,
-        Err(finding) => vec![*finding],
-    };
-    let file = path.display().to_string();
+    for (index, finding) in validate_files(&files, |text| {
+        found(&target, text, before.as_deref(), release.as_ref())
+    })? {
+        files[index].findings.push(finding);
+    }
     match options.format {
-        Format::Json => {
-            let report = Report::new(&file, chart, &findings);
-            let json = serde_json::to_string_pretty(&report).context(JsonSnafu)?;
-            printer.data(json).context(OutputSnafu)?;
-        }
-        Format::Text if !findings.is_empty() => {
-            let text = String::from_utf8_lossy(&bytes);
-            let shown = render(&findings, &text, &file, is_coloured());
-            printer
-                .data(format_args!("{shown}\n"))
-                .context(OutputSnafu)?;
-        }
-        Format::Text => {}
-    }
-    let warnings = findings.iter();
-    let warnings = warnings.filter(|finding| finding.severity == Severity::Warning);
-    let warnings = warnings.count();
-    if warnings > 0 {
-        let warnings = counted(warnings, "warning");
-        printer.note(format_args!("{file}: {warnings} for the chart {chart}"));
-    }
-    match findings
-        .iter()
-        .filter(|finding| finding.severity == Severity::Error)
-        .count()
-    {
-        0 => {
-            printer.note(format_args!("{file}: good values for the chart {chart}"));
-            if release.is_none() {
-                printer.note("the names of objects were not checked; give --release NAME for that");
+        Format::Json => printer
+            .data(format_args!("{:#}", report(&files, chart)?))
+            .context(OutputSnafu)?,
+        Format::Text => {
+            for file in files.iter().filter(|file| !file.findings.is_empty()) {
+                let shown = render(
+                    &file.findings,
+                    &String::from_utf8_lossy(&file.bytes),
+                    &file.name,
+                    is_coloured(),
+                );
+                printer
+                    .data(format_args!("{shown}\n"))
+                    .context(OutputSnafu)?;
             }
-            Ok(Verdict::Done)
-        }
-        count => {
-            let count = counted(count, "finding");
-            printer.note(format_args!("error: {file}: {count} for the chart {chart}"));
-            Ok(Verdict::Refused)
         }
     }
+    let names = files
+        .iter()
+        .map(|file| file.name.as_str())
+        .collect::<Vec<_>>()
+        .join(", ");
+    let count = |severity| {
+        files
+            .iter()
+            .flat_map(|file| &file.findings)
+            .filter(|finding| finding.severity == severity)
+            .count()
+    };
+    let (warnings, errors) = (count(Severity::Warning), count(Severity::Error));
+    if warnings > 0 {
+        printer.note(format_args!(
+            "{names}: {} for chart {chart}",
+            counted(warnings, "warning")
+        ));
+    }
+    if errors > 0 {
+        printer.note(format_args!(
+            "error: {names}: {} for chart {chart}",
+            counted(errors, "error")
+        ));
+        return Ok(Verdict::Refused);
+    }
+    printer.note(format_args!("{names}: valid for chart {chart}"));
+    if release.is_none() {
+        printer.note("object names were not checked; pass --release NAME to check them");
+    }
+    Ok(Verdict::Done)
+}
+
+/// Validates the merged files. Returns each finding with the index of its file.
+fn validate_files(
+    files: &[File],
+    validate: impl Fn(&str) -> Result<Vec<Finding>, Error>,
+) -> Result<Vec<(usize, Finding)>, Error> {
+    let mut texts = Vec::new();
+    for (index, file) in files.iter().enumerate() {
+        match decode(&file.bytes) {
+            Ok(text) => texts.push(text),
+            Err(finding) => return Ok(vec![(index, *finding)]),
+        }
+    }
+    if let [only] = texts[..] {
+        return Ok(validate(only)?
+            .into_iter()
+            .map(|finding| (0, finding))
+            .collect());
+    }
+    let mut findings = match ValuesFiles::merge(&texts) {
+        Ok(merged) => validate(merged.text())?
+            .into_iter()
+            .map(|finding| merged.locate(finding))
+            .collect(),
+        Err(findings) => findings,
+    };
+    findings.sort_by_key(|(_, finding)| (finding.place.is_none(), finding.place));
+    Ok(findings)
+}
+
+/// One JSON report. With several files, the report names the last one and each finding names its own.
+fn report(files: &[File], chart: &str) -> Result<Value, Error> {
+    let mut combined = Value::Null;
+    for file in files {
+        let mut report = serde_json::to_value(Report::new(&file.name, chart, &file.findings))
+            .context(JsonSnafu)?;
+        for key in ["findings", "warnings"] {
+            if files.len() > 1
+                && let Some(findings) = report[key].as_array_mut()
+            {
+                for finding in findings.iter_mut() {
+                    finding["file"] = file.name.as_str().into();
+                }
+                findings.splice(..0, combined[key].as_array().into_iter().flatten().cloned());
+            }
+        }
+        combined = report;
+    }
+    Ok(combined)
 }
 
 /// The values that a release has: they must be good, or nothing can be said of a change of them.

@@ -1,53 +1,51 @@
-//! `midships generate`: the charts and schemas of a checkout.
+//! `midships generate`: writes the charts and form schemas to a directory.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-use midships_generate as generate;
-use snafu::{OptionExt, ResultExt};
+use midships_generate::OutputPlan;
+use snafu::ResultExt;
 
-use super::{DirectorySnafu, Error, GenerateSnafu, NoRootSnafu, OutputSnafu, Verdict};
+use super::{DirectorySnafu, Error, GenerateSnafu, Verdict, output};
 use crate::arguments;
 use crate::printer::Printer;
 
-/// Writes the files that differ, or names them, one line each on standard output.
+/// Updates the output directory, or with `--check` lists its drift on standard output.
 ///
 /// # Errors
-/// When there is no checkout, no such chart, or a file cannot be read or written.
+/// When the chart is unknown, a user's file is in the way, or a file cannot be read or written.
 pub fn run(options: &arguments::Generate, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
-    let root = match &options.root {
-        Some(root) => root.clone(),
-        None => checkout(&env::current_dir().context(DirectorySnafu)?)?,
+    let root = if let Some(out) = &options.out {
+        out.clone()
+    } else {
+        let current = env::current_dir().context(DirectorySnafu)?;
+        checkout(&current)
+            .filter(|root| *root != current)
+            .unwrap_or_else(|| ".".into())
     };
     let chart = options.chart.as_deref();
-    let differences = if options.check {
-        generate::check(&root, chart)
-    } else {
-        generate::write(&root, chart)
+    let selection = chart
+        .map(|chart| format!(" --chart {chart}"))
+        .unwrap_or_default();
+    let plan = OutputPlan::for_charts(&root, chart).context(GenerateSnafu)?;
+    if options.check {
+        let command = format!(
+            "midships generate --out {}{selection}",
+            output::shell_word(&root)
+        );
+        return output::check(&plan, &command, printer);
     }
-    .context(GenerateSnafu)?;
-    for difference in &differences {
-        printer.data(difference).context(OutputSnafu)?;
-    }
-    let count = match differences.len() {
-        1 => "1 generated file differs".to_owned(),
-        count => format!("{count} generated files differ"),
-    };
-    match (differences.is_empty(), options.check) {
-        (true, _) => printer.note("charts and schemas are as the model makes them"),
-        (false, false) => printer.note("all of these are as the model makes them now"),
-        (false, true) => {
-            printer.note(format_args!(
-                "error: {count} from the model; run `midships generate` and commit the result"
-            ));
-            return Ok(Verdict::Refused);
-        }
-    }
+    output::write(plan, &root, options.force, printer)?;
+    output::suggest_next(
+        &root.join("charts").join(chart.unwrap_or("redis")),
+        &selection,
+        printer,
+    );
     Ok(Verdict::Done)
 }
 
 /// The nearest directory at or above `start` whose Cargo.toml is that of a workspace.
-fn checkout(start: &Path) -> Result<PathBuf, Error> {
+fn checkout(start: &Path) -> Option<PathBuf> {
     start
         .ancestors()
         .find(|directory| {
@@ -55,5 +53,4 @@ fn checkout(start: &Path) -> Result<PathBuf, Error> {
                 .is_ok_and(|text| text.lines().any(|line| line == "[workspace]"))
         })
         .map(Path::to_path_buf)
-        .context(NoRootSnafu { start })
 }

@@ -9,7 +9,7 @@ use snafu::{OptionExt, ResultExt, ensure};
 
 use super::{
     EarlierIndexSnafu, EmptySnafu, Error, IndexSnafu, NotTextSnafu, OutputSnafu, ReadSnafu,
-    Verdict, WriteSnafu, read, write,
+    Verdict, WriteSnafu, counted, read, write,
 };
 use crate::arguments;
 use crate::printer::Printer;
@@ -45,7 +45,11 @@ pub fn run(options: &arguments::Index, printer: &mut Printer<'_>) -> Result<Verd
     write(&unfinished, index.to_yaml(created).as_bytes())?;
     fs::rename(&unfinished, &path).context(WriteSnafu { path: &path })?;
     let (charts, versions) = index.size();
-    printer.note(format_args!("charts: {charts}, versions: {versions}"));
+    printer.note(format_args!(
+        "Indexed {} ({}).",
+        counted(charts, "chart"),
+        counted(versions, "version")
+    ));
     printer.data(path.display()).context(OutputSnafu)?;
     Ok(Verdict::Done)
 }

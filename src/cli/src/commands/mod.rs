@@ -2,20 +2,24 @@
 
 pub mod change;
 pub mod check;
+pub mod completions;
 pub mod generate;
 pub mod image;
 pub mod index;
 pub mod offering;
+mod output;
 pub mod package;
 pub mod post_render;
 pub mod publish;
 
 use std::fs;
-use std::io::{self, Read};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use anstream::{AutoStream, ColorChoice};
 use snafu::{ResultExt, Snafu};
+
+use crate::input;
 
 /// How a command ended that could be carried out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,18 +35,24 @@ pub enum Verdict {
 #[snafu(visibility(pub(self)))]
 pub enum Error {
     /// The current directory is not known.
-    #[snafu(display("unable to find the current directory: {source}; give --root"))]
+    #[snafu(display("unable to find the current directory: {source}; pass --out"))]
     Directory {
         /// Why.
         source: io::Error,
     },
-    /// There is no checkout.
+    /// The manifests exceed the input limit.
     #[snafu(display(
-        "no checkout of midships at or above `{}`; run this inside of one or give --root", start.display()
+        "the manifests exceed the input limit of {limit} MiB; raise it with --max-input-mib or MIDSHIPS_MAX_INPUT_MIB"
     ))]
-    NoRoot {
-        /// Where the search began.
-        start: PathBuf,
+    TooLarge {
+        /// The limit in MiB.
+        limit: u64,
+    },
+    /// A file that midships did not package has the name of an archive.
+    #[snafu(display("`{}` already exists and is not a midships chart; move it, choose another directory with --out, or pass --force to overwrite it", path.display()))]
+    ForeignArchive {
+        /// The file.
+        path: PathBuf,
     },
     /// A file cannot be read.
     #[snafu(display("unable to read `{}`: {source}", path.display()))]
@@ -92,7 +102,7 @@ pub enum Error {
     },
     /// A chart stands where that of an offering would be written.
     #[snafu(display(
-        "`{}` is there and is not the chart of an offering; give another directory with --out, or remove it",
+        "`{}` already exists and was not generated from an offering; move it, choose another directory with --out, or pass --force to write into it",
         path.display()
     ))]
     ForeignChart {
@@ -100,13 +110,13 @@ pub enum Error {
         path: PathBuf,
     },
     /// Two charts would make the same archive.
-    #[snafu(display("two charts are named `{name}`; give each once"))]
+    #[snafu(display("two charts are named `{name}`; pass each chart or offering only once"))]
     SameChart {
         /// The name.
         name: String,
     },
     /// There is no chart of that name.
-    #[snafu(display("no chart is named `{name}`; there are: {known}"))]
+    #[snafu(display("unknown chart `{name}`; available charts: {known}"))]
     NoChart {
         /// The name that was asked for.
         name: String,
@@ -114,11 +124,11 @@ pub enum Error {
         known: String,
     },
     /// Neither a chart nor an offering is named.
-    #[snafu(display("no chart is named; give --chart NAME or --offering FILE"))]
+    #[snafu(display("no chart selected; pass --chart NAME or --offering FILE"))]
     NoTarget,
     /// The values that a release has are refused; the notes before say why.
     #[snafu(display(
-        "`{}`: the chart would refuse the values that the release has, so nothing can be said of a change of them",
+        "`{}`: the current values (--before) are invalid, so the change cannot be checked; fix the errors above",
         path.display()
     ))]
     RefusedBefore {
@@ -126,7 +136,7 @@ pub enum Error {
         path: PathBuf,
     },
     /// Two files would both be standard input.
-    #[snafu(display("both files are standard input; give a file for one of them"))]
+    #[snafu(display("standard input (`-`) can be used for only one file"))]
     BothInput,
     /// An offering cannot be read.
     #[snafu(display("{source}"))]
@@ -196,14 +206,14 @@ pub enum Error {
     },
     /// There is nothing to list.
     #[snafu(display(
-        "`{}`: no archive (*.tgz) and no index.yaml in it; `midships package --out` writes archives", path.display()
+        "`{}`: no chart archives (*.tgz) or index.yaml found; run `midships package --out DIRECTORY` first", path.display()
     ))]
     Empty {
         /// The directory.
         path: PathBuf,
     },
     /// A file or its name is not text.
-    #[snafu(display("`{}`: not text in UTF-8", path.display()))]
+    #[snafu(display("`{}`: not valid UTF-8", path.display()))]
     NotText {
         /// The file.
         path: PathBuf,
@@ -245,7 +255,7 @@ pub enum Error {
         source: midships_post_render::Refusal,
     },
     /// The machine has no means for connections.
-    #[snafu(display("unable to begin with connections: {source}"))]
+    #[snafu(display("unable to initialize networking: {source}"))]
     Runtime {
         /// Why.
         source: io::Error,
@@ -264,20 +274,9 @@ fn is_coloured() -> bool {
 
 /// Reads a file; `-` is standard input.
 fn read_given(path: &Path) -> Result<Vec<u8>, Error> {
-    if path == Path::new("-") {
-        read_input()
-    } else {
-        read(path)
-    }
-}
-
-/// Reads standard input to its end.
-fn read_input() -> Result<Vec<u8>, Error> {
-    let mut bytes = Vec::new();
-    io::stdin()
-        .read_to_end(&mut bytes)
-        .context(ReadSnafu { path: "-" })?;
-    Ok(bytes)
+    input::read(path, input::LIMIT_MIB)
+        .map(input::without_helm_heading)
+        .context(ReadSnafu { path })
 }
 
 /// A number of things, such as `1 finding` and `2 findings`.
@@ -291,7 +290,15 @@ fn counted(count: usize, what: &str) -> String {
 /// Reads a file of text; `-` is standard input.
 fn read_text(path: &Path) -> Result<String, Error> {
     String::from_utf8(read_given(path)?)
-        .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error.utf8_error()))
+        .map_err(|error| {
+            io::Error::new(
+                io::ErrorKind::InvalidData,
+                format!(
+                    "invalid UTF-8 at byte {}; save the file as UTF-8",
+                    error.utf8_error().valid_up_to()
+                ),
+            )
+        })
         .context(ReadSnafu { path })
 }
 

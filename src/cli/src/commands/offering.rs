@@ -4,17 +4,17 @@ use std::io;
 use std::path::Path;
 
 use midships_generate::{
-    self as generate, Answer, Finding, Icon, Offering, OwnImage, Reading, Release,
+    self as generate, Answer, Finding, Icon, Offering, OutputPlan, OwnImage, Reading, Release,
 };
 use snafu::{ResultExt, ensure};
 
 use super::{
     ChangeSnafu, ChartsSnafu, Error, ForeignChartSnafu, GenerateSnafu, NoTargetSnafu,
     OfferingSnafu, OutputSnafu, ReadSnafu, RefusedOfferingSnafu, ValidateSnafu, Verdict, counted,
-    is_coloured, read as read_bytes,
+    is_coloured, output,
 };
-use crate::arguments;
 use crate::printer::Printer;
+use crate::{arguments, input};
 
 /// What values are for.
 pub enum Target {
@@ -95,7 +95,7 @@ impl Target {
     }
 }
 
-/// Writes the files that differ, or names them, one line each on standard output.
+/// Updates the output directory, or with `--check` lists its drift on standard output.
 ///
 /// # Errors
 /// When a file cannot be read or written, or a chart of that name is there that is none of an offering.
@@ -110,32 +110,25 @@ pub fn run(options: &arguments::Offering, printer: &mut Printer<'_>) -> Result<V
     };
     let name = offering.name();
     let wanted = offering.outputs().context(ChartsSnafu)?;
-    let (file, out) = (options.file.display(), options.out.display());
+    let (file, out) = (
+        output::shell_word(&options.file),
+        output::shell_word(&options.out),
+    );
+    let plan = OutputPlan::for_files(&options.out, name, wanted).context(GenerateSnafu)?;
     if options.check {
-        let differences =
-            generate::check_files(&options.out, name, &wanted).context(GenerateSnafu)?;
-        for difference in &differences {
-            printer.data(difference).context(OutputSnafu)?;
-        }
-        if !differences.is_empty() {
-            printer.note(format_args!(
-                "error: {name} is not as {file} makes it; run `midships offering {file} --out {out}`"
-            ));
-            return Ok(Verdict::Refused);
-        }
-        printer.note(format_args!("{name} is as {file} makes it"));
-    } else {
-        // Files that the offering does not make are removed there, so it must be its own directory.
-        let chart = options.out.join("charts").join(name);
-        ensure!(
-            !chart.exists() || chart.join(MARK).exists(),
-            ForeignChartSnafu { path: chart }
+        return output::check(
+            &plan,
+            &format!("midships offering {file} --out {out}"),
+            printer,
         );
-        generate::write_files(&options.out, name, &wanted).context(GenerateSnafu)?;
-        printer.note(format_args!(
-            "{name}: the chart is in {out}/charts/{name}, its forms are {out}/schemas/{name}.*"
-        ));
     }
+    let chart = options.out.join("charts").join(name);
+    ensure!(
+        options.force || !chart.exists() || chart.join(MARK).exists(),
+        ForeignChartSnafu { path: chart }
+    );
+    output::write(plan, &options.out, options.force, printer)?;
+    output::suggest_next(&chart, &format!(" --offering {file}"), printer);
     Ok(Verdict::Done)
 }
 
@@ -153,8 +146,8 @@ pub struct Refusal {
 impl Refusal {
     /// In one line.
     fn sum(&self) -> String {
-        let count = counted(self.count, "finding");
-        format!("{}: {count} about the offering", self.file)
+        let count = counted(self.count, "error");
+        format!("{}: {count} in the offering file", self.file)
     }
 }
 
@@ -176,7 +169,7 @@ pub fn sound(
 
 /// Reads the file of an offering and its picture.
 fn read(path: &Path, images: &[OwnImage]) -> Result<Result<Offering, Refusal>, Error> {
-    let bytes = read_bytes(path)?;
+    let bytes = input::read(path, input::LIMIT_MIB).context(ReadSnafu { path })?;
     let findings = match generate::decode(&bytes) {
         Err(finding) => vec![*finding],
         Ok(text) => {

@@ -1,12 +1,17 @@
 //! `midships package`: the charts as Helm archives.
 
+use std::fs::File;
+use std::path::Path;
+
+use flate2::read::GzDecoder;
 use midships_generate::{Chart, OwnImage, charts_with};
 use midships_publish::{Package, Timestamp};
 use snafu::{ResultExt, ensure};
 
 use super::offering::sound;
 use super::{
-    ChartsSnafu, Error, NoChartSnafu, OutputSnafu, PackageSnafu, SameChartSnafu, Verdict, write,
+    ChartsSnafu, Error, ForeignArchiveSnafu, NoChartSnafu, OutputSnafu, PackageSnafu,
+    SameChartSnafu, Verdict, write,
 };
 use crate::arguments;
 use crate::printer::Printer;
@@ -17,7 +22,15 @@ use crate::printer::Printer;
 /// When a chart cannot be packed or a file cannot be written.
 pub fn run(options: &arguments::Package, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
     let charts = chosen(&options.charts, &[], printer)?;
-    for package in pack(&charts, options.created.timestamp)? {
+    let packages = pack(&charts, options.created.timestamp)?;
+    for package in &packages {
+        let path = options.out.join(package.file_name());
+        ensure!(
+            options.force || !path.exists() || is_midships_chart(&path),
+            ForeignArchiveSnafu { path }
+        );
+    }
+    for package in packages {
         let path = options.out.join(package.file_name());
         write(&path, package.archive().bytes())?;
         printer
@@ -29,6 +42,30 @@ pub fn run(options: &arguments::Package, printer: &mut Printer<'_>) -> Result<Ve
             .context(OutputSnafu)?;
     }
     Ok(Verdict::Done)
+}
+
+/// Whether an archive holds a chart from any midships version, judging by files that all of them have.
+fn is_midships_chart(path: &Path) -> bool {
+    const MARKERS: [&str; 3] = [
+        "questions.yaml",
+        "values.schema.json",
+        "templates/_rules.tpl",
+    ];
+    let Ok(file) = File::open(path) else {
+        return false;
+    };
+    let mut archive = tar::Archive::new(GzDecoder::new(file));
+    let entries = archive
+        .entries()
+        .into_iter()
+        .flatten()
+        .map_while(Result::ok);
+    let markers = entries.filter(|entry| {
+        String::from_utf8_lossy(&entry.path_bytes())
+            .split_once('/')
+            .is_some_and(|(_, path)| MARKERS.contains(&path))
+    });
+    markers.count() == MARKERS.len()
 }
 
 /// The charts that are to be packed.

@@ -1,13 +1,16 @@
 //! `midships post-render`: manifests from standard input, changed by a policy, to standard output.
 
+use std::io::ErrorKind;
+use std::path::Path;
+
 use midships_post_render::{Lock, Policy, PostRenderer};
 use snafu::ResultExt;
 
 use super::{
-    Error, LockSnafu, OutputSnafu, PolicySnafu, PostRenderSnafu, Verdict, read_input, read_text,
+    Error, LockSnafu, OutputSnafu, PolicySnafu, PostRenderSnafu, ReadSnafu, Verdict, read_text,
 };
-use crate::arguments;
 use crate::printer::Printer;
+use crate::{arguments, input};
 
 /// Writes the manifests when all of them are good, and otherwise nothing.
 ///
@@ -22,7 +25,12 @@ pub fn run(options: &arguments::PostRender, printer: &mut Printer<'_>) -> Result
     };
     let namespace = options.namespace.clone();
     let renderer = PostRenderer::new(policy, lock, namespace);
-    let manifests = renderer.render(read_input()?).context(PostRenderSnafu)?;
+    let (path, limit) = (Path::new("-"), options.max_input_mib);
+    let stream = match input::read(path, limit) {
+        Err(error) if error.kind() == ErrorKind::FileTooLarge => Err(Error::TooLarge { limit }),
+        other => other.context(ReadSnafu { path }),
+    }?;
+    let manifests = renderer.render(stream).context(PostRenderSnafu)?;
     printer.bytes(&manifests).context(OutputSnafu)?;
     Ok(Verdict::Done)
 }

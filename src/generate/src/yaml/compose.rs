@@ -89,9 +89,9 @@ impl Composer<'_> {
                 let place = self.lines.rest_of_line(bytes(&span).0);
                 self.findings.push(Finding {
                     rule: "yaml-documents".to_owned(),
-                    found: "another document".to_owned(),
+                    found: "a second YAML document".to_owned(),
                     allowed: "one document".to_owned(),
-                    hint: "Helm 3 reads only the first document and Helm 4 merges them all: write one, or a file each"
+                    hint: "Helm 3 reads only the first document and Helm 4 merges them all; use one document per file"
                         .to_owned(),
                     place: Some(place),
                     ..Finding::default()
@@ -156,17 +156,17 @@ impl Composer<'_> {
                 return node.clone();
             }
             Some(_) => (
-                "aliases that repeat more than a hundred thousand values",
-                "write the values out",
+                "aliases that expand to more than 100,000 values",
+                "use fewer nested aliases",
             ),
-            None => ("an alias inside of what it stands for", "remove the alias"),
+            None => ("a recursive alias", "remove the alias"),
         };
         self.is_broken = true;
         self.findings.push(Finding {
             path: path.to_owned(),
             rule: "yaml-syntax".to_owned(),
             found: found.to_owned(),
-            allowed: "aliases of values that stand before them".to_owned(),
+            allowed: "aliases of previously defined values".to_owned(),
             hint: hint.to_owned(),
             place: Some(place),
             ..Finding::default()
@@ -209,9 +209,9 @@ impl Composer<'_> {
             self.findings.push(Finding {
                 path: path.to_owned(),
                 rule: "yaml-number".to_owned(),
-                found: format!("{text}, a number that JSON does not have"),
+                found: format!("{text}, which JSON cannot represent"),
                 allowed: "finite numbers".to_owned(),
-                hint: "write a number, or put it in quotes if it is text".to_owned(),
+                hint: "use a finite number, or quote the value if it is a string".to_owned(),
                 place: Some(place),
                 ..Finding::default()
             });
@@ -225,16 +225,17 @@ impl Composer<'_> {
 
     /// The entries of a mapping and the byte behind it.
     fn entries(&mut self, path: &str) -> Option<(Vec<Entry>, usize)> {
-        let mut entries: Vec<Entry> = Vec::new();
+        let mut entries = Entries::default();
+        // Merged keys may be overridden; only keys written in this mapping can be duplicates.
+        let mut explicit: BTreeMap<String, (String, Place)> = BTreeMap::new();
         loop {
             let (event, span) = self.events.next()?;
             if matches!(event, Event::MappingEnd) {
-                return Some((entries, bytes(&span).1));
+                return Some((entries.list, bytes(&span).1));
             }
+            let is_merge = matches!(&event, Event::Scalar(text, style, _, tag) if text == "<<"
+                && tag.as_ref().map_or(*style == ScalarStyle::Plain, |tag| tag.suffix_in_namespace("tag:yaml.org,2002:").as_deref() == Some("merge")));
             let key = self.node(event, &span, path)?;
-            let is_merge = key
-                .scalar()
-                .is_some_and(|scalar| scalar.is_plain && scalar.text == "<<");
             if is_merge {
                 let node = self.next_node(path)?;
                 self.merge(&mut entries, node, path, key.place);
@@ -258,15 +259,17 @@ impl Composer<'_> {
                 place: key.place,
                 node,
             };
-            if let Some(first) = entries.iter().find(|other| other.key == entry.key) {
-                self.findings.push(twice(&below, first, &entry));
+            if let Some((written, place)) =
+                explicit.insert(entry.key.clone(), (entry.written.clone(), entry.place))
+            {
+                self.findings.push(twice(&below, &written, place, &entry));
             }
-            set(&mut entries, entry);
+            entries.set(entry);
         }
     }
 
     /// Puts the entries of merged mappings where the merge key stands, as Helm does: what stands before them they replace.
-    fn merge(&mut self, entries: &mut Vec<Entry>, node: Node, path: &str, place: Place) {
+    fn merge(&mut self, entries: &mut Entries, node: Node, path: &str, place: Place) {
         let mappings = match node.content {
             Content::List(nodes) => nodes,
             _ => vec![node],
@@ -275,7 +278,7 @@ impl Composer<'_> {
         for mapping in mappings.into_iter().rev() {
             if let Content::Mapping(merged) = mapping.content {
                 for entry in merged {
-                    set(entries, entry);
+                    entries.set(entry);
                 }
             } else {
                 self.is_broken = true;
@@ -284,7 +287,7 @@ impl Composer<'_> {
                     rule: "yaml-syntax".to_owned(),
                     found: "a merge key `<<` without a mapping".to_owned(),
                     allowed: "a mapping or a list of mappings".to_owned(),
-                    hint: "give an alias of a mapping, or put the key in quotes".to_owned(),
+                    hint: "merge an alias of a mapping, or quote the key".to_owned(),
                     place: Some(place),
                     ..Finding::default()
                 });
@@ -303,8 +306,8 @@ impl Composer<'_> {
             path: path.to_owned(),
             rule: "yaml-key".to_owned(),
             found,
-            allowed: "names as keys".to_owned(),
-            hint: "put the key in quotes if it is meant; `{{` of a template has no place in values"
+            allowed: "string keys".to_owned(),
+            hint: "quote the key; Helm does not evaluate `{{ }}` templates in values files"
                 .to_owned(),
             place: Some(place),
             ..Finding::default()
@@ -312,10 +315,23 @@ impl Composer<'_> {
     }
 }
 
-fn set(entries: &mut Vec<Entry>, entry: Entry) {
-    match entries.iter_mut().find(|other| other.key == entry.key) {
-        Some(other) => *other = entry,
-        None => entries.push(entry),
+/// The entries of a mapping in document order, indexed by key.
+#[derive(Default)]
+struct Entries {
+    list: Vec<Entry>,
+    index: BTreeMap<String, usize>,
+}
+
+impl Entries {
+    fn set(&mut self, entry: Entry) {
+        let index = *self
+            .index
+            .entry(entry.key.clone())
+            .or_insert(self.list.len());
+        match self.list.get_mut(index) {
+            Some(other) => *other = entry,
+            None => self.list.push(entry),
+        }
     }
 }
 
@@ -340,26 +356,26 @@ fn nothing(place: Place) -> Node {
     }
 }
 
-fn twice(path: &str, first: &Entry, second: &Entry) -> Finding {
-    let found = if first.written == second.written {
-        format!("the key `{}` again", second.written)
+fn twice(path: &str, first: &str, first_place: Place, second: &Entry) -> Finding {
+    let found = if first == second.written {
+        format!("duplicate key `{}`", second.written)
     } else {
         format!(
-            "the key `{}`, which is `{}` to Helm, as `{}` is",
-            second.written, second.key, first.written
+            "duplicate key `{}`: Helm reads it as `{}`, the same as `{}`",
+            second.written, second.key, first
         )
     };
     Finding {
         path: path.to_owned(),
         rule: "yaml-duplicate-key".to_owned(),
         found,
-        allowed: "each key once".to_owned(),
-        hint: "keep one of them: Helm takes the last and says nothing".to_owned(),
+        allowed: "unique keys".to_owned(),
+        hint: "remove one of them; Helm silently uses the last".to_owned(),
         place: Some(second.place),
         related: vec![Related {
             path: path.to_owned(),
-            place: Some(first.place),
-            label: "first here".to_owned(),
+            place: Some(first_place),
+            label: "first defined here".to_owned(),
         }],
         ..Finding::default()
     }
@@ -381,9 +397,9 @@ fn broken(text: &str, lines: &Lines<'_>, error: &ScanError) -> Finding {
     {
         return Finding {
             rule: "yaml-tab".to_owned(),
-            found: "a tab before the first word of a line".to_owned(),
+            found: "a tab in the indentation".to_owned(),
             allowed: "spaces".to_owned(),
-            hint: "YAML takes no tabs there: indent with spaces only".to_owned(),
+            hint: "indent with spaces; YAML does not allow tabs".to_owned(),
             place: Some(*first),
             related: others
                 .iter()
@@ -402,14 +418,14 @@ fn broken(text: &str, lines: &Lines<'_>, error: &ScanError) -> Finding {
     }
     let rest = text.get(at..).unwrap_or_default();
     let hint = if rest.starts_with(['@', '`', '%', '*', '&']) {
-        "put the value in quotes if it is text"
+        "quote the value if it is a string"
     } else {
-        "look at the indentation, quotes and brackets here and in the line before"
+        "check the indentation, quotes and brackets on this line and the previous one"
     };
     Finding {
         rule: "yaml-syntax".to_owned(),
-        found: format!("text that is not YAML: {}", error.info()),
-        allowed: "YAML".to_owned(),
+        found: format!("invalid YAML: {}", error.info()),
+        allowed: "valid YAML".to_owned(),
         hint: hint.to_owned(),
         place: Some(place),
         ..Finding::default()

@@ -2,12 +2,14 @@
 
 mod compose;
 mod document;
+mod layers;
 mod resolve;
 
 use serde_json::Value;
 
 pub(crate) use compose::compose;
 pub(crate) use document::{Content, Entry, Found, Lines, Node, Scalar};
+pub use layers::ValuesFiles;
 pub(crate) use resolve::plain;
 
 /// The value of a text as Helm reads it; of a text that cannot be read, `Null`.
@@ -103,13 +105,10 @@ mod tests {
     fn what_cannot_be_read_is_found_where_it_stands() {
         for (text, start) in [
             ("a:\n\tb: 1\n", "2:1-2:2 yaml-tab: found a tab"),
-            (
-                "a: *b\n",
-                "1:4-1:5 yaml-syntax: found text that is not YAML",
-            ),
+            ("a: *b\n", "1:4-1:5 yaml-syntax: found invalid YAML"),
             (
                 "a: &a {b: *a}\n",
-                "1:11-1:13 yaml-syntax: a.b: found an alias inside",
+                "1:11-1:13 yaml-syntax: a.b: found a recursive alias",
             ),
             ("{a: 1}: 2\n", "1:1-1:7 yaml-key: found the key `{a: 1}`"),
         ] {
@@ -118,6 +117,16 @@ mod tests {
             assert!(compose(text).is_broken, "{text}");
         }
         assert!(findings("a: [1\n")[0].contains("yaml-syntax"));
+    }
+
+    #[test]
+    fn overriding_a_merged_key_is_not_a_duplicate() {
+        for key in ["<<", "!!merge <<", "!!merge '<<'"] {
+            let text = format!("a: &a {{b: 1, c: 2}}\nd:\n  {key}: *a\n  c: 3\n");
+            assert_eq!(findings(&text), Vec::<String>::new(), "{key}");
+            assert_eq!(read(&text)["d"], json!({"b": 1, "c": 3}), "{key}");
+        }
+        assert_eq!(findings("a: 1\n<<: {a: 2}\na: 3\n").len(), 1);
     }
 
     #[test]

@@ -1,0 +1,119 @@
+//! Writes or checks an output directory and reports the result, for `generate` and `offering`.
+
+use std::path::Path;
+
+use midships_generate::OutputPlan;
+use snafu::ResultExt;
+
+use super::{Error, GenerateSnafu, OutputSnafu, Verdict, counted};
+use crate::printer::Printer;
+
+/// Lists the drift on standard output. `command` is the command line that fixes it.
+pub(super) fn check(
+    plan: &OutputPlan,
+    command: &str,
+    printer: &mut Printer<'_>,
+) -> Result<Verdict, Error> {
+    let differences = plan.differences();
+    if differences.is_empty() {
+        printer.note("Charts and schemas are up to date.");
+        return Ok(Verdict::Done);
+    }
+    for difference in &differences {
+        printer.data(difference).context(OutputSnafu)?;
+    }
+    let outdated = differences.len() - plan.kept.len();
+    if outdated > 0 {
+        printer.note(format_args!(
+            "error: {} out of date; run `{command}`",
+            counted(outdated, "generated file")
+        ));
+    }
+    if !plan.kept.is_empty() {
+        printer.note(format_args!("error: move or delete these files, which Helm would render as part of a generated chart: {}", abridged(&plan.kept)));
+    }
+    Ok(Verdict::Refused)
+}
+
+/// Applies the plan and prints a summary.
+pub(super) fn write(
+    mut plan: OutputPlan,
+    root: &Path,
+    force: bool,
+    printer: &mut Printer<'_>,
+) -> Result<(), Error> {
+    if force {
+        plan.allow_overwrite();
+    }
+    plan.apply().context(GenerateSnafu)?;
+    if !plan.edited.is_empty() {
+        printer.note(format_args!(
+            "warning: overwrote manual edits to {}",
+            abridged(&plan.edited)
+        ));
+    }
+    if !plan.kept.is_empty() {
+        printer.note(format_args!(
+            "warning: kept files that are not generated, which Helm will render with the chart: {}",
+            abridged(&plan.kept)
+        ));
+    }
+    let charts = plan
+        .paths()
+        .filter(|path| path.ends_with("/Chart.yaml"))
+        .count();
+    let (created, updated, removed) = (plan.created.len(), plan.updated.len(), plan.removed.len());
+    let changes = match created + updated + removed {
+        0 => "no changes".to_owned(),
+        _ => format!(
+            "{} created, {updated} updated, {removed} removed",
+            counted(created, "file")
+        ),
+    };
+    printer.note(format_args!(
+        "Generated {} in {} and form schemas in {} ({changes}).",
+        counted(charts, "chart"),
+        root.join("charts").display(),
+        root.join("schemas").display()
+    ));
+    Ok(())
+}
+
+/// Suggests how to inspect and publish a chart. `selection` holds the `publish` flags that select it.
+pub(super) fn suggest_next(chart: &Path, selection: &str, printer: &mut Printer<'_>) {
+    let hook = std::env::current_exe()
+        .ok()
+        .map(|own| own.with_file_name("midships-hook"))
+        .filter(|hook| hook.is_file());
+    let hook = hook.map_or_else(
+        || "PATH/TO/midships-hook".to_owned(),
+        |hook| shell_word(&hook),
+    );
+    printer.note(format_args!(
+        "Next, inspect the values, or publish with the hook image so that Helm can install from your registry:\n  \
+         helm show values {}\n  midships publish oci://REGISTRY/PATH{selection} --hook-image {hook}",
+        shell_word(chart)
+    ));
+}
+
+/// Quotes a path for use in a suggested command.
+pub(super) fn shell_word(path: &Path) -> String {
+    let text = path.display().to_string();
+    if text
+        .chars()
+        .all(|character| character.is_alphanumeric() || "/._-".contains(character))
+    {
+        text
+    } else {
+        format!("'{}'", text.replace('\'', r"'\''"))
+    }
+}
+
+fn abridged(paths: &[String]) -> String {
+    match paths.split_at_checked(3) {
+        Some((first, rest)) if !rest.is_empty() => {
+            format!("{} and {} more", first.join(", "), rest.len())
+        }
+        _ => paths.join(", "),
+    }
+}

@@ -1,0 +1,44 @@
+//! Size-limited reading of YAML input.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::Path;
+
+/// The default input limit in MiB. Helm cannot store a release anywhere near this size.
+pub const LIMIT_MIB: u64 = 64;
+
+/// Reads a file, or standard input for `-`, stopping as soon as it exceeds the limit.
+///
+/// # Errors
+/// When reading fails; [`io::ErrorKind::FileTooLarge`] beyond the limit.
+pub fn read(path: &Path, limit_mib: u64) -> io::Result<Vec<u8>> {
+    let mut source: Box<dyn Read> = if path == Path::new("-") {
+        Box::new(io::stdin())
+    } else {
+        Box::new(File::open(path)?)
+    };
+    let mut bytes = Vec::new();
+    let mut limited = source.by_ref().take(limit_mib.saturating_mul(1 << 20));
+    limited.read_to_end(&mut bytes)?;
+    if limited.limit() == 0 && source.read(&mut [0])? > 0 {
+        return Err(io::Error::new(
+            io::ErrorKind::FileTooLarge,
+            format!("the input exceeds the limit of {limit_mib} MiB"),
+        ));
+    }
+    Ok(bytes)
+}
+
+/// Comments out the heading that `helm get values` prints, which keeps line numbers intact.
+pub fn without_helm_heading(mut bytes: Vec<u8>) -> Vec<u8> {
+    let text = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
+    let first = text.split(|&byte| byte == b'\n').next().unwrap_or_default();
+    if matches!(
+        first.trim_ascii_end(),
+        b"USER-SUPPLIED VALUES:" | b"COMPUTED VALUES:"
+    ) {
+        let start = bytes.len() - text.len();
+        bytes.insert(start, b'#');
+    }
+    bytes
+}
