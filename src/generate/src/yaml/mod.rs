@@ -95,9 +95,9 @@ mod tests {
     fn what_helm_reads_in_silence_is_found() {
         let text = "a: 1\nb:\n  - c: 2\n    c: .inf\n---\n---\nd: 1\n";
         insta::assert_snapshot!(findings(text).join("\n"), @r"
-        4:8-4:12 yaml-number: b[0].c: found .inf, a number that JSON does not have; allowed: finite numbers; write a number, or put it in quotes if it is text
-        4:5-4:6 yaml-duplicate-key: b[0].c: found the key `c` again; allowed: each key once; keep one of them: Helm takes the last and says nothing
-        6:1-6:4 yaml-documents: found another document; allowed: one document; Helm 3 reads only the first document and Helm 4 merges them all: write one, or a file each
+        4:8-4:12 yaml-number: b[0].c: found .inf, which JSON cannot represent; allowed: finite numbers; use a finite number, or quote the value if it is a string
+        4:5-4:6 yaml-duplicate-key: b[0].c: found duplicate key `c`; allowed: unique keys; remove one of them; Helm silently uses the last
+        6:1-6:4 yaml-documents: found a second YAML document; allowed: one document; Helm 3 reads only the first document and Helm 4 merges them all; use one document per file
         ");
     }
 
