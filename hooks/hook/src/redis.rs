@@ -55,7 +55,8 @@ impl Progress {
         let seconds = self.begun.elapsed().as_secs().max(1);
         let (rate, more) = (*keys / seconds, left * seconds / *slots);
         Some(format!(
-            "{slots} slots with {keys} keys ({bytes}) have moved in {seconds} s, {rate} keys a second; {left} slots are left, about {more} s to go"
+            "migrated {slots} slots with {keys} keys ({bytes}) in {seconds} s, {rate} keys/s; {left} slots left, about \
+             {more} s"
         ))
     }
 }
@@ -119,8 +120,8 @@ impl Redis {
         let kept = tally.kept.load(Ordering::Relaxed);
         if kept > 0 {
             log::say(&format!(
-                "{kept} keys had two copies that were not the same: what clients were served stays, and the others are kept as \
-                 `*:former-copy:*`"
+                "{kept} keys had two different copies; the copy that clients were served keeps its name, and the other is \
+                 saved as `*:former-copy:*`"
             ));
         }
         match carried {
@@ -132,7 +133,7 @@ impl Redis {
             // Servers that are slow are no failure.
             Err(_) if tally.has_moved.load(Ordering::Relaxed) => Ok(()),
             Err(_) => Err(fault(format!(
-                "none was moved within {} s; what is on its way goes on",
+                "no slot was migrated within {} s; the migration will be retried",
                 TIMEOUT.as_secs()
             ))),
         }
@@ -155,6 +156,11 @@ impl Family for Redis {
                 .await
                 .map(Answer::Kubernetes)
                 .map_err(|error| error.unanswered()),
+            Query::Inventory(cluster) => kubernetes
+                .inventory(cluster)
+                .await
+                .map(Answer::Inventory)
+                .map_err(|error| error.unanswered()),
             Query::Redis { address, request } => self
                 .client
                 .call(address, request)
@@ -175,6 +181,7 @@ impl Family for Redis {
             }
             Command::GrowClaim(claim) => kubernetes.perform(&claim.command()).await,
             Command::MakeRoom(room) => kubernetes.perform(&room.command()).await,
+            Command::Change(change) => kubernetes.change(change).await,
             Command::Move(tasks) => self.carry(tasks).await,
             Command::Redis { address, request } => match self.client.call(address, request).await {
                 Ok(_) => Ok(()),
@@ -225,6 +232,10 @@ impl Work for RedisWork {
     fn operations(&self) -> Vec<Box<dyn Operation<Step = RedisStep>>> {
         self.phase
             .map_or_else(Vec::new, |phase| release::operations(&self.desired, phase))
+    }
+
+    fn repairs(&self) -> Vec<Box<dyn Operation<Step = RedisStep>>> {
+        release::repairs(&self.desired)
     }
 
     fn surveys(&self) -> Surveys {

@@ -53,7 +53,9 @@ pub enum CallError {
         source: io::Error,
     },
     /// TLS is wanted, and the server does not speak it or presents no certificate that is trusted. Nothing was sent.
-    #[snafu(display("{address} speaks no TLS that is trusted: {source}"))]
+    #[snafu(display(
+        "{address} failed the TLS handshake or has an untrusted certificate: {source}"
+    ))]
     Untrusted {
         /// The server's address.
         address: String,
@@ -61,7 +63,7 @@ pub enum CallError {
         source: io::Error,
     },
     /// The server does not take whom it was told that asks.
-    #[snafu(display("{address} does not let in who asks: {refusal}"))]
+    #[snafu(display("{address} rejected the credentials: {refusal}"))]
     NotLetIn {
         /// The server's address.
         address: String,
@@ -69,7 +71,7 @@ pub enum CallError {
         refusal: Refusal,
     },
     /// Commands may have been sent, and not all were answered.
-    #[snafu(display("{address} did not answer: {source}"))]
+    #[snafu(display("{address} did not respond: {source}"))]
     NoAnswer {
         /// The server's address.
         address: String,
@@ -77,7 +79,7 @@ pub enum CallError {
         source: RedisError,
     },
     /// The server said no.
-    #[snafu(display("{address} refuses: {refusal}"))]
+    #[snafu(display("{address} returned an error: {refusal}"))]
     Refused {
         /// The server's address.
         address: String,
@@ -85,7 +87,7 @@ pub enum CallError {
         refusal: Refusal,
     },
     /// The server answered something that this command is not answered with.
-    #[snafu(display("{address} answered {found}; expected {expected}"))]
+    #[snafu(display("{address} returned {found}; expected {expected}"))]
     Malformed {
         /// The server's address.
         address: String,
@@ -295,7 +297,7 @@ impl Connection {
         CallError::Malformed {
             address: self.address.clone(),
             expected,
-            found: "something else".to_owned(),
+            found: "an unexpected response".to_owned(),
         }
     }
 
@@ -328,7 +330,7 @@ impl Connection {
         let answer = self.send_all(&commands).await?.pop();
         answer.context(MalformedSnafu {
             address: &self.address,
-            expected: "an answer to each command",
+            expected: "a response to each command",
             found: "nothing",
         })
     }

@@ -146,7 +146,7 @@ async fn copies(
             // A source that sends its slot away sends the question away as well when it does not have the key.
             (_, Err(refusal)) if refusal.code == "ASK" => None,
             (Err(refusal), _) | (_, Err(refusal)) => return Err(server.refused(refusal)),
-            _ => return Err(server.malformed("a key and its time to live")),
+            _ => return Err(server.malformed("a key and its TTL")),
         });
     }
     Ok(copies)
@@ -185,7 +185,7 @@ async fn is_same(
     let ours = asked(from, &words, &names, false).await?.pop();
     let theirs = asked(to, &words, &names, true).await?.pop();
     let (Some(ours), Some(theirs)) = (elements(ours, width), elements(theirs, width)) else {
-        return Err(to.malformed("what a key contains"));
+        return Err(to.malformed("the value of a key"));
     };
     Ok(ours == theirs)
 }

@@ -3,12 +3,14 @@
 mod batches;
 pub mod connection;
 mod copies;
+mod definitions;
 pub mod information;
 pub mod migration;
 pub mod nodes;
 pub mod passwords;
 pub mod request;
 pub mod slot_migrations;
+mod slot_sizes;
 pub mod slots;
 
 pub use connection::{CallError, Client, Connection, Credentials, Refusal, Timeouts};

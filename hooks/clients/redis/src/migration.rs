@@ -115,8 +115,8 @@ pub enum MoveError {
     },
     /// Both have a key, not the same, and the target's copy cannot be kept under another name in its slot. It was not replaced.
     #[snafu(display(
-        "{number} keys are on {from} and on {to}, with different contents or times to live, and have no other name in their slots under which \
-         one could be kept, such as {}",
+        "{number} keys exist on both {from} and {to} with different values or TTLs, and cannot be renamed within \
+         their slots to keep both copies, for example {}",
         names.join(", ")
     ))]
     Differing {
@@ -131,7 +131,8 @@ pub enum MoveError {
     },
     /// The target has taken slots, and the source, which must not be told, has not heard of it. It sends clients on for them meanwhile.
     #[snafu(display(
-        "{from} has not heard from {to} within {} s that this has the slots {slots} now; they must reach each other at the port of their bus",
+        "{from} did not learn within {} s that {to} now owns slots {slots}; check that they can reach each other's \
+         cluster bus port",
         HEARING.as_secs()
     ))]
     Unheard {
@@ -217,7 +218,7 @@ async fn has_to_hear(server: &mut Connection) -> Result<bool, CallError> {
     let program = Information::of(&server.text(&["INFO", "server"]).await?);
     let version = program.text("redis_version");
     Ok(keeps_marks(
-        version.ok_or_else(|| server.malformed("its version"))?,
+        version.ok_or_else(|| server.malformed("a server version"))?,
     ))
 }
 
@@ -480,7 +481,7 @@ impl<'a> Carrier<'a> {
             return error;
         };
         let said = refusal.text.trim_end_matches('.');
-        let text = format!("{said}; the keys were for {}", self.task.to.address);
+        let text = format!("{said}; the migration target was {}", self.task.to.address);
         let code = refusal.code;
         self.from.refused(Refusal { code, text })
     }
@@ -574,7 +575,7 @@ fn closed(slots: &Slots, to: &str) -> Pipeline {
 }
 
 /// The names of keys that a server has of each of some slots, up to a number for each.
-async fn names(
+pub(crate) async fn names(
     server: &Connection,
     most: Vec<(Slot, u64)>,
 ) -> Result<Vec<Vec<Vec<u8>>>, CallError> {

@@ -33,7 +33,7 @@ impl FromStr for NodeId {
         ensure!(
             is_id,
             UnreadableSnafu {
-                what: "an id of 40 hexadecimal digits",
+                what: "a node ID of 40 hexadecimal digits",
                 text
             }
         );
@@ -73,7 +73,7 @@ pub enum NodesError {
         text: String,
     },
     /// A line has fewer parts than every version writes.
-    #[snafu(display("CLUSTER NODES: a line has only {parts} of 8 parts: `{line}`"))]
+    #[snafu(display("CLUSTER NODES: a line has only {parts} of 8 fields: `{line}`"))]
     Short {
         /// How many parts it has.
         parts: usize,
@@ -81,13 +81,13 @@ pub enum NodesError {
         line: String,
     },
     /// Not exactly one line is about the server that answered.
-    #[snafu(display("CLUSTER NODES: {found} lines say `myself`; expected one"))]
+    #[snafu(display("CLUSTER NODES: {found} lines have the flag `myself`; expected one"))]
     Myself {
         /// How many do.
         found: usize,
     },
     /// Two lines have the same id.
-    #[snafu(display("CLUSTER NODES: two lines are about the node {id}"))]
+    #[snafu(display("CLUSTER NODES: node {id} is listed twice"))]
     Twice {
         /// The id.
         id: NodeId,
@@ -334,7 +334,7 @@ fn migration(text: &str) -> Result<(Slot, Migration), NodesError> {
         Ok((of_slot(slot)?, Migration::From(id.parse()?)))
     } else {
         UnreadableSnafu {
-            what: "a slot on its way",
+            what: "a migrating or importing slot",
             text,
         }
         .fail()

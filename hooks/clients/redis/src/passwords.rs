@@ -53,7 +53,7 @@ pub(crate) async fn ask(
     holder: &Holder,
 ) -> Result<Answer, CallError> {
     let user = server.ask(&["ACL", "GETUSER", USER]).await?;
-    let digests = digests(&user).ok_or_else(|| server.malformed("what is known of a user"))?;
+    let digests = digests(&user).ok_or_else(|| server.malformed("an ACL GETUSER response"))?;
     let question: &[&str] = match holder {
         Holder::Server => &["CONFIG", "GET", "masterauth"],
         Holder::Sentinel(_) => &["SENTINEL", "CONFIG", "GET", "sentinel-pass"],
@@ -125,7 +125,7 @@ async fn tell(
             address,
             refusal: Refusal {
                 code: refusal.code,
-                text: format!("it does not take `{}`", setting.join(" ")),
+                text: format!("`{}` was rejected", setting.join(" ")),
             },
         }),
         Err(other) => Err(other),

@@ -1,6 +1,6 @@
 //! What servers are asked and told, as the commands that every version takes, and what they answer.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use redis::{Pipeline, Value};
 
@@ -11,6 +11,7 @@ use crate::nodes::{NodeId, Nodes};
 use crate::passwords::{self, Holder, Passwords};
 use crate::slot_migrations::{self, SlotMigration};
 use crate::slots::{Slot, Slots};
+use crate::{definitions, slot_sizes};
 
 /// How a replica becomes the master of its shard.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -19,6 +20,8 @@ pub enum Failover {
     Agreed,
     /// Without the master, which is away: the other masters have to elect it.
     Forced,
+    /// Without an election, because most masters are gone for good.
+    Takeover,
 }
 
 /// What one server is asked or told.
@@ -106,6 +109,28 @@ pub enum Request {
     },
     /// It shall take several settings at once, all or none. Since version 7.0.
     ConfigureTogether(BTreeMap<String, String>),
+    /// Estimate the memory of each slot.
+    SlotSizes(Slots),
+    /// List the ACL users other than `default`.
+    Users,
+    /// List the function libraries.
+    Libraries,
+    /// Create ACL users as another server has them.
+    CopyUsers {
+        /// The other server, `host:port`.
+        from: String,
+        /// The user names.
+        names: BTreeSet<String>,
+    },
+    /// Load function libraries as another server has them.
+    CopyLibraries {
+        /// The other server, `host:port`.
+        from: String,
+        /// The library names.
+        names: BTreeSet<String>,
+    },
+    /// Turn a replica into an empty master that knows no other node. A master is left unchanged.
+    ResetReplica,
 }
 
 /// What one server answers.
@@ -127,6 +152,12 @@ pub enum Answer {
     Passwords(Passwords),
     /// To [`Request::Replicas`]: what is known of each of them.
     Replicas(Vec<Information>),
+    /// To [`Request::SlotSizes`]: bytes per slot, without the empty slots.
+    SlotSizes(Vec<(Slot, u64)>),
+    /// To [`Request::Users`].
+    Users(BTreeSet<String>),
+    /// To [`Request::Libraries`]: the SHA-256 of each library's code, by name.
+    Libraries(BTreeMap<String, [u8; 32]>),
     /// To everything that it is told, and to [`Request::Quorum`].
     Done,
 }
@@ -196,9 +227,27 @@ impl Client {
                 // The older of two words for the same, which all versions know.
                 let value = server.ask(&["SENTINEL", "SLAVES", master]).await?;
                 let replicas =
-                    replicas(&value).ok_or_else(|| server.malformed("replicas of a master"))?;
+                    replicas(&value).ok_or_else(|| server.malformed("a list of replicas"))?;
                 Ok(Answer::Replicas(replicas))
             }
+            Request::SlotSizes(slots) => slot_sizes::measure(&mut server, slots)
+                .await
+                .map(Answer::SlotSizes),
+            Request::Users => definitions::user_names(&mut server)
+                .await
+                .map(Answer::Users),
+            Request::Libraries => definitions::library_digests(&mut server)
+                .await
+                .map(Answer::Libraries),
+            Request::CopyUsers { from, names } => {
+                definitions::copy_users(&mut self.connect(from).await?, &server, names).await?;
+                Ok(Answer::Done)
+            }
+            Request::CopyLibraries { from, names } => {
+                definitions::copy_libraries(&mut self.connect(from).await?, &server, names).await?;
+                Ok(Answer::Done)
+            }
+            Request::ResetReplica => reset_replica(&mut server).await,
             told => {
                 server.send_all(&commands(told)).await?;
                 Ok(Answer::Done)
@@ -218,6 +267,15 @@ impl Client {
                 found: "none".to_owned(),
             })
     }
+}
+
+async fn reset_replica(server: &mut Connection) -> Result<Answer, CallError> {
+    if !nodes(server).await?.myself.is_master() {
+        server.ask(&["CLUSTER", "RESET", "SOFT"]).await?;
+        // The reset empties only memory. Without this, a restart would load the former master's keys again.
+        server.ask(&["FLUSHALL"]).await?;
+    }
+    Ok(Answer::Done)
 }
 
 /// Whether a server says no because it has been told the same before.
@@ -259,6 +317,9 @@ fn commands(request: &Request) -> Pipeline {
         Request::Failover(Failover::Forced) => {
             add(&mut commands, &["CLUSTER", "FAILOVER", "FORCE"]);
         }
+        Request::Failover(Failover::Takeover) => {
+            add(&mut commands, &["CLUSTER", "FAILOVER", "TAKEOVER"]);
+        }
         Request::Open { slots, to } => commands = set(slots, &["MIGRATING", to.as_str()]),
         Request::Settle(slots) => commands = set(slots, &["STABLE"]),
         Request::MigrateSlots { slots, to } => slot_migrations::start(&mut commands, slots, to),
@@ -281,6 +342,12 @@ fn commands(request: &Request) -> Pipeline {
         | Request::TakePasswords { .. }
         | Request::ShowPassword(_)
         | Request::Quorum(_)
+        | Request::SlotSizes(_)
+        | Request::Users
+        | Request::Libraries
+        | Request::CopyUsers { .. }
+        | Request::CopyLibraries { .. }
+        | Request::ResetReplica
         | Request::Replicas(_) => {}
     }
     commands
@@ -290,7 +357,7 @@ fn commands(request: &Request) -> Pipeline {
 pub(crate) async fn nodes(server: &mut Connection) -> Result<Nodes, CallError> {
     let text = server.text(&["CLUSTER", "NODES"]).await?;
     text.parse()
-        .map_err(|_| server.malformed("the nodes of a cluster"))
+        .map_err(|_| server.malformed("a CLUSTER NODES response"))
 }
 
 /// What a server has of some settings: one is asked for at a time, since versions before 7.0 take no more.

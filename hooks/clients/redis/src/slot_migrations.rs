@@ -55,7 +55,8 @@ pub(crate) async fn ask(server: &mut Connection) -> Result<Option<Vec<SlotMigrat
         (Some(Ok(migrations)), Some(Ok(time))) => read(&migrations, &time),
         _ => None,
     };
-    let migrations = migrations.ok_or_else(|| server.malformed("slot migrations and the time"))?;
+    let migrations = migrations
+        .ok_or_else(|| server.malformed("CLUSTER GETSLOTMIGRATIONS and TIME responses"))?;
     Ok(Some(migrations))
 }
 

@@ -23,7 +23,7 @@ pub struct Slot(u16);
 /// Why text or a number is no slot, or no set of slots.
 #[derive(Clone, Debug, Eq, PartialEq, Snafu)]
 #[snafu(display(
-    "`{text}` is no slot and no range of slots; expected numbers from 0 to 16383 such as 5 or 0-5460"
+    "`{text}` is not a slot or slot range; expected numbers from 0 to 16383, such as 5 or 0-5460"
 ))]
 pub struct SlotError {
     /// What was found.

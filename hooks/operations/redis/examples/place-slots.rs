@@ -133,7 +133,10 @@ async fn place(shards: Vec<Shard>, leaving: usize) -> Result<(), Failure> {
                                 answer => drop(answer?),
                             }
                         }
-                        Command::Restart(_) | Command::GrowClaim(_) | Command::MakeRoom(_) => {
+                        Command::Restart(_)
+                        | Command::GrowClaim(_)
+                        | Command::MakeRoom(_)
+                        | Command::Change(_) => {
                             return Err("moving slots changes nothing of Kubernetes".into());
                         }
                     }

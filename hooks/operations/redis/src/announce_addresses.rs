@@ -52,8 +52,10 @@ impl AnnounceAddresses {
         shards: &'a [Shard],
     ) -> impl Iterator<Item = (&'a Server, Announcement)> {
         shards.iter().flat_map(|shard| {
-            // Who leaves a shard is behind those who stay.
-            let places = (0..).zip(&shard.servers);
+            let places = shard
+                .servers
+                .iter()
+                .filter_map(|server| Some((server.pod.rsplit_once('-')?.1.parse().ok()?, server)));
             places.map(|(place, server)| {
                 let announcement = self.desired.announcement(shard.number, place, server);
                 (server, announcement)
@@ -85,7 +87,7 @@ impl AnnounceAddresses {
             shards,
             changes,
             view,
-            "no server is known by anything that is to go",
+            "no server announces an address that the upgrade removes",
         )
     }
 
@@ -106,7 +108,7 @@ impl AnnounceAddresses {
                 }
             }
         }
-        let nothing = "every server announces what the release has";
+        let nothing = "all servers announce the configured addresses";
         Ok(planned(&self.desired.shards, changes, view, nothing))
     }
 }
@@ -162,11 +164,13 @@ impl Operation for AnnounceAddresses {
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
-        let mut wanted = vec![ask_stateful_sets(&self.desired.full_name)];
+        let mut wanted = vec![
+            ask_stateful_sets(&self.desired.full_name),
+            ask_pods(&self.desired.full_name),
+        ];
         let shards = if self.phase == Phase::Before {
             self.staying(View::new(seen))
         } else if self.desired.version.has_hostnames() {
-            wanted.push(ask_pods(&self.desired.full_name));
             self.desired.shards.clone()
         } else {
             return Vec::new();
@@ -180,11 +184,21 @@ impl Operation for AnnounceAddresses {
     fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
         let view = View::new(seen);
         if self.phase == Phase::Before {
-            return self.leaving(&self.staying(view), view);
+            // A server that is down or has not joined may need the new values, and reads its address when it starts.
+            let mut shards = self.staying(view);
+            for shard in &mut shards {
+                shard.servers.retain(|server| {
+                    !view.is_unready(&self.desired.full_name, server)
+                        || view
+                            .nodes(server)
+                            .is_ok_and(|nodes| !nodes.others.is_empty())
+                });
+            }
+            return self.leaving(&shards, view);
         }
         if !self.desired.version.has_hostnames() {
             return Planning::Nothing {
-                why: "servers of this version read what they announce when they start".to_owned(),
+                why: "this version reads its announced address only at startup".to_owned(),
             };
         }
         self.applied(view)
@@ -196,12 +210,12 @@ fn closed(server: &Server, port: u32) -> Problem {
     Problem {
         object: "outside".to_owned(),
         why: format!(
-            "the server of pod {} announces the node port {port}, by which clients and the other servers know it, and the release would \
-             close it; before version 7.0 a server announces something else only after a restart",
+            "the new values close NodePort {port}, which pod {} announces to clients and other servers; before version \
+             7.0, an announced port changes only with a restart",
             server.pod
         ),
-        remedy: "set outside.nodePorts to true again, with the first ports and the TLS that the release has had; or go to version 7.0 or newer \
-                 first, where ports of nodes come and go"
+        remedy: "restore outside.nodePorts=true with the previous first ports and TLS values, or upgrade to version 7.0 or \
+         later first"
             .to_owned(),
     }
 }

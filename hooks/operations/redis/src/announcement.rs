@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use midships_client_redis::{Link, Request};
+use midships_client_redis::{Link, Request, Slots};
 use midships_engine::step::{Problem, Unanswered, Verdict};
 use serde::{Deserialize, Serialize};
 
@@ -141,8 +141,8 @@ pub(crate) fn assess(
     let Some(settings) = announced.settings(wanted) else {
         return Verdict::Fail(Problem {
             object: format!("pod {}", server.pod),
-            why: "its server does not tell the address that it shall announce".to_owned(),
-            remedy: "delete the pod: the next one begins with a start script that has its server tell it; then run the upgrade again".to_owned(),
+            why: "the server does not report the pod or node IP that it should announce".to_owned(),
+            remedy: "delete the pod so that it restarts with the current start script, then run the upgrade again".to_owned(),
         });
     };
     if settings
@@ -151,7 +151,7 @@ pub(crate) fn assess(
     {
         return Verdict::Act {
             why: format!(
-                "the server of pod {} is reached elsewhere from now on than at {}",
+                "changing the announced address of pod {} (currently {})",
                 server.pod,
                 announced.text(ADDRESS)
             ),
@@ -174,11 +174,15 @@ pub(crate) fn assess(
     let unaware: Vec<&str> = unaware.map(|one| one.server.pod.as_str()).collect();
     if !unaware.is_empty() {
         let why = format!(
-            "{} do not reach the server of pod {} at {address} yet",
+            "{} cannot reach pod {} at {address} yet",
             unaware.join(", "),
             server.pod
         );
         return waiting(why, None);
+    }
+    if landscape.owned() != Slots::all() {
+        // A master is down and was left out, so the cluster cannot serve whatever is announced.
+        return Verdict::Done;
     }
     serving(landscape, view)
 }

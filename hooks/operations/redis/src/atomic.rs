@@ -93,14 +93,18 @@ impl<'a> Migrations<'a> {
                     return Verdict::Fail(Problem {
                         object: format!("slots {}", last.slots),
                         why: format!(
-                            "{} has tried {failures} times to give them to {}: {words}",
+                            "{} failed {failures} times to migrate them to {}: {words}",
                             task.from.address, task.to.address
                         ),
-                        remedy: "solve what the server tells, then run the upgrade again"
+                        remedy: "fix the server's error (for OOM, raise server.resources.limits.memory or memory.percent), then run the \
+                         upgrade again"
                             .to_owned(),
                     });
                 }
-                why = format!("{why}; {} failed to give some: {words}", task.from.address);
+                why = format!(
+                    "{why}; a migration from {} failed: {words}",
+                    task.from.address
+                );
             }
             let slots = task.slots.iter().take(part(&before)).collect();
             let request = Request::MigrateSlots {
@@ -130,7 +134,7 @@ impl<'a> Migrations<'a> {
         let ends = told.filter(|one| one.name == failed.name && !one.message.is_empty());
         let target = |one: &&SlotMigration| one.message.starts_with("Connection lost to");
         ends.min_by_key(target)
-            .map_or("it does not tell why", |one| one.message.as_str())
+            .map_or("no reason reported", |one| one.message.as_str())
     }
 
     /// Waits for what goes on, and tells how many keys have arrived.
@@ -233,12 +237,11 @@ impl Pace {
     fn told(&self) -> String {
         let Self { arrived, all, .. } = self;
         let (keys, milliseconds) = (arrived - self.first, self.counted - self.since);
-        let mut told =
-            format!("; of those that are on their way {arrived} of {all} keys have arrived");
+        let mut told = format!("; {arrived} of {all} keys of the migrating slots have arrived");
         if keys > 0 && milliseconds > 0 {
             let rate = keys * 1_000 / milliseconds;
             let left = (all - arrived).max(0) * milliseconds / keys / 1_000;
-            told = format!("{told}, {rate} in a second, and the others will in about {left} s");
+            told = format!("{told}, {rate} keys/s, about {left} s left");
         }
         told
     }

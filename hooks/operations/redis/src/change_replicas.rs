@@ -5,16 +5,17 @@
 //! shard is left without any replica is what was asked for; its master stays. Further replicas join when Helm has made them: see
 //! `create_cluster`. Of a set that Sentinels watch, it is enough that the master stays: Sentinels forget servers by themselves.
 
-use midships_engine::step::{Limits, Operation, Phase, Planning, Unanswered, Verdict};
+use midships_engine::step::{Limits, Operation, Phase, Planning, Verdict};
 
-use crate::desired::{Desired, Shard, Watch};
+use crate::departure::{self, Departure};
+use crate::desired::{Desired, Server, Shard, Watch};
 use crate::leaving::{LEAST, Leaving};
-use crate::steps::{Observation, RedisStep, told, without_master};
-use crate::survey::{absent, taking_part};
-use crate::view::{View, ask_nodes, ask_stateful_sets};
+use crate::steps::{Observation, RedisStep, told};
+use crate::survey::{absent, waiting};
+use crate::view::{View, ask_keyspace, ask_stateful_sets};
 use crate::vocabulary::Query;
 
-const UNTOLD: &str = "the Kubernetes API does not tell which servers stand";
+const UNTOLD: &str = "cannot list StatefulSets from the Kubernetes API";
 
 /// The operation, for one release. In the phase *after* it only carries on a plan that is open.
 #[derive(Clone, Debug)]
@@ -91,10 +92,22 @@ impl ChangeReplicas {
         let nothing = |why: &str| Planning::Nothing {
             why: why.to_owned(),
         };
-        match self.leaving(watch, view) {
-            None => nothing("no server leaves"),
+        match self.leaving(watch, view).map(|set| set.without_down(view)) {
+            None => nothing("no servers to remove"),
             Some(set) if matches!(set.assess(seen), Verdict::Done) => {
-                nothing("none of the servers that leave is the master")
+                nothing("the master is not among the servers to remove")
+            }
+            Some(set) if set.has_nothing_to_hand_over(view) => {
+                nothing("there is no master, and the servers to remove have no data")
+            }
+            Some(set)
+                if !set.has_master(view)
+                    || set.staying.iter().all(|one| view.replication(one).is_err()) =>
+            {
+                waiting(
+                    "the master or all remaining servers are down",
+                    departure::REMEDY,
+                )
             }
             Some(set) => Planning::Steps(vec![RedisStep::WatchedMasterStays { set }]),
         }
@@ -129,10 +142,17 @@ impl Operation for ChangeReplicas {
         if let Some(watch) = self.desired.watch() {
             let set = self.leaving(watch, view);
             wanted.extend(set.iter().flat_map(Leaving::queries));
+            if let Some(set) = set {
+                wanted.push(Query::Inventory(set.cluster.clone()));
+                wanted.extend(set.leaving.iter().map(ask_keyspace));
+            }
         } else if let Some(parted) = self.parted(view)
             && !parted.leaving.is_empty()
         {
-            wanted.extend(ask_nodes(&parted.standing));
+            wanted.extend(departure::queries(
+                &self.desired.full_name,
+                &parted.standing,
+            ));
         }
         seen.unasked(wanted)
     }
@@ -142,7 +162,7 @@ impl Operation for ChangeReplicas {
             why: why.to_owned(),
         };
         if self.phase == Phase::After {
-            return nothing("servers leave before Helm takes their pods");
+            return nothing("replicas are removed in the pre-upgrade hook");
         }
         let view = View::new(seen);
         if let Some(watch) = self.desired.watch() {
@@ -152,35 +172,45 @@ impl Operation for ChangeReplicas {
             return absent(UNTOLD);
         };
         if parted.leaving.is_empty() {
-            return nothing("no shard has fewer replicas");
+            return nothing("no replicas to remove");
         }
-        let unanswered =
-            |silent: &[Unanswered]| absent(&format!("servers do not answer: {}", told(silent)));
-        let leaving = match taking_part(&parted.staying, parted.leaving, view) {
-            Ok(leaving) => leaving,
-            Err(silent) => return unanswered(&silent),
+        let leaves = |_: &Shard, server: &Server| !self.desired.servers().any(|one| one == server);
+        let Departure {
+            staying, leaving, ..
+        } = match Departure::of(&self.desired.full_name, &parted.standing, leaves, view) {
+            Ok(departure) => departure,
+            Err(down) => {
+                return waiting(
+                    &format!("servers are not responding: {}", told(&down)),
+                    departure::REMEDY,
+                );
+            }
         };
         if leaving.is_empty() {
-            return nothing("nobody knows the servers that leave");
+            return nothing("the replicas to remove are not running members of the cluster");
         }
-        let landscape = match view.landscape(&parted.standing) {
-            Ok(landscape) => landscape,
-            Err(silent) => return unanswered(&silent),
-        };
-        for shard in &parted.standing {
-            if landscape.master(shard).is_none() {
-                return Planning::Refused(without_master(shard));
-            }
+        let mut shards = staying.clone();
+        for part in &leaving {
+            let Some(shard) = shards
+                .iter_mut()
+                .find(|shard| shard.number == part.number && !shard.servers.is_empty())
+            else {
+                return waiting(
+                    &format!(
+                        "shard {} would have no running master without the replicas to remove",
+                        part.number
+                    ),
+                    departure::REMEDY,
+                );
+            };
+            shard.servers.extend(part.servers.iter().cloned());
         }
         Planning::Steps(vec![
             RedisStep::MastersStay {
-                shards: parted.standing,
-                staying: parted.staying.clone(),
+                shards,
+                staying: staying.clone(),
             },
-            RedisStep::NodesForgotten {
-                staying: parted.staying,
-                leaving,
-            },
+            RedisStep::NodesForgotten { staying, leaving },
         ])
     }
 }

@@ -10,6 +10,7 @@ use midships_engine::step::{Limits, Operation, Phase, Planning, Problem, Unanswe
 use midships_model::redis::version::Version;
 
 use crate::desired::{Desired, Server};
+use crate::formats::Line;
 use crate::restart::is_outdated;
 use crate::settings;
 use crate::steps::{Observation, RedisStep, told};
@@ -77,24 +78,19 @@ impl ConfigureServers {
 
     /// Refuses a version that would not start, because it cannot read the data of a running server.
     fn unreadable(&self, view: View<'_>) -> Option<Problem> {
-        let wanted = self.desired.version;
+        let tag = &self.desired.requirements.image_tag;
+        let wanted = Line::wanted(self.desired.version, tag)?;
+        let pods = view.pods(&self.desired.full_name).unwrap_or_default();
         self.standing(view).into_iter().find_map(|server| {
-            let program = view.program(&server).ok()?;
-            let runs = Version::ALL.into_iter().find(|one| is_of(program, *one))?;
-            (!wanted.reads_append_only_files_of(runs)).then(|| Problem {
-                object: "version".to_owned(),
-                why: format!(
-                    "pod {} runs {}, and {} cannot read the data that this writes",
-                    server.pod,
-                    runs.name(),
-                    wanted.name()
-                ),
-                remedy: format!(
-                    "keep `version: {}`; to go back, install another release and write the data there anew",
-                    runs.name()
-                ),
-            })
-        })
+let runs = Line::running(view.program(&server).ok()?)?;
+// A tag such as `latest` says nothing about the version, but a pod that already runs it is not downgraded.
+let keeps_tag = pods.iter().any(|pod| pod.name == server.pod && pod.image.ends_with(&format!(":{tag}")));
+(!keeps_tag && !wanted.reads(runs)).then(|| Problem {
+object: if tag.is_empty() { "version" } else { "server.image.tag" }.to_owned(),
+why: format!("pod {} runs {runs}, and {wanted} cannot read the data files of that version", server.pod),
+remedy: format!("set version and server.image.tag to {runs} or later; to downgrade, install another release and copy the data"),
+})
+})
     }
 
     /// Refuses settings that a running server of the wanted version does not know.
@@ -110,15 +106,17 @@ impl ConfigureServers {
                 continue;
             };
             if !is_of(program, self.desired.version) {
-                return nothing("servers get another version, which reads its settings itself");
+                return nothing(
+                    "the version changes, so the running servers cannot validate tuning.configuration",
+                );
             }
             let mut named = self.desired.named.iter();
             return match named.find(|name| !known.contains_key(*name)) {
                 Some(name) => Planning::Refused(settings::unknown(&server.pod, name)),
-                None => nothing("servers know all settings that are named"),
+                None => nothing("the servers support every key of tuning.configuration"),
             };
         }
-        nothing("no server tells which settings it knows")
+        nothing("no running server can validate tuning.configuration")
     }
 }
 
@@ -169,7 +167,10 @@ impl Operation for ConfigureServers {
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
         let view = View::new(seen);
-        let mut wanted = vec![ask_stateful_sets(&self.desired.full_name)];
+        let mut wanted = vec![
+            ask_stateful_sets(&self.desired.full_name),
+            ask_pods(&self.desired.full_name),
+        ];
         if self.phase == Phase::Before {
             wanted.extend(self.standing(view).iter().map(ask_program));
             if !self.desired.named.is_empty() {
@@ -178,7 +179,6 @@ impl Operation for ConfigureServers {
                 wanted.extend(asked.map(|one| ask_configuration(one, &self.desired.named)));
             }
         } else {
-            wanted.push(ask_pods(&self.desired.full_name));
             if let Ok(servers) = self.going_on(view) {
                 wanted.extend(settings::queries(servers, &self.desired.settings));
             }
@@ -194,7 +194,7 @@ impl Operation for ConfigureServers {
             }
             return if self.desired.named.is_empty() {
                 Planning::Nothing {
-                    why: "no setting is named that a server may not know".to_owned(),
+                    why: "tuning.configuration has no version-dependent keys".to_owned(),
                 }
             } else {
                 self.known(view)
@@ -220,7 +220,7 @@ impl Operation for ConfigureServers {
         }
         if others.is_empty() {
             return Planning::Nothing {
-                why: "every server has its settings".to_owned(),
+                why: "all servers have the configured settings".to_owned(),
             };
         }
         Planning::Steps(vec![RedisStep::ServersConfigured {

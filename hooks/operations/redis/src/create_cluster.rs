@@ -33,9 +33,8 @@ fn refusal(landscape: &Landscape<'_>) -> Option<Problem> {
     if let Some((server, stranger)) = landscape.strangers().next() {
         return Some(Problem {
             object: format!("pod {}", server.pod),
-            why: format!("its server knows the node {} at {}:{}, which is none of this release", stranger.id, stranger.host, stranger.port),
-            remedy: "if that node is gone for good, have every server forget it (CLUSTER FORGET); if the pod's volume is of another \
-                     cluster, delete its claim; then run the upgrade again"
+            why: format!("the server knows the node {} at {}:{}, which is not a pod of this release", stranger.id, stranger.host, stranger.port),
+            remedy: "if that node is a pod that is shutting down, run the upgrade again; otherwise run CLUSTER FORGET for it on every server"
                 .to_owned(),
         });
     }
@@ -47,7 +46,7 @@ fn refusal(landscape: &Landscape<'_>) -> Option<Problem> {
         if owners.len() > 1 {
             return Some(Problem {
                 object: format!("shard {}", shard.number),
-                why: format!("{} each have slots; a shard has one master", owners.join(" and ")),
+                why: format!("{} each own slots, but a shard must have one master", owners.join(" and ")),
                 remedy: "move all slots of the shard to one of them (redis-cli --cluster reshard), then run the upgrade again".to_owned(),
             });
         }
@@ -111,7 +110,7 @@ impl Operation for CreateCluster {
     fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
         if self.phase == Phase::Before {
             return Planning::Nothing {
-                why: "servers join when Helm has made them".to_owned(),
+                why: "servers join the cluster in the post-upgrade hook".to_owned(),
             };
         }
         let view = View::new(seen);
@@ -158,7 +157,8 @@ impl Operation for CreateCluster {
         }
         if steps.is_empty() {
             return Planning::Nothing {
-                why: "all servers are one cluster, and every slot is somebody's".to_owned(),
+                why: "all servers are members of the cluster, and all slots are assigned"
+                    .to_owned(),
             };
         }
         steps.push(RedisStep::ClusterServing { shards });
@@ -170,9 +170,9 @@ fn with_keys(pod: &str, keys: u64, slots: &[ShardSlots]) -> Problem {
     let slots: Slots = slots.iter().map(|given| &given.slots).collect();
     Problem {
         object: format!("pod {pod}"),
-        why: format!("the slots {slots} are nobody's, and its server has {keys} keys: this is not a cluster that is being made"),
-        remedy: "bring the server back that had these slots; if it is gone for good, what is to become of them is for a person to say \
-                 (redis-cli --cluster fix)"
+        why: format!("slots {slots} are unassigned, but this server has {keys} keys, so the cluster is not new"),
+        remedy: "restore the server that owned these slots, or upgrade once with shards.discardLostSlots=true to serve \
+         them without its keys"
             .to_owned(),
     }
 }
@@ -180,11 +180,11 @@ fn with_keys(pod: &str, keys: u64, slots: &[ShardSlots]) -> Problem {
 /// A wait for servers that do not answer, and the refusal when that outlasts its limit.
 fn unanswering(why: &str) -> Planning<RedisStep> {
     Planning::Wait {
-        why: format!("servers do not answer: {why}"),
+        why: format!("servers are not responding: {why}"),
         otherwise: Problem {
             object: "servers".to_owned(),
-            why: format!("these do not answer: {why}"),
-            remedy: "bring these pods (or their nodes) up, then run the upgrade again".to_owned(),
+            why: format!("not responding: {why}"),
+            remedy: "check these pods with `kubectl describe pod`, then run helm upgrade with working values, or helm rollback".to_owned(),
         },
     }
 }

@@ -15,6 +15,7 @@ use midships_model::{redis, redis_cluster, redis_sentinel};
 use serde::{Deserialize, Serialize};
 
 use crate::announcement::Announcement;
+use crate::requirements::Requirements;
 
 /// The label of a shard's StatefulSet and pods that has its number.
 pub const SHARD_LABEL: &str = "midships/shard";
@@ -106,6 +107,8 @@ pub struct Desired {
     pub patience_seconds: u64,
     /// How long a server may take that is renewed, in seconds: until it has stopped, has started, and has what its master has.
     pub renewal_seconds: u64,
+    /// The values that are checked against the running servers.
+    pub requirements: Requirements,
 }
 
 impl Desired {
@@ -123,6 +126,7 @@ impl Desired {
         let servers = values.shards.replicas_per_shard.saturating_add(1);
         let shards = (0..values.shards.count).map(|number| desired.shard(number, servers));
         desired.shards = shards.collect();
+        desired.requirements.discards_lost_slots = values.shards.discard_lost_slots;
         desired.digested(&file.templates)
     }
 
@@ -164,6 +168,7 @@ impl Desired {
         };
         let mut desired = Self::without_servers(file, Kind::Watched(watch), revision);
         desired.has_haproxy = values.haproxy.enabled;
+        desired.requirements.sentinel_storage = Some(values.sentinels.storage.clone());
         desired.sentinel_mebibytes = claimed(&values.sentinels.storage);
         desired.domain.clone_from(&values.cluster_domain);
         desired.shards = vec![desired.shard(0, values.servers.count())];
@@ -202,6 +207,7 @@ impl Desired {
             patience_seconds: (u64::from(values.deadline_seconds()) / 2).min(LONGEST_PATIENCE),
             // To copy everything from a master takes about as long as to read it from the disk.
             renewal_seconds: 2 * u64::from(values.restart_seconds()),
+            requirements: Requirements::of(&groups, &file.templates),
         }
     }
 
@@ -225,6 +231,10 @@ impl Desired {
             self.outside
         );
         self.digest = hash(&asked);
+        if self.requirements.discards_lost_slots {
+            // A plan that is stuck at a lost shard must not be resumed.
+            self.digest = hash(&self.digest);
+        }
         self
     }
 
@@ -307,6 +317,11 @@ impl Desired {
             name: name.to_owned(),
             by_name: self.port == TLS_PORT,
         }
+    }
+
+    /// Whether the release has a shard of this number.
+    pub(crate) fn has_shard(&self, number: u32) -> bool {
+        self.shards.iter().any(|shard| shard.number == number)
     }
 
     /// All servers, shard by shard.
@@ -396,4 +411,11 @@ pub struct Server {
     pub pod: String,
     /// Where this program reaches it, `host:port`.
     pub address: String,
+}
+
+impl Server {
+    /// The name of its StatefulSet.
+    pub(crate) fn stateful_set(&self) -> &str {
+        self.pod.rsplit_once('-').map_or("", |(set, _)| set)
+    }
 }

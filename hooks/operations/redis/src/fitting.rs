@@ -1,26 +1,90 @@
 //! Whether servers that stay have memory for the keys that they get.
 
-use midships_client_redis::Information;
+use midships_client_redis::{self as redis, Information, Request, Slot, Slots};
 use midships_engine::step::{Problem, Unanswered};
 
-use crate::desired::Shard;
+use crate::desired::Server;
 use crate::steps::ShardSlots;
-use crate::view::{Landscape, View, ask_memory};
+use crate::view::{Landscape, View, another, ask_memory};
 use crate::vocabulary::Query;
 
-const MEGABYTE: u64 = 1024 * 1024;
+pub(crate) const MEBIBYTE: u64 = 1024 * 1024;
 
-/// The questions how much memory the masters of shards have and use.
-pub(crate) fn ask(shards: &[Shard], view: View<'_>) -> Vec<Query> {
-    let Ok(landscape) = view.landscape(shards) else {
-        return Vec::new();
-    };
-    let masters = shards.iter().filter_map(|shard| landscape.master(shard));
-    masters.map(|one| ask_memory(one.server)).collect()
+/// A master with the slots that it gives and receives.
+struct Change<'a> {
+    shard: u32,
+    master: &'a Server,
+    given: Slots,
+    gained: Slots,
+    is_drained: bool,
 }
 
-/// The first shard whose master would have more than it may when slots are where they shall be, as far as the keys of a master are
-/// spread evenly over its slots. A server that forgets any key when its memory is full takes what comes, as it always does.
+fn changes<'a>(
+    landscape: &Landscape<'a>,
+    before: &[ShardSlots],
+    after: &[ShardSlots],
+) -> Vec<Change<'a>> {
+    let changed = before.iter().zip(after).filter(|(had, has)| had != has);
+    changed
+        .filter_map(|(had, has)| {
+            let shard = landscape
+                .shards()
+                .iter()
+                .find(|shard| shard.number == has.shard)?;
+            Some(Change {
+                shard: has.shard,
+                master: landscape.master(shard)?.server,
+                given: had.slots.without(&has.slots),
+                gained: has.slots.without(&had.slots),
+                is_drained: has.slots.is_empty(),
+            })
+        })
+        .collect()
+}
+
+/// The masters that could not hold all the data of their sources. Slots are measured only if there is one.
+fn at_risk<'a>(
+    changes: &'a [Change<'a>],
+    view: View<'_>,
+) -> Result<Vec<&'a Change<'a>>, Unanswered> {
+    let mut at_risk = Vec::new();
+    for taker in changes.iter().filter(|one| !one.gained.is_empty()) {
+        let memory = view.memory(taker.master)?;
+        let mut worst = used(memory);
+        for giver in changes
+            .iter()
+            .filter(|giver| !giver.given.and(&taker.gained).is_empty())
+        {
+            worst = worst.saturating_add(used(view.memory(giver.master)?));
+        }
+        if bound(memory).is_some_and(|bound| worst > bound) {
+            at_risk.push(taker);
+        }
+    }
+    Ok(at_risk)
+}
+
+/// The queries for the memory of the masters and, where it is tight, of each slot that moves.
+pub(crate) fn queries(
+    landscape: &Landscape<'_>,
+    before: &[ShardSlots],
+    after: &[ShardSlots],
+    view: View<'_>,
+) -> Vec<Query> {
+    let changes = changes(landscape, before, after);
+    let mut queries: Vec<Query> = changes.iter().map(|one| ask_memory(one.master)).collect();
+    if at_risk(&changes, view).is_ok_and(|takers| !takers.is_empty()) {
+        let givers = changes.iter().filter(|one| !one.given.is_empty());
+        queries.extend(
+            givers.map(|one| {
+                Query::redis(&one.master.address, Request::SlotSizes(one.given.clone()))
+            }),
+        );
+    }
+    queries
+}
+
+/// The first shard whose master would exceed `maxmemory` with the slots that it receives.
 ///
 /// # Errors
 /// The server that does not tell.
@@ -30,56 +94,73 @@ pub(crate) fn overfull(
     after: &[ShardSlots],
     view: View<'_>,
 ) -> Result<Option<Problem>, Unanswered> {
-    let mut masters = Vec::new();
-    for shard in landscape.shards() {
-        if let Some(master) = landscape.master(shard) {
-            masters.push((shard.number, view.memory(master.server)?));
-        }
-    }
-    let memory_of = |number: u32| {
-        let mut found = masters.iter().filter(|(shard, _)| *shard == number);
-        found.next().map(|(_, memory)| *memory)
-    };
-    for (had, has) in before.iter().zip(after) {
-        let gained = has.slots.without(&had.slots);
-        let Some(memory) = memory_of(has.shard).filter(|_| !gained.is_empty()) else {
-            continue;
-        };
-        let bound = number(memory, "maxmemory");
-        let forgets_any = memory
-            .text("maxmemory_policy")
-            .is_some_and(|policy| policy.starts_with("allkeys-"));
-        if bound == 0 || forgets_any {
-            continue;
-        }
-        let mut needed = number(memory, "used_memory");
-        for giver in before {
-            let (moved, all) = (giver.slots.and(&gained).len(), giver.slots.len());
-            if let Some(memory) = memory_of(giver.shard).filter(|_| moved > 0) {
-                let part = u128::from(number(memory, "used_memory_dataset")) * u128::from(moved);
-                needed = needed.saturating_add(
-                    u64::try_from(part / u128::from(all.max(1))).unwrap_or(u64::MAX),
-                );
+    let changes = changes(landscape, before, after);
+    for taker in at_risk(&changes, view)? {
+        let memory = view.memory(taker.master)?;
+        let (mut needed, bound) = (used(memory), number(memory, "maxmemory"));
+        let mut largest: Option<(u64, Slot)> = None;
+        for giver in changes.iter().filter(|one| !one.given.is_empty()) {
+            let redis::Answer::SlotSizes(sizes) =
+                view.answer(giver.master, Request::SlotSizes(giver.given.clone()))?
+            else {
+                return Err(another(giver.master));
+            };
+            for (slot, bytes) in sizes
+                .iter()
+                .filter(|(slot, _)| taker.gained.contains(*slot))
+            {
+                needed = needed.saturating_add(*bytes);
+                largest = largest.max(Some((*bytes, *slot)));
+            }
+            if giver.is_drained {
+                // Data that the samples missed moves too, and is assumed to be spread evenly.
+                let measured = sizes
+                    .iter()
+                    .map(|(_, bytes)| *bytes)
+                    .fold(0, u64::saturating_add);
+                let missed = number(view.memory(giver.master)?, "used_memory_dataset")
+                    .saturating_sub(measured);
+                let share = u64::from(giver.given.and(&taker.gained).len());
+                needed = needed.saturating_add(missed / u64::from(giver.given.len()) * share);
             }
         }
         if needed > bound {
+            let largest = largest.map_or_else(String::new, |(bytes, slot)| {
+                format!(
+                    " (the largest incoming slot, {slot}, has {} MiB)",
+                    bytes.div_ceil(MEBIBYTE)
+                )
+            });
             return Ok(Some(Problem {
-                object: format!("shard {}", has.shard),
-                why: format!(
-                    "shards.count: with the keys of shards that leave it would have about {} MB, and its servers take {} MB",
-                    needed.div_ceil(MEGABYTE),
-                    bound / MEGABYTE
-                ),
-                remedy: "keep more shards, delete keys, or raise server.resources.limits.memory or memory.percent by an upgrade of its own \
-                         before; nothing has been changed"
-                    .to_owned(),
-            }));
+object: format!("shard {}", taker.shard),
+why: format!("with the new shards.count it would need about {} MiB, but its maxmemory is {} MiB{largest}", needed.div_ceil(MEBIBYTE), bound / MEBIBYTE),
+remedy: "keep the previous shards.count, delete keys, or first raise server.resources.limits.memory or memory.percent in a \
+    separate upgrade; no slot has been moved".to_owned(),
+}));
         }
     }
     Ok(None)
 }
 
+/// Whether a server is within 5% of rejecting writes, migrated keys included.
+pub(crate) fn is_full(memory: &Information) -> bool {
+    bound(memory).is_some_and(|bound| used(memory) >= bound - bound / 20)
+}
+
+/// The memory above which a server rejects writes. One that may evict any key has none.
+fn bound(memory: &Information) -> Option<u64> {
+    let evicts = memory
+        .text("maxmemory_policy")
+        .is_some_and(|policy| policy.starts_with("allkeys-"));
+    Some(number(memory, "maxmemory")).filter(|bound| *bound > 0 && !evicts)
+}
+
+/// The memory that counts against `maxmemory`.
+pub(crate) fn used(memory: &Information) -> u64 {
+    number(memory, "used_memory").saturating_sub(number(memory, "mem_not_counted_for_evict"))
+}
+
 /// A number that every version tells.
-fn number(memory: &Information, name: &str) -> u64 {
+pub(crate) fn number(memory: &Information, name: &str) -> u64 {
     memory.value(name).unwrap_or(0)
 }

@@ -74,7 +74,10 @@ impl Flushing {
             return Verdict::Done;
         }
         Verdict::Act {
-            why: format!("{} servers still flush as while slots move", commands.len()),
+            why: format!(
+                "restoring appendfsync on {} servers after the slot migration",
+                commands.len()
+            ),
             commands,
         }
     }

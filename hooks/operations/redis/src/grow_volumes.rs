@@ -102,7 +102,7 @@ impl Operation for GrowVolumes {
             why: why.to_owned(),
         };
         if self.phase == Phase::After {
-            return nothing("volumes grow before Helm applies their size");
+            return nothing("volumes are expanded in the pre-upgrade hook");
         }
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
@@ -112,7 +112,7 @@ impl Operation for GrowVolumes {
         };
         let resized = self.resized(sets);
         if resized.is_empty() {
-            return nothing("volumes stay as large as they are");
+            return nothing("volume sizes are unchanged");
         }
         let claims = match view.claims(cluster) {
             Ok(claims) => claims,
@@ -121,11 +121,18 @@ impl Operation for GrowVolumes {
         let stands = view.config_map(&self.desired.after_config_map());
         let is_rollback = growth::is_rollback(self.desired.revision, stands.ok().flatten());
         let (mut grown, mut rooms) = (Vec::new(), Vec::new());
+        // An unbound PVC cannot be expanded. `recreate_stateful_sets` replaces a StatefulSet that has only such PVCs.
+        let mut claims = claims.to_vec();
+        claims.retain(|claim| claim.capacity.is_some());
         for one in resized {
+            let prefix = format!("data-{}-", one.set.name);
+            if !claims.iter().any(|claim| claim.name.starts_with(&prefix)) {
+                continue;
+            }
             if let Some(problem) = one.refusal(is_rollback) {
                 return Planning::Refused(problem);
             }
-            grown.append(&mut one.growing(claims));
+            grown.append(&mut one.growing(&claims));
             rooms.push(RedisStep::RoomMade {
                 cluster: cluster.clone(),
                 stateful_set: one.set.name.clone(),

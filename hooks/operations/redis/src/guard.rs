@@ -54,10 +54,10 @@ pub fn clear(
 ) -> Result<Clearance, String> {
     for other in landscape.servers().filter(|one| one.server != server) {
         let name = &other.server.pod;
-        serving(name, pods)?;
+        allows(name, pod, pods)?;
         let state = view.cluster(other.server).map_err(|one| told(&[one]))?;
         if state.text("cluster_state") != Some("ok") {
-            return Err(format!("pod {name} says that the cluster is not well"));
+            return Err(format!("pod {name} reports cluster_state:fail"));
         }
         let mut shards = landscape.shards().iter();
         let shard = shards.find(|shard| shard.servers.contains(other.server));
@@ -78,6 +78,21 @@ pub fn clear_silent(pod: &Pod, answers: bool) -> Option<Clearance> {
     (!pod.ready && !answers).then(|| Clearance::of(pod))
 }
 
+/// Clears a pod that was just found to serve nobody.
+pub(crate) fn clear_dead(pod: &Pod) -> Clearance {
+    Clearance::of(pod)
+}
+
+/// Whether another pod allows the restart of `restarted`. If that is not ready itself, the other need not be: a broken sidecar keeps all
+/// pods unready until each has been replaced. The caller still checks the other server.
+fn allows(name: &str, restarted: &Pod, pods: &[Pod]) -> Result<(), String> {
+    let exists = |pod: &Pod| pod.name == name && !pod.terminating;
+    if !restarted.ready && pods.iter().any(exists) {
+        return Ok(());
+    }
+    serving(name, pods)
+}
+
 /// Clears a pod of a server that is in no cluster, if every other server is up and has what its master has; that of a master only if
 /// each replica may take its place, as all Sentinels see it.
 ///
@@ -96,7 +111,7 @@ pub fn clear_of_set(
     }
     let others = || servers.iter().filter(|other| *other != server);
     for other in others() {
-        serving(&other.pod, pods)?;
+        allows(&other.pod, pod, pods)?;
     }
     let master = sole_master(servers, view)?;
     for replica in others().filter(|other| *other != master) {
@@ -184,7 +199,7 @@ pub fn may_replace(
     let heirs = known.iter().filter(|one| is_heir(one)).count();
     if heirs < replicas {
         return Err(format!(
-            "the Sentinel of pod {} knows {heirs} replicas that may take the master's place, of {replicas}",
+            "Sentinel {} sees {heirs} of {replicas} replicas as eligible for failover",
             sentinel.pod
         ));
     }
@@ -234,14 +249,14 @@ pub fn in_step(replica: &Server, master: &Server, view: View<'_>) -> Result<(), 
 
 /// What is said of a replica that is far behind.
 fn lacks(replica: &Server, bytes: u64) -> String {
-    format!("pod {} lacks {bytes} bytes of its master", replica.pod)
+    format!("pod {} is {bytes} bytes behind its master", replica.pod)
 }
 
 /// How much a master has written, in bytes since the beginning.
 fn written(master: &Server, view: View<'_>) -> Result<u64, String> {
     let replication = view.replication(master).map_err(|one| told(&[one]))?;
     let written = replication.value("master_repl_offset");
-    written.ok_or_else(|| format!("pod {} does not tell how much it has written", master.pod))
+    written.ok_or_else(|| format!("pod {} does not report master_repl_offset", master.pod))
 }
 
 /// Whether the pod of a name serves.
@@ -264,7 +279,7 @@ pub fn copied(replica: &Server, view: View<'_>) -> Result<u64, String> {
         return Err(format!("pod {pod} is not connected to its master"));
     }
     let offset = replication.value("slave_repl_offset");
-    offset.ok_or_else(|| format!("pod {pod} does not tell how much it has of its master"))
+    offset.ok_or_else(|| format!("pod {pod} does not report slave_repl_offset"))
 }
 
 /// The replica of a shard that shall take over from its master: the one that has most of what that has.

@@ -31,7 +31,10 @@ pub(crate) fn assess<'a>(
             return match guard::heir(stay, master.server, landscape, view) {
                 // One look may be older than the last change. One at a time: each is agreed on by all masters.
                 Ok(_) if !memory.contains_key(LEAVES) => Verdict::Wait {
-                    why: format!("pod {} leaves and is a master", master.server.pod),
+                    why: format!(
+                        "pod {} is a master and needs a switchover before it is removed",
+                        master.server.pod
+                    ),
                     progress: None,
                     memory: Memory::from([(LEAVES.to_owned(), 1)]),
                 },
@@ -41,7 +44,7 @@ pub(crate) fn assess<'a>(
                         Request::Failover(Failover::Agreed),
                     )],
                     why: format!(
-                        "pod {} takes over from pod {}, which leaves",
+                        "switching over to pod {} from pod {}, which is being removed",
                         heir.pod, master.server.pod
                     ),
                 },
@@ -55,7 +58,7 @@ pub(crate) fn assess<'a>(
             };
             if state != Some("ok") {
                 let pod = &one.server.pod;
-                lacking.push(format!("pod {pod} says that the cluster is not well"));
+                lacking.push(format!("pod {pod} reports cluster_state:fail"));
             }
             if one.server != master.server
                 && let Err(why) = guard::in_step(one.server, master.server, view)

@@ -9,6 +9,7 @@ use midships_client_redis::{Information, Request};
 use midships_engine::step::{Memory, Verdict};
 use serde::{Deserialize, Serialize};
 
+use crate::departure;
 use crate::desired::{Server, Watch};
 use crate::guard::{self, Clearance};
 use crate::steps::{Observation, told, waiting};
@@ -57,6 +58,38 @@ impl Leaving {
         self.staying.iter().chain(&self.leaving)
     }
 
+    /// The same without the remaining servers and the Sentinels that are down: only the new values may be able to start them.
+    pub(crate) fn without_down(mut self, view: View<'_>) -> Self {
+        let is_up = |server: &Server| {
+            view.replication(server).is_ok() || !view.is_unready(&self.cluster, server)
+        };
+        if self.staying.iter().any(is_up) {
+            self.staying.retain(is_up);
+        }
+        let is_ready = |sentinel: &Server| !view.is_unready(&self.cluster, sentinel);
+        if self.watch.sentinels.iter().any(is_ready) {
+            self.watch.sentinels.retain(is_ready);
+        }
+        self
+    }
+
+    /// Whether some server responds as the master.
+    pub(crate) fn has_master(&self, view: View<'_>) -> bool {
+        self.servers().any(|server| {
+            view.replication(server)
+                .is_ok_and(|state| state.text("role") == Some("master"))
+        })
+    }
+
+    /// Whether no server is the master and those that leave are empty, as after a failed install.
+    pub(crate) fn has_nothing_to_hand_over(&self, view: View<'_>) -> bool {
+        let is_empty = |server| match view.keyspace(server) {
+            Ok(databases) => databases.is_empty(),
+            Err(_) => departure::never_served(&self.cluster, server, view),
+        };
+        !self.has_master(view) && self.leaving.iter().all(is_empty)
+    }
+
     /// Judges whether the master stays.
     pub(crate) fn assess(&self, seen: &Observation) -> Verdict<Command> {
         let view = View::new(seen);
@@ -65,7 +98,7 @@ impl Leaving {
             Ok(commands) => {
                 return Verdict::Act {
                     commands,
-                    why: "writes wait for more replicas than are asked for".to_owned(),
+                    why: "lowering min-replicas-to-write to servers.minReplicas".to_owned(),
                 };
             }
             Err(why) => return waiting(why, None),
@@ -84,7 +117,8 @@ impl Leaving {
             Ok(commands) => {
                 return Verdict::Act {
                     commands,
-                    why: "Sentinels may promote servers that leave".to_owned(),
+                    why: "setting replica-priority so that Sentinels prefer the remaining servers"
+                        .to_owned(),
                 };
             }
             Err(why) => return waiting(why, None),
@@ -144,7 +178,7 @@ impl Leaving {
             let first = known.iter().filter(|one| is_first_choice(one)).count();
             if first > self.staying.len() {
                 return Err(format!(
-                    "the Sentinel of pod {} has not heard yet who leaves",
+                    "Sentinel {} has not seen the new replica priorities yet",
                     sentinel.pod
                 ));
             }
@@ -171,9 +205,15 @@ fn number(settings: &BTreeMap<String, String>, name: &str) -> u32 {
 /// Whether a Sentinel that knows this of a replica prefers it to those that leave.
 fn is_first_choice(replica: &Information) -> bool {
     let priority = replica.value("slave-priority").unwrap_or(0u32);
-    (1..LAST_CHOICE).contains(&priority)
+    let is_down = replica
+        .text("flags")
+        .is_some_and(|flags| flags.contains("s_down"));
+    (1..LAST_CHOICE).contains(&priority) && !is_down
 }
 
 fn leaves(master: &Server) -> String {
-    format!("pod {} leaves and is the master", master.pod)
+    format!(
+        "pod {} is the master and needs a switchover before it is removed",
+        master.pod
+    )
 }

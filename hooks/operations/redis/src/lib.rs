@@ -1,24 +1,38 @@
 //! The stateful operations on servers of Redis or Valkey that live, in a cluster or not, as steps of the engine.
 
+mod adjust_workloads;
 pub mod announce_addresses;
 pub mod announcement;
 mod atomic;
+mod await_pods;
 pub mod change_replicas;
+mod check_access;
+mod check_data;
 pub mod configure_servers;
+mod copy_definitions;
 pub mod create_cluster;
+pub mod dead_pods;
+mod definitions;
+mod departure;
 pub mod desired;
 mod fitting;
 pub mod flushing;
+mod formats;
 pub mod grow_volumes;
 pub mod guard;
 mod handing_over;
 pub mod layout;
 pub mod leaving;
+mod membership;
 mod moving;
 pub mod place_slots;
+mod raise_memory;
 pub mod release;
 mod renewal;
+mod repair_members;
 pub mod repair_slots;
+mod replace_pods;
+pub mod requirements;
 mod restart;
 pub mod restart_nodes;
 pub mod restart_servers;
@@ -31,6 +45,7 @@ mod survey;
 pub mod view;
 pub mod vocabulary;
 mod volumes;
+pub mod workloads;
 
 pub use desired::{Desired, Kind, Outside, Server, Shard, Shown, Watch};
 pub use vocabulary::{Answer, Command, Query};

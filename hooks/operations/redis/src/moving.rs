@@ -7,6 +7,7 @@ use midships_client_redis::{Migration, NodeId, Request, Slot, Slots};
 use midships_engine::step::{Problem, Unanswered, Verdict};
 
 use crate::atomic::Migrations;
+use crate::fitting;
 use crate::steps::{Observation, ShardSlots, patient, told, without_master};
 use crate::view::{Landscape, Standing, View};
 use crate::vocabulary::Command;
@@ -71,7 +72,7 @@ pub(crate) fn assess(
     }
     let why = |left| {
         let all = moving(before, wanted);
-        format!("{left} of {all} slots have yet to move")
+        format!("{left} of {all} slots left to migrate")
     };
     moved(landscape, view, &holders, seen, why)
 }
@@ -144,7 +145,7 @@ pub(crate) fn repair(
     let migrations = Migrations::seen(landscape, view)?;
     if migrations.is_under_way() {
         // The target has keys then that nobody else sees.
-        return Ok(migrations.wait("masters are moving slots by themselves", seen));
+        return Ok(migrations.wait("an atomic slot migration is in progress", seen));
     }
     let mut holders = Vec::new();
     for shard in landscape.shards() {
@@ -163,7 +164,7 @@ pub(crate) fn repair(
     if !orphans.is_empty() {
         return Ok(Verdict::Act {
             commands: orphans,
-            why: "slots are nobody's, and somebody has their keys".to_owned(),
+            why: "assigning unassigned slots to the masters that have their keys".to_owned(),
         });
     }
     let is_stray = |holder: &Holder<'_>| !holder.strays.is_empty();
@@ -172,7 +173,7 @@ pub(crate) fn repair(
         let mut memory = seen.memory.clone();
         memory.insert(STRAYS.to_owned(), 1);
         return Ok(Verdict::Wait {
-            why: "masters have keys of slots that are not their own".to_owned(),
+            why: "masters have keys in slots that they do not own".to_owned(),
             progress: None,
             memory,
         });
@@ -181,7 +182,7 @@ pub(crate) fn repair(
         .values()
         .map(|way| way.sent.or(&way.doubtful).len())
         .sum();
-    let why = |_| format!("{number} slots are half moved, or have keys on two masters");
+    let why = |_| format!("{number} slots are open or have keys on two masters");
     Ok(moved(landscape, view, &holders, seen, why))
 }
 
@@ -221,7 +222,7 @@ fn moved(
     if !settle.is_empty() {
         return Verdict::Act {
             commands: settle,
-            why: "servers still take slots for being on their way that have arrived".to_owned(),
+            why: "clearing the migration state of slots that have finished migrating".to_owned(),
         };
     }
     let migrations = match Migrations::seen(landscape, view) {
@@ -244,7 +245,7 @@ fn moved(
         let pod = &holder.master.server.pod;
         match view.cluster(holder.master.server) {
             Ok(cluster) if cluster.text("cluster_state") == Some("ok") => {}
-            Ok(_) => return patient(format!("{pod} does not serve yet"), seen),
+            Ok(_) => return patient(format!("{pod} does not report cluster_state:ok yet"), seen),
             Err(unanswered) => return patient(told(&[unanswered]), seen),
         }
     }
@@ -252,9 +253,38 @@ fn moved(
         return migrations.assess(&tasks, why(left), seen);
     }
     Verdict::Act {
-        commands: vec![Command::Move(tasks)],
+        commands: vec![Command::Move(one_way(tasks, holders, view))],
         why: why(left),
     }
+}
+
+/// The tasks that can run together: no master is both a source and a target. `MIGRATE` blocks its source, so masters that send to each
+/// other stall until it times out.
+///
+/// Open slots go first, unless their target is known to be full: moving other slots off it makes room for them.
+fn one_way(mut tasks: Vec<Task>, holders: &[Holder<'_>], view: View<'_>) -> Vec<Task> {
+    let has_room = |task: &Task| {
+        let target = holders.iter().find(|holder| *holder.id() == task.to.id);
+        !target.is_some_and(|target| {
+            view.memory(target.master.server)
+                .is_ok_and(fitting::is_full)
+        })
+    };
+    if tasks.iter().any(has_room) {
+        tasks.retain(has_room);
+    }
+    // A source with open slots has one task, so the tasks of each source stay adjacent.
+    tasks.sort_by_key(|task| task.under_way.is_empty());
+    let mut chosen: Vec<Task> = Vec::new();
+    for task in tasks {
+        if !chosen
+            .iter()
+            .any(|other| other.to.id == task.from.id || other.from.id == task.to.id)
+        {
+            chosen.push(task);
+        }
+    }
+    chosen
 }
 
 /// How many slots a plan moves: those that shall be with another shard than before.
@@ -279,7 +309,7 @@ fn disagreement(landscape: &Landscape<'_>, holders: &[Holder<'_>]) -> Option<Str
     let unclaimed = landscape.assigned().without(&landscape.owned());
     if !unclaimed.is_empty() {
         return Some(format!(
-            "the slots {unclaimed} are claimed by no master, though servers send clients to one"
+            "the slots {unclaimed} are claimed by no master, but servers still redirect clients for them"
         ));
     }
     let masters: BTreeMap<&NodeId, &Slots> = holders
@@ -301,7 +331,7 @@ fn disagreement(landscape: &Landscape<'_>, holders: &[Holder<'_>]) -> Option<Str
         !one.is_virgin() && owners != masters && heard(owners) != heard(masters.clone())
     })?;
     Some(format!(
-        "{} has another opinion of who has which slots",
+        "{} disagrees about slot ownership",
         other.server.pod
     ))
 }
@@ -317,12 +347,12 @@ fn astray(landscape: &Landscape<'_>, holders: &[Holder<'_>]) -> Option<Problem> 
                 return Some(Problem {
                     object: format!("slot {slot}"),
                     why: format!(
-                        "{} sends it to the node {id}, which is none of this cluster and may have keys of it",
+                        "{} is migrating it to node {id}, which is not a pod of this release and may have some of its keys",
                         holder.master.server.pod
                     ),
                     remedy: format!(
-                        "bring that node back as a master; if it is gone for good, settle the slot (CLUSTER SETSLOT {slot} STABLE, at {}), then run \
-                         the upgrade again",
+                        "restore that node as a master, or run CLUSTER SETSLOT {slot} STABLE on {} if it is gone for good; then \
+                         run the upgrade again",
                         holder.master.server.pod
                     ),
                 });

@@ -8,12 +8,13 @@ use std::collections::BTreeMap;
 use midships_client_redis::{NodeId, Slot, Slots};
 use midships_engine::step::{Limits, Operation, Phase, Planning, Problem};
 
+use crate::departure::{self, Departure};
 use crate::desired::{Desired, SHARD_LABEL, Shard};
 use crate::fitting;
 use crate::flushing::Flushing;
 use crate::layout;
 use crate::steps::{Observation, RedisStep, ShardSlots, told, without_master};
-use crate::survey::{taking_part, waiting};
+use crate::survey::{nothing, waiting};
 use crate::view::{Landscape, View, ask_nodes, ask_pods, ask_stateful_sets};
 use crate::vocabulary::Query;
 
@@ -32,6 +33,16 @@ pub struct PlaceSlots {
     desired: Desired,
     placing: Placing,
     phase: Phase,
+    may_defer: bool,
+}
+
+/// The slots of each shard before and after the operation.
+struct Placement {
+    shards: Vec<Shard>,
+    staying: Vec<Shard>,
+    leaving: Vec<Shard>,
+    before: Vec<ShardSlots>,
+    after: Vec<ShardSlots>,
 }
 
 impl PlaceSlots {
@@ -42,6 +53,15 @@ impl PlaceSlots {
             desired,
             placing,
             phase,
+            may_defer: false,
+        }
+    }
+
+    /// The same operation, which does nothing if the keys do not fit yet, because it runs again after the memory settings are applied.
+    pub(crate) fn deferring(self) -> Self {
+        Self {
+            may_defer: true,
+            ..self
         }
     }
 
@@ -52,17 +72,6 @@ impl PlaceSlots {
                 Placing::DrainShards => Phase::Before,
                 Placing::RebalanceSlots => Phase::After,
             }
-    }
-
-    /// The shards that leave. None where it is not known yet.
-    fn leaving(&self, view: View<'_>) -> Option<Vec<Shard>> {
-        match self.placing {
-            Placing::RebalanceSlots => Some(Vec::new()),
-            Placing::DrainShards => {
-                let sets = view.stateful_sets(&self.desired.full_name).ok()?;
-                Some(self.desired.leaving(sets))
-            }
-        }
     }
 
     /// A pod of a shard that leaves which no StatefulSet owns, so that Helm would not delete it: its StatefulSet was deleted to be made
@@ -83,22 +92,82 @@ impl PlaceSlots {
         orphan.map(|pod| pod.name.clone())
     }
 
-    /// The shards that stay and stand already, and those that leave. Before Helm has made further ones, they are not there.
-    fn involved(&self, view: View<'_>) -> Option<(Vec<Shard>, Vec<Shard>)> {
-        let leaving = self.leaving(view)?;
-        let mut staying = self.desired.shards.clone();
-        if self.placing == Placing::DrainShards {
-            let sets = view.stateful_sets(&self.desired.full_name).ok()?;
-            let standing = self.desired.standing(sets);
-            staying.retain_mut(|shard| {
-                let found = standing.iter().find(|one| one.number == shard.number);
-                found.is_some_and(|found| {
-                    shard.servers.clone_from(&found.servers);
-                    true
-                })
+    /// The servers that take part, or the result of planning if that is known without a layout.
+    fn involved(&self, view: View<'_>) -> Result<Departure, Planning<RedisStep>> {
+        let desired = &self.desired;
+        if self.placing == Placing::RebalanceSlots {
+            return Ok(Departure {
+                staying: desired.shards.clone(),
+                leaving: Vec::new(),
+                has_slots: false,
             });
         }
-        Some((staying, leaving))
+        let sets = view
+            .stateful_sets(&desired.full_name)
+            .map_err(|one| silent(&told(&[one])))?;
+        if let Some(pod) = self.orphan(view) {
+            return Err(waiting(
+                &format!(
+                    "the new values remove the shard of pod {pod}, but Helm would not delete the pod because it has no StatefulSet"
+                ),
+                "upgrade with the previous shards.count to recreate the StatefulSet, then scale in",
+            ));
+        }
+        if desired.leaving(sets).is_empty() {
+            return Err(nothing("no shards to remove"));
+        }
+        let leaves = |shard: &Shard, _: &_| !desired.has_shard(shard.number);
+        let departure = Departure::of(&desired.full_name, &desired.standing(sets), leaves, view)
+            .map_err(|down| {
+                waiting(
+                    &format!("servers are not responding: {}", told(&down)),
+                    departure::REMEDY,
+                )
+            })?;
+        if departure.leaving.is_empty() {
+            return Err(nothing(
+                "the shards to remove have no slots and no running members",
+            ));
+        }
+        Ok(departure)
+    }
+
+    /// Where the slots are and where they go, or the result of planning if none can or must move.
+    fn placement(&self, view: View<'_>) -> Result<Placement, Planning<RedisStep>> {
+        let Departure {
+            staying,
+            leaving,
+            has_slots,
+        } = self.involved(view)?;
+        if !leaving.is_empty() && !has_slots {
+            return Err(Planning::Steps(vec![RedisStep::NodesForgotten {
+                staying,
+                leaving,
+            }]));
+        }
+        let shards: Vec<Shard> = staying.iter().chain(&leaving).cloned().collect();
+        let landscape = view
+            .landscape(&shards)
+            .map_err(|down| silent(&format!("servers are not responding: {}", told(&down))))?;
+        let before = owned(&landscape, &leaving).map_err(Planning::Refused)?;
+        let lacking = Slots::all().without(&landscape.owned());
+        if !lacking.is_empty() {
+            let why = format!("slots {lacking} have no running master");
+            return Err(if leaving.is_empty() {
+                silent(&why)
+            } else {
+                waiting(&why, departure::REMEDY)
+            });
+        }
+        let after = placed(&before, &staying);
+        let before = before.into_iter().map(|(slots, _)| slots).collect();
+        Ok(Placement {
+            shards,
+            staying,
+            leaving,
+            before,
+            after,
+        })
     }
 }
 
@@ -200,13 +269,30 @@ impl Operation for PlaceSlots {
         if self.placing == Placing::DrainShards {
             wanted.push(ask_stateful_sets(&self.desired.full_name));
             wanted.push(ask_pods(&self.desired.full_name));
-        }
-        if let Some((staying, leaving)) = self.involved(view) {
-            wanted.extend(ask_nodes(&staying));
-            wanted.extend(ask_nodes(&leaving));
-            if !leaving.is_empty() {
-                wanted.extend(fitting::ask(&[staying, leaving].concat(), view));
+            if let Ok(sets) = view.stateful_sets(&self.desired.full_name)
+                && !self.desired.leaving(sets).is_empty()
+            {
+                wanted.extend(departure::queries(
+                    &self.desired.full_name,
+                    &self.desired.standing(sets),
+                ));
             }
+        } else {
+            wanted.extend(ask_nodes(&self.desired.shards));
+        }
+        if let Ok(Placement {
+            shards,
+            before,
+            after,
+            ..
+        }) = self.placement(view)
+        {
+            wanted.extend(fitting::queries(
+                &view.answering(&shards),
+                &before,
+                &after,
+                view,
+            ));
         }
         seen.unasked(wanted)
     }
@@ -214,60 +300,30 @@ impl Operation for PlaceSlots {
     fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
         if self.is_over() {
             return Planning::Nothing {
-                why: format!("slots are not placed {} Helm", self.phase.as_str()),
+                why: format!(
+                    "this operation does not run {} Helm applies the release",
+                    self.phase.as_str()
+                ),
             };
         }
         let view = View::new(seen);
-        let Some((staying, leaving)) = self.involved(view) else {
-            return silent("the Kubernetes API does not tell which shards stand");
+        let Placement {
+            shards,
+            staying,
+            leaving,
+            before,
+            after,
+        } = match self.placement(view) {
+            Ok(placement) => placement,
+            Err(planning) => return planning,
         };
-        if self.placing == Placing::DrainShards
-            && let Some(pod) = self.orphan(view)
-        {
-            return waiting(
-                &format!(
-                    "the new values have no shard of pod {pod}, and no StatefulSet owns it, so that Helm would leave it"
-                ),
-                "run the upgrade with the number of shards that it had before, which makes its StatefulSet anew, then take shards away with \
-                 another one",
-            );
-        }
-        if self.placing == Placing::DrainShards && leaving.is_empty() {
-            return Planning::Nothing {
-                why: "no shard leaves".to_owned(),
-            };
-        }
-        let leaving = match taking_part(&staying, leaving, view) {
-            Ok(leaving) => leaving,
-            Err(unanswered) => {
-                return silent(&format!("servers do not answer: {}", told(&unanswered)));
+        match fitting::overfull(&view.answering(&shards), &before, &after, view) {
+            Ok(None) => {}
+            Ok(Some(_)) if self.may_defer => {
+                return nothing("slots are rebalanced after the memory settings are applied");
             }
-        };
-        let shards: Vec<Shard> = staying.iter().chain(&leaving).cloned().collect();
-        let landscape = match view.landscape(&shards) {
-            Ok(landscape) => landscape,
-            Err(unanswered) => {
-                return silent(&format!("servers do not answer: {}", told(&unanswered)));
-            }
-        };
-        let before = match owned(&landscape, &leaving) {
-            Ok(before) => before,
-            Err(problem) => return Planning::Refused(problem),
-        };
-        if landscape.owned() != Slots::all() {
-            let lacking = Slots::all().without(&landscape.owned());
-            return silent(&format!("the slots {lacking} are nobody's"));
-        }
-        let after = placed(&before, &staying);
-        let before: Vec<ShardSlots> = before.into_iter().map(|(slots, _)| slots).collect();
-        if !leaving.is_empty() {
-            match fitting::overfull(&landscape, &before, &after, view) {
-                Ok(None) => {}
-                Ok(Some(problem)) => return Planning::Refused(problem),
-                Err(unanswered) => {
-                    return silent(&format!("servers do not answer: {}", told(&[unanswered])));
-                }
-            }
+            Ok(Some(problem)) => return Planning::Refused(problem),
+            Err(unanswered) => return silent(&told(&[unanswered])),
         }
         let mut steps = Vec::new();
         let flushing = Flushing::of(&self.desired, &shards);
@@ -293,7 +349,7 @@ impl Operation for PlaceSlots {
         }
         if steps.is_empty() {
             return Planning::Nothing {
-                why: "each shard has its part of the slots".to_owned(),
+                why: "slots are balanced across the shards".to_owned(),
             };
         }
         Planning::Steps(steps)
@@ -304,6 +360,6 @@ impl Operation for PlaceSlots {
 fn silent(why: &str) -> Planning<RedisStep> {
     waiting(
         why,
-        "bring the cluster to where all slots are served, then run the upgrade again",
+        "get a master running in every shard (check `kubectl describe pod`), then run the upgrade again",
     )
 }

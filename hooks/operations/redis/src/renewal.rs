@@ -5,6 +5,7 @@
 
 use midships_engine::step::{Unanswered, Verdict};
 
+use crate::definitions;
 use crate::desired::{Server, Watch};
 use crate::guard::{self, Clearance};
 use crate::restart::{Renewal, Stage, evicting, once_more, stage};
@@ -83,10 +84,14 @@ fn renewed(servers: &[Server], server: &Server, view: View<'_>) -> Verdict<Comma
     if servers.len() == 1 {
         return Verdict::Done;
     }
-    done(guard::sole_master(servers, view).and_then(|master| {
+    let synced = guard::sole_master(servers, view).and_then(|master| {
         if master == server {
             return Ok(());
         }
         guard::in_step(server, master, view)
-    }))
+    });
+    match synced {
+        Ok(()) => definitions::restore_in_set(server, servers, view),
+        Err(why) => waiting(why, None),
+    }
 }

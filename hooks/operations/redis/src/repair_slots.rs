@@ -4,8 +4,10 @@
 //! the middle forgets that it was sending. What is on its way is finished, so that no key has to be found anywhere else meanwhile. Of
 //! a key with two copies that are not the same, none is replaced: a person is told of it.
 
+use midships_client_redis::Slots;
 use midships_engine::step::{Limits, Operation, Phase, Planning, Verdict};
 
+use crate::departure::{self, Departure};
 use crate::desired::{Desired, Shard};
 use crate::flushing::Flushing;
 use crate::moving;
@@ -21,26 +23,62 @@ use crate::vocabulary::Query;
 pub struct RepairSlots {
     desired: Desired,
     phase: Phase,
+    is_scheduled: bool,
 }
 
 impl RepairSlots {
     /// Repairs the slots of a release.
     #[must_use]
     pub fn new(desired: Desired, phase: Phase) -> Self {
-        Self { desired, phase }
+        Self {
+            desired,
+            phase,
+            is_scheduled: false,
+        }
+    }
+
+    /// The repair for a scheduled run, which does not wait for replicas that are down.
+    pub(crate) fn scheduled(desired: Desired) -> Self {
+        Self {
+            desired,
+            phase: Phase::After,
+            is_scheduled: true,
+        }
     }
 
     /// The shards that are looked at: before Helm has changed anything only if some of them leave, since only then slots move. None
     /// where it is not known yet.
     fn shards(&self, view: View<'_>) -> Option<Vec<Shard>> {
+        let desired = &self.desired;
+        if self.is_scheduled {
+            let landscape = view.answering(&desired.shards);
+            if landscape.owned() == Slots::all() {
+                return Some(
+                    desired
+                        .shards
+                        .iter()
+                        .map(|shard| landscape.responding(shard))
+                        .collect(),
+                );
+            }
+        }
         if self.phase == Phase::After {
-            return Some(self.desired.shards.clone());
+            return Some(desired.shards.clone());
         }
-        let sets = view.stateful_sets(&self.desired.full_name).ok()?;
-        if self.desired.leaving(sets).is_empty() {
-            return Some(Vec::new());
-        }
-        Some(self.desired.standing(sets))
+        let standing = desired.standing(view.stateful_sets(&desired.full_name).ok()?);
+        let leaves = |shard: &Shard, _: &_| !desired.has_shard(shard.number);
+        // `drain_shards` reports the servers that a scale-in has to wait for.
+        Some(
+            match Departure::of(&desired.full_name, &standing, leaves, view) {
+                Ok(departure)
+                    if !departure.leaving.is_empty()
+                        && view.answering(&standing).owned() == Slots::all() =>
+                {
+                    [departure.staying, departure.leaving].concat()
+                }
+                _ => Vec::new(),
+            },
+        )
     }
 }
 
@@ -68,6 +106,14 @@ impl Operation for RepairSlots {
         let mut wanted = Vec::new();
         if self.phase == Phase::Before {
             wanted.push(ask_stateful_sets(&self.desired.full_name));
+            if let Ok(sets) = view.stateful_sets(&self.desired.full_name)
+                && !self.desired.leaving(sets).is_empty()
+            {
+                wanted.extend(departure::queries(
+                    &self.desired.full_name,
+                    &self.desired.standing(sets),
+                ));
+            }
         }
         if let Some(shards) = self.shards(view) {
             wanted.extend(ask_nodes(&shards));
@@ -81,16 +127,18 @@ impl Operation for RepairSlots {
     fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
         let view = View::new(seen);
         let Some(shards) = self.shards(view) else {
-            return absent("the Kubernetes API does not tell which shards stand");
+            return absent("cannot list StatefulSets from the Kubernetes API");
         };
         if shards.is_empty() {
             return Planning::Nothing {
-                why: "no shard leaves, so that no slot moves".to_owned(),
+                why: "no shards to drain".to_owned(),
             };
         }
         let landscape = match view.landscape(&shards) {
             Ok(landscape) => landscape,
-            Err(silent) => return absent(&format!("servers do not answer: {}", told(&silent))),
+            Err(silent) => {
+                return absent(&format!("servers are not responding: {}", told(&silent)));
+            }
         };
         let verdict = match moving::repair(&landscape, view, seen) {
             Ok(verdict) => verdict,
@@ -98,8 +146,7 @@ impl Operation for RepairSlots {
         };
         match verdict {
             Verdict::Done => Planning::Nothing {
-                why: "no slot is on its way, and all keys are with the masters of their slots"
-                    .to_owned(),
+                why: "no open slots and no misplaced keys".to_owned(),
             },
             // What is waited for is for the step to see.
             Verdict::Act { .. } | Verdict::Wait { .. } => {

@@ -5,6 +5,7 @@ use midships_client_redis::{Failover, Health, Request};
 use midships_engine::step::{Memory, Unanswered, Verdict};
 use serde::{Deserialize, Serialize};
 
+use crate::definitions;
 use crate::desired::{Server, Shard};
 use crate::guard::{self, Clearance};
 use crate::steps::{Observation, attached, met, told, waiting, without_master};
@@ -54,7 +55,7 @@ pub(crate) fn stage<'a>(renewal: &Renewal, seen: &'a Observation) -> Result<Stag
     let name = &renewal.server.pod;
     let pods = view.pods(&renewal.cluster)?;
     let Some(pod) = pods.iter().find(|pod| pod.name == *name) else {
-        let why = format!("pod {name} is being made");
+        let why = format!("pod {name} is being created");
         return Ok(Stage::Waiting(waiting(why, None)));
     };
     if pod.terminating {
@@ -65,7 +66,7 @@ pub(crate) fn stage<'a>(renewal: &Renewal, seen: &'a Observation) -> Result<Stag
         return Ok(if seen.memory.contains_key(OUTDATED) {
             Stage::Outdated { pod, pods }
         } else {
-            Stage::Waiting(once_more(format!("pod {name} is of an older template")))
+            Stage::Waiting(once_more(format!("pod {name} is on an outdated revision")))
         });
     }
     if !pod.ready {
@@ -129,7 +130,7 @@ pub(crate) fn once_more(why: String) -> Verdict<Command> {
 pub(crate) fn evicting(clearance: Clearance, pod: &str) -> Verdict<Command> {
     Verdict::Act {
         commands: vec![Command::Restart(clearance)],
-        why: format!("pod {pod} is of an older template"),
+        why: format!("restarting pod {pod}, which is on an outdated revision"),
     }
 }
 
@@ -147,7 +148,7 @@ fn outdated(
         .iter()
         .find(|shard| shard.number == renewal.shard)
     else {
-        return waiting(format!("shard {} is not looked at", renewal.shard), None);
+        return waiting(format!("shard {} is not in the plan", renewal.shard), None);
     };
     let Some(master) = landscape.master(shard) else {
         return Verdict::Fail(without_master(shard));
@@ -166,7 +167,7 @@ fn outdated(
                 &heir.address,
                 Request::Failover(Failover::Agreed),
             )],
-            why: format!("pod {} takes over from pod {}", heir.pod, server.pod),
+            why: format!("switching over to pod {} from pod {}", heir.pod, server.pod),
         },
         Err(why) => once_more(why),
     }
@@ -188,7 +189,7 @@ fn renewed(
     let gone = gone(landscape);
     if !gone.is_empty() {
         return Verdict::Act {
-            why: "servers still know nodes that are gone".to_owned(),
+            why: "removing failed nodes that no longer exist (CLUSTER FORGET)".to_owned(),
             commands: gone,
         };
     }
@@ -198,10 +199,7 @@ fn renewed(
         Err(unanswered) => return waiting(told(&[unanswered]), None),
     };
     if state != Some("ok") {
-        return waiting(
-            format!("pod {name} says that the cluster is not well"),
-            None,
-        );
+        return waiting(format!("pod {name} reports cluster_state:fail"), None);
     }
     let is_replica =
         |one: &Standing<'_>| one.server == &renewal.server && !one.myself().is_master();
@@ -210,7 +208,7 @@ fn renewed(
     {
         return waiting(why, None);
     }
-    Verdict::Done
+    definitions::restore_in_cluster(&renewal.server, landscape, view)
 }
 
 /// What has each server forget nodes that are none of the cluster's servers and have failed.

@@ -92,17 +92,19 @@ impl Operation for RestartNodes {
             why: why.to_owned(),
         };
         if self.phase == Phase::Before {
-            return nothing("servers are restarted when Helm has changed their templates");
+            return nothing("the rolling restart runs in the post-upgrade hook");
         }
         let mut outdated = match self.outdated(View::new(seen)) {
             Ok(outdated) => outdated,
             Err(unanswered) => return absent(&told(&[unanswered])),
         };
         if outdated.is_empty() {
-            return nothing("every server is of the newest template");
+            return nothing("all servers are on the current revision");
         }
         // The order of shards and pods is kept within both.
-        outdated.sort_by_key(|(is_master, _)| *is_master);
+        // Ready pods wait for unready ones, so those go first.
+        let is_ready = |server: &_| !View::new(seen).is_unready(&self.desired.full_name, server);
+        outdated.sort_by_key(|(is_master, renewal)| (is_ready(&renewal.server), *is_master));
         let steps = outdated
             .into_iter()
             .map(|(_, renewal)| RedisStep::NodeRestarted {

@@ -63,7 +63,11 @@ impl RestartServers {
         let set = self.desired.stateful_set(0);
         let mut outdated = self.outdated(&servers, &set, sets, pods)?;
         // The order of pods is kept within each of them.
-        outdated.sort_by_key(|renewal| turn(&renewal.server, view));
+        outdated.sort_by_key(
+            |Renewal {
+                 cluster, server, ..
+             }| (!view.is_unready(cluster, server), turn(server, view)),
+        );
         let replicas = servers.len().saturating_sub(1);
         let of_servers = outdated
             .into_iter()
@@ -141,10 +145,10 @@ impl Operation for RestartServers {
             why: why.to_owned(),
         };
         if self.phase == Phase::Before {
-            return nothing("servers are restarted when Helm has changed their templates");
+            return nothing("the rolling restart runs in the post-upgrade hook");
         }
         match self.steps(View::new(seen)) {
-            Ok(steps) if steps.is_empty() => nothing("every pod is of the newest template"),
+            Ok(steps) if steps.is_empty() => nothing("all pods are on the current revision"),
             Ok(steps) => Planning::Steps(steps),
             Err(unanswered) => absent(&told(&[unanswered])),
         }

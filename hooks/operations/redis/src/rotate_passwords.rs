@@ -12,10 +12,10 @@ use midships_engine::step::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::desired::{Desired, Server, Shown, Watch};
+use crate::desired::{Desired, Kind, Server, Shown, Watch};
 use crate::steps::{Observation, RedisStep, told, waiting};
 use crate::survey::absent;
-use crate::view::{View, ask_passwords, ask_pods};
+use crate::view::{View, ask_passwords, ask_pods, ask_stateful_sets};
 use crate::vocabulary::{Command, Query};
 
 /// The field that names where passwords come from.
@@ -55,19 +55,21 @@ impl RotatePasswords {
         if !version.has_users() {
             return refused(
                 format!(
-                    "its Secret has a previous password too, and servers of {} take one only",
+                    "the Secret has a previous password, but servers of {} support only one password",
                     version.name()
                 ),
-                "take the previous one out of the Secret; before version 6.0 the password changes when all pods are deleted at once",
+                "remove the `previous-` key from the Secret; before version 6.0, change the password by deleting all pods \
+                 at once",
             );
         }
         if self.desired.watch().is_some() && !version.has_sentinel_users() {
             return refused(
                 format!(
-                    "its Secret has a previous password too, and Sentinels of {} take one only",
+                    "the Secret has a previous password, but Sentinels of {} support only one password",
                     version.name()
                 ),
-                "take the previous one out of the Secret; before version 6.2 a set with Sentinels changes its password when all its pods are deleted at once",
+                "remove the `previous-` key from the Secret; before version 6.2, change the password by deleting all pods \
+                 at once",
             );
         }
         None
@@ -82,14 +84,42 @@ impl RotatePasswords {
         };
         let mut watch = self.desired.watch().cloned();
         if let Some(watch) = &mut watch {
-            watch.sentinels.retain(|sentinel| is_ready(sentinel));
+            // Without a ready server, the Sentinels may have the very settings that the new values correct.
+            let is_serving = self.desired.servers().any(is_ready);
+            watch
+                .sentinels
+                .retain(|sentinel| is_serving && is_ready(sentinel));
         }
-        let servers = self.desired.servers().filter(|server| is_ready(server));
+        // A server that has not joined its cluster is not ready, but has already read the Secret.
+        let responds = |server: &Server| {
+            self.desired.is_cluster() && view.passwords(server, &Holder::Server).is_ok()
+        };
+        let servers = self
+            .desired
+            .servers()
+            .filter(|server| is_ready(server) || responds(server));
         Ok(Told {
             servers: servers.cloned().collect(),
             watch,
             has_haproxy: self.desired.has_haproxy,
         })
+    }
+
+    /// Whether the only server is about to be restarted, and so reads the Secret itself. It may be unreachable with the new values.
+    fn is_restarted(&self, view: View<'_>) -> bool {
+        let cluster = &self.desired.full_name;
+        let (Kind::Single, Ok([set]), Ok(pods)) = (
+            &self.desired.kind,
+            view.stateful_sets(cluster),
+            view.pods(cluster),
+        ) else {
+            return false;
+        };
+        let mut own = pods
+            .iter()
+            .filter(|pod| self.desired.servers().any(|server| server.pod == pod.name));
+        set.template.as_ref() != self.desired.requirements.templates.get("server")
+            || own.any(|pod| set.is_newer_than(pod) == Ok(true))
     }
 
     /// Whether anything is to be asked at all.
@@ -127,6 +157,16 @@ impl Operation for RotatePasswords {
             return Vec::new();
         }
         let mut wanted = vec![ask_pods(&self.desired.full_name)];
+        if self.desired.kind == Kind::Single {
+            wanted.push(ask_stateful_sets(&self.desired.full_name));
+        }
+        if self.desired.is_cluster() {
+            wanted.extend(
+                self.desired
+                    .servers()
+                    .map(|server| ask_passwords(server, Holder::Server)),
+            );
+        }
         if let Ok(told) = self.told(View::new(seen)) {
             wanted.extend(told.queries());
         }
@@ -141,7 +181,9 @@ impl Operation for RotatePasswords {
             return Planning::Refused(problem);
         }
         if !self.is_wanted() {
-            return nothing("passwords are read at a start only");
+            return nothing(
+                "authentication is off, or this version reads its password only at startup",
+            );
         }
         let everybody = match self.told(View::new(seen)) {
             Ok(everybody) => everybody,
@@ -152,12 +194,13 @@ impl Operation for RotatePasswords {
             shown: self.desired.shown,
         };
         match everybody.assess(self.desired.shown, seen) {
-            Verdict::Done => {
-                nothing("every server takes the passwords of the Secret, and no others")
-            }
+            Verdict::Done => nothing("all servers accept exactly the passwords in the Secret"),
             // HAProxy is waited for by the step.
             Verdict::Wait { memory, .. } if memory.contains_key(TAKEN) => {
                 Planning::Steps(vec![step(everybody)])
+            }
+            Verdict::Wait { .. } if self.is_restarted(View::new(seen)) => {
+                nothing("the server reads the password when it restarts")
             }
             Verdict::Wait { why, .. } => absent(&why),
             _ => Planning::Steps(vec![step(everybody)]),
@@ -228,7 +271,7 @@ impl Told {
             })
         };
         let take = |only| move |holder| Request::TakePasswords { holder, only };
-        if let Some(act) = telling(&lacks, &take(false), "do not take the password yet") {
+        if let Some(act) = telling(&lacks, &take(false), "do not accept the new password yet") {
             return act;
         }
         // What follows may turn somebody away who has not heard of it.
@@ -245,14 +288,14 @@ impl Told {
         if let Some(act) = telling(
             &shows_another,
             &Request::ShowPassword,
-            "show another password",
+            "still authenticate to their peers with the old password",
         ) {
             return act;
         }
         telling(
             &is_left,
             &take(true),
-            "take a password that is no longer wanted",
+            "still accept a password that is no longer in the Secret",
         )
         .unwrap_or(Verdict::Done)
     }
@@ -262,7 +305,7 @@ impl Told {
         let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
         let since = seen.memory.get(TAKEN).copied().unwrap_or(now);
         (self.has_haproxy && now - since < READ).then(|| Verdict::Wait {
-            why: "HAProxy may not have read the password yet".to_owned(),
+            why: "HAProxy may not have loaded the new password yet".to_owned(),
             progress: None,
             memory: Memory::from([(TAKEN.to_owned(), since)]),
         })

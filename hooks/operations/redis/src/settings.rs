@@ -52,8 +52,8 @@ pub(crate) fn differing<'a>(
 pub(crate) fn unknown(pod: &str, setting: &str) -> Problem {
     Problem {
         object: field(setting),
-        why: format!("the server of pod {pod} knows no setting `{setting}`"),
-        remedy: "take it out, or write it as CONFIG GET of this version names it; then run the upgrade again".to_owned(),
+        why: format!("the server in pod {pod} does not support the setting `{setting}`"),
+        remedy: "remove the setting, or use the name that CONFIG GET returns in this version; then run the upgrade again".to_owned(),
     }
 }
 
@@ -105,7 +105,7 @@ pub(crate) fn assess(
         Verdict::Act {
             commands,
             why: format!(
-                "{others} servers have other settings: {}",
+                "applying changed settings to {others} servers: {}",
                 fields.join(", ")
             ),
         }

@@ -3,10 +3,16 @@
 //! Each knows of the others what it was told last. A claim of slots is believed when its epoch is the higher one. What is
 //! refused, and in which words, is as servers of 7.0 said it (`recordings` of the client).
 
+#[cfg(test)]
+mod platform;
+#[cfg(test)]
+mod recovery;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_kubernetes as kubernetes;
 use midships_client_kubernetes::growth::{ClaimGrowth, Room};
+use midships_client_kubernetes::inventory::Inventory;
 use midships_client_kubernetes::{Claim, ConfigMap, DataVolume, Pod, StatefulSet};
 use midships_client_redis::migration::Task;
 use midships_client_redis::{
@@ -25,6 +31,7 @@ use crate::desired::{Desired, Kind, Outside, SHARD_LABEL, Server, Shard, Shown, 
 use crate::flushing;
 use crate::guard::Clearance;
 use crate::leaving::{LEAST, PRIORITY};
+use crate::requirements::Requirements;
 use crate::vocabulary::{Answer, Command, Query};
 
 const SECOND: Moment = 1_000;
@@ -236,6 +243,7 @@ pub fn desired(shards: u32, replicas: u32) -> Desired {
         revision: None,
         patience_seconds: 600,
         renewal_seconds: 900,
+        requirements: Requirements::default(),
     };
     desired.shards = (0..shards)
         .map(|number| desired.shard(number, replicas + 1))
@@ -1776,6 +1784,16 @@ impl SimulatedServer {
         Some(match request {
             Request::Passwords(Holder::Server) => self.passwords.told(shown),
             Request::Nodes => redis::Answer::Nodes(self.nodes()),
+            Request::Users => redis::Answer::Users(BTreeSet::new()),
+            Request::Libraries => redis::Answer::Libraries(BTreeMap::new()),
+            Request::SlotSizes(slots) => {
+                let filled = self.keys.iter().filter(|(slot, _)| slots.contains(**slot));
+                redis::Answer::SlotSizes(
+                    filled
+                        .map(|(slot, keys)| (*slot, (keys.len() * BYTES_OF_A_KEY) as u64))
+                        .collect(),
+                )
+            }
             Request::KeyCounts(slots) => {
                 let keys = self.keys.iter().filter(|(slot, _)| slots.contains(**slot));
                 let counts =
@@ -1844,6 +1862,7 @@ impl Simulation for Cluster {
         self.advance(now);
         let (address, request) = match query {
             Query::Redis { address, request } => (address, request),
+            Query::Inventory(_) => return Ok(Answer::Inventory(Inventory::default())),
             Query::Kubernetes(kubernetes::Query::StatefulSets { .. }) => {
                 let sets = self.stateful_sets();
                 return Ok(Answer::Kubernetes(kubernetes::Answer::StatefulSets(sets)));
@@ -1898,6 +1917,10 @@ impl Simulation for Cluster {
             }
             Command::MakeRoom(room) => {
                 self.make_room(room);
+                return Ok(());
+            }
+            Command::Change(change) => {
+                self.breach.get_or_insert(format!("unexpected {change:?}"));
                 return Ok(());
             }
             Command::Move(tasks) => return tasks.iter().try_for_each(|task| self.go(task)),

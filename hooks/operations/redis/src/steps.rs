@@ -11,21 +11,25 @@ use serde::{Deserialize, Serialize};
 
 use crate::announcement::{self, Announcement};
 use crate::atomic;
+use crate::dead_pods::Fleet;
+use crate::definitions;
 use crate::desired::{Server, Shard, Shown, Watch};
 use crate::flushing::{self, Flushing};
 use crate::handing_over;
 use crate::leaving::Leaving;
+use crate::membership;
 use crate::moving;
 use crate::renewal;
 use crate::restart::{self, Renewal};
 use crate::rotate_passwords::Told;
 use crate::settings;
 use crate::view::{
-    Landscape, View, ask_claims, ask_cluster, ask_filled, ask_nodes, ask_pods, ask_replication,
-    ask_sentinels, ask_slot_migrations, ask_stateful_sets,
+    Landscape, View, ask_claims, ask_cluster, ask_filled, ask_memory, ask_nodes, ask_pods,
+    ask_replication, ask_sentinels, ask_slot_migrations, ask_stateful_sets,
 };
 use crate::vocabulary::{Answer, Command, Query};
 use crate::volumes;
+use crate::workloads::Adjustment;
 
 /// How long servers may take to hear of each other before one of them is told again, in milliseconds.
 const GOSSIP: i64 = 15_000;
@@ -41,6 +45,9 @@ const STANDSTILL: i64 = 120_000;
 const KUBELET_SECONDS: u64 = 900;
 /// How long masters may take to hand their shards over, and replicas to get what their masters have, in seconds.
 const HANDING_OVER_SECONDS: u64 = 900;
+/// The limits of a step that repairs members or replaces pods.
+const REPAIR_SECONDS: u64 = 300;
+const REPAIR_ATTEMPTS: u32 = 200;
 /// The key under which a step remembers since when it waits.
 const SINCE: &str = "since";
 
@@ -184,6 +191,32 @@ pub enum RedisStep {
         /// How many mebibytes each claim of the new one asks for.
         mebibytes: u64,
     },
+    /// StatefulSets are changed in a way that Helm cannot.
+    WorkloadsAdjusted {
+        /// The release's full name.
+        cluster: String,
+        /// The change.
+        adjustment: Adjustment,
+    },
+    /// No Pending or crash-looping pod is on an outdated template.
+    PodsReplaced {
+        /// The pods of the release.
+        fleet: Fleet,
+    },
+    /// Servers that lost their volume are members again, and their old node IDs are forgotten.
+    MembersRepaired {
+        /// The shards of the cluster.
+        shards: Vec<Shard>,
+        /// Whether slots without a surviving copy are assigned again, empty.
+        discards_lost_slots: bool,
+    },
+    /// New servers have the ACL users and functions of the others.
+    DefinitionsCopied {
+        /// The shards.
+        shards: Vec<Shard>,
+        /// Whether they form a cluster.
+        is_cluster: bool,
+    },
     /// All servers agree on who has which slots, and serve them.
     ClusterServing {
         /// The shards of the cluster.
@@ -207,6 +240,47 @@ impl RedisStep {
             self,
             Self::SlotsPlaced { .. } | Self::ShardsEmptied { .. } | Self::SlotsRepaired { .. }
         )
+    }
+
+    /// Whether it lets servers rejoin that lost their volume, because it would wait for them for ever.
+    fn rejoins(&self) -> bool {
+        self.moves() || matches!(self, Self::NodeRestarted { .. } | Self::MastersStay { .. })
+    }
+
+    /// The verdict of a step that does not need every server to respond.
+    fn assess_while_down(&self, seen: &Observation) -> Option<Verdict<Command>> {
+        let view = View::new(seen);
+        Some(match self {
+            Self::NodeRestarted { shards, renewal } => restart::assess(shards, renewal, seen),
+            Self::ServerRestarted {
+                servers,
+                watch,
+                renewal,
+            } => renewal::assess_server(servers, watch.as_ref(), renewal, seen),
+            Self::SentinelRestarted {
+                watch,
+                replicas,
+                renewal,
+            } => renewal::assess_sentinel(watch, *replicas, renewal, seen),
+            Self::WatchedMasterStays { set } => set.assess(seen),
+            Self::PodsReplaced { fleet } => fleet
+                .assess(view)
+                .unwrap_or_else(|one| waiting(told(&[one]), None)),
+            Self::MembersRepaired {
+                shards,
+                discards_lost_slots,
+            } => membership::assess(shards, *discards_lost_slots, view),
+            Self::DefinitionsCopied { shards, is_cluster } => {
+                definitions::assess(shards, *is_cluster, view)
+            }
+            Self::WorkloadsAdjusted {
+                cluster,
+                adjustment,
+            } => adjustment
+                .assess(cluster, view)
+                .unwrap_or_else(|one| waiting(told(&[one]), None)),
+            _ => return None,
+        })
     }
 
     fn flushing(&self) -> Option<Flushing> {
@@ -238,6 +312,7 @@ impl RedisStep {
             | Self::ReplicasAttached { shards }
             | Self::NodeRestarted { shards, .. }
             | Self::AddressAnnounced { shards, .. }
+            | Self::MembersRepaired { shards, .. }
             | Self::ClusterServing { shards } => shards,
             Self::ServerRestarted { .. }
             | Self::SentinelRestarted { .. }
@@ -245,6 +320,9 @@ impl RedisStep {
             | Self::PasswordsRotated { .. }
             | Self::ServersConfigured { .. }
             | Self::ClaimsGrown { .. }
+            | Self::PodsReplaced { .. }
+            | Self::WorkloadsAdjusted { .. }
+            | Self::DefinitionsCopied { .. }
             | Self::RoomMade { .. } => &[],
         }
     }
@@ -270,6 +348,10 @@ impl Step for RedisStep {
             Self::PasswordsRotated { .. } => "passwords_rotated",
             Self::ServersConfigured { .. } => "servers_configured",
             Self::ClaimsGrown { .. } => "claims_grown",
+            Self::WorkloadsAdjusted { adjustment, .. } => adjustment.name(),
+            Self::PodsReplaced { .. } => "pods_replaced",
+            Self::MembersRepaired { .. } => "members_repaired",
+            Self::DefinitionsCopied { .. } => "definitions_copied",
             Self::RoomMade { stateful_set, .. } => return format!("room_made/{stateful_set}"),
             Self::AddressAnnounced { server, .. } => {
                 return format!("address_announced/{}", server.pod);
@@ -323,13 +405,23 @@ impl Step for RedisStep {
                 seconds: KUBELET_SECONDS,
                 ..usual
             },
+            // Servers rejoin one at a time, and an election may be retried only after a minute.
+            Self::MembersRepaired { .. }
+            | Self::PodsReplaced { .. }
+            | Self::WorkloadsAdjusted { .. } => Limits {
+                seconds: REPAIR_SECONDS,
+                attempts: REPAIR_ATTEMPTS,
+                ..usual
+            },
             // What a server does not take it will not take the next time.
             Self::ServersConfigured { .. } => Limits::default(),
             _ => usual,
         }
     }
 
-    fn observe(&self, _: Direction, seen: &Observation) -> Vec<Query> {
+    fn observe(&self, direction: Direction, seen: &Observation) -> Vec<Query> {
+        let view = View::new(seen);
+        let members = || self.shards().iter().flat_map(|shard| &shard.servers);
         let mut wanted: Vec<Query> = ask_nodes(self.shards()).collect();
         if let Self::ServersConfigured { servers, settings } = self {
             wanted.extend(settings::queries(servers, settings));
@@ -337,13 +429,28 @@ impl Step for RedisStep {
         match self {
             Self::ServerRestarted { servers, watch, .. } => {
                 wanted.extend(ask_replication(servers));
+                wanted.extend(definitions::ask_users(servers));
                 wanted.extend(watch.iter().flat_map(ask_sentinels));
+            }
+            Self::NodeRestarted { .. } => wanted.extend(definitions::ask_users(members())),
+            Self::PodsReplaced { fleet } => wanted.extend(fleet.queries(view)),
+            Self::DefinitionsCopied { shards, is_cluster } => {
+                wanted.extend(definitions::queries(shards, *is_cluster, view))
+            }
+            Self::SlotsPlaced { .. } if direction == Direction::Undoing => {
+                wanted.extend(members().map(ask_memory))
             }
             Self::SentinelRestarted { watch, .. } => wanted.extend(ask_sentinels(watch)),
             Self::WatchedMasterStays { set } => wanted.extend(set.queries()),
             Self::PasswordsRotated { everybody, .. } => wanted.extend(everybody.queries()),
             Self::AddressAnnounced { server, .. } => wanted.push(announcement::ask(server)),
-            Self::ClaimsGrown { cluster, .. } => wanted.push(ask_claims(cluster)),
+            Self::ClaimsGrown { cluster, .. } => {
+                wanted.extend([ask_claims(cluster), ask_pods(cluster)])
+            }
+            Self::WorkloadsAdjusted {
+                cluster,
+                adjustment,
+            } => wanted.extend(adjustment.queries(cluster)),
             Self::RoomMade { cluster, .. } => wanted.extend(volumes::room_queries(cluster)),
             _ => {}
         }
@@ -356,6 +463,9 @@ impl Step for RedisStep {
             wanted.extend(ask_cluster(self.shards()));
             wanted.extend(ask_slot_migrations(self.shards()));
             wanted.extend(atomic::ask_keys(self.shards(), seen));
+        }
+        if self.rejoins() || matches!(self, Self::MembersRepaired { .. }) {
+            wanted.extend(membership::queries(self.shards(), view));
         }
         if self.flushing().is_some() {
             wanted.extend(flushing::ask(self.shards()));
@@ -386,31 +496,23 @@ impl Step for RedisStep {
 
     fn assess(&self, direction: Direction, seen: &Observation) -> Verdict<Command> {
         let view = View::new(seen);
-        // Servers that are renewed may be away.
-        match self {
-            _ if direction == Direction::Undoing => {}
-            Self::NodeRestarted { shards, renewal } => {
-                return restart::assess(shards, renewal, seen);
-            }
-            Self::ServerRestarted {
-                servers,
-                watch,
-                renewal,
-            } => return renewal::assess_server(servers, watch.as_ref(), renewal, seen),
-            Self::SentinelRestarted {
-                watch,
-                replicas,
-                renewal,
-            } => return renewal::assess_sentinel(watch, *replicas, renewal, seen),
-            Self::WatchedMasterStays { set } => return set.assess(seen),
-            _ => {}
+        if self.rejoins()
+            && let Ok(landscape) = view.landscape(self.shards())
+            && let Some(act @ Verdict::Act { .. }) = membership::rejoin(&landscape, false, view)
+        {
+            return act;
+        }
+        if direction == Direction::Doing
+            && let Some(verdict) = self.assess_while_down(seen)
+        {
+            return verdict;
         }
         if self.moves() {
             let commands = moving::reopened(&view.answering(self.shards()));
             if !commands.is_empty() {
                 return Verdict::Act {
                     commands,
-                    why: "a master that took over from one that gave slots away does not send clients on for their keys"
+                    why: "restoring ASK redirects after a failover during slot migration"
                         .to_owned(),
                 };
             }
@@ -461,6 +563,10 @@ impl Step for RedisStep {
             Self::NodeRestarted { .. }
             | Self::ServerRestarted { .. }
             | Self::SentinelRestarted { .. }
+            | Self::PodsReplaced { .. }
+            | Self::WorkloadsAdjusted { .. }
+            | Self::MembersRepaired { .. }
+            | Self::DefinitionsCopied { .. }
             | Self::WatchedMasterStays { .. } => Verdict::Done,
             Self::AddressAnnounced { server, after, .. } => {
                 announcement::assess(&landscape, server, after, seen)
@@ -483,27 +589,9 @@ impl Step for RedisStep {
         }
     }
 
+    /// Every operation plans from what the servers report, and `repair_members` and `repair_slots` finish what any step leaves half done.
     fn severable(&self) -> bool {
-        match self {
-            Self::SlotsPlaced { .. } => !self.undoable(),
-            Self::ShardsEmptied { .. }
-            | Self::NodesForgotten { .. }
-            | Self::AddressAnnounced { .. } => false,
-            Self::SlotsAssigned { .. }
-            | Self::SlotsRepaired { .. }
-            | Self::MastersStay { .. }
-            | Self::NodesMet { .. }
-            | Self::ReplicasAttached { .. }
-            | Self::NodeRestarted { .. }
-            | Self::ServerRestarted { .. }
-            | Self::SentinelRestarted { .. }
-            | Self::PasswordsRotated { .. }
-            | Self::ServersConfigured { .. }
-            | Self::ClaimsGrown { .. }
-            | Self::RoomMade { .. }
-            | Self::WatchedMasterStays { .. }
-            | Self::ClusterServing { .. } => true,
-        }
+        true
     }
 }
 
@@ -522,8 +610,9 @@ pub(crate) fn patient(why: String, seen: &Observation) -> Verdict<Command> {
     if now - since > STANDSTILL {
         return Verdict::Fail(Problem {
             object: "the cluster".to_owned(),
-            why: format!("no slot has moved for {} s: {why}", STANDSTILL / 1_000),
-            remedy: "bring back what is named, then run the upgrade again".to_owned(),
+            why: format!("slot migration has stalled for {} s: {why}", STANDSTILL / 1_000),
+            remedy: "check the listed objects with `kubectl describe`, then run helm upgrade with working values, or helm \
+             rollback".to_owned(),
         });
     }
     let mut memory = seen.memory.clone();
@@ -570,7 +659,7 @@ fn assigned(landscape: &Landscape<'_>, slots: &[ShardSlots]) -> Verdict<Command>
     } else {
         Verdict::Act {
             commands,
-            why: format!("{lacking} slots are nobody's"),
+            why: format!("assigning {lacking} unassigned slots"),
         }
     }
 }
@@ -594,10 +683,9 @@ pub(crate) fn met(landscape: &Landscape<'_>, seen: &Observation) -> Verdict<Comm
     {
         return Verdict::Fail(Problem {
             object: format!("pod {}", nowhere.server.pod),
-            why: "its server does not tell its address, at which others could meet it".to_owned(),
-            remedy:
-                "see that `cluster-announce-ip` is set in its pod, as the chart's start script does"
-                    .to_owned(),
+            why: "the server does not report an IP address for CLUSTER MEET".to_owned(),
+            remedy: "restart the pod so that the start script sets `cluster-announce-ip`"
+                .to_owned(),
         });
     }
     // Who knows most of the cluster tells the others of it.
@@ -628,7 +716,7 @@ pub(crate) fn met(landscape: &Landscape<'_>, seen: &Observation) -> Verdict<Comm
             }
         }
     }
-    let why = format!("{missing} of {pairs} acquaintances are missing");
+    let why = format!("{missing} of {pairs} cluster bus links are missing");
     if commands.is_empty() {
         let since = if is_late { now } else { since.unwrap_or(now) };
         let done = u64::try_from(pairs - missing).unwrap_or(0);
@@ -637,7 +725,7 @@ pub(crate) fn met(landscape: &Landscape<'_>, seen: &Observation) -> Verdict<Comm
             progress: Some(Progress {
                 done,
                 total: u64::try_from(pairs).unwrap_or(0),
-                unit: "acquaintances".to_owned(),
+                unit: "links".to_owned(),
             }),
             memory: Memory::from([(SINCE.to_owned(), since)]),
         };
@@ -668,8 +756,9 @@ pub(crate) fn attached(
             {
                 return Verdict::Fail(Problem {
                     object: format!("pod {}", one.server.pod),
-                    why: format!("it copies the node {other}, which is none of this release, and may be the only one with its keys"),
-                    remedy: "bring that node back, or have this server take over its shard (CLUSTER FAILOVER FORCE), then run the upgrade again"
+                    why: format!("it replicates from node {other}, which is not a pod of this release, and may have the last copy of that \
+                     node's keys"),
+                    remedy: "restore that node, or run CLUSTER FAILOVER FORCE on this pod; then run the upgrade again"
                         .to_owned(),
                 });
             }
@@ -682,13 +771,16 @@ pub(crate) fn attached(
         }
     }
     if !commands.is_empty() {
-        let why = format!("{} servers do not copy their master", commands.len());
+        let why = format!("attaching {} replicas to their masters", commands.len());
         Verdict::Act { commands, why }
     } else if unknown.is_empty() {
         Verdict::Done
     } else {
         waiting(
-            format!("{} do not know their master yet", unknown.join(", ")),
+            format!(
+                "{} have not discovered their master yet",
+                unknown.join(", ")
+            ),
             None,
         )
     }
@@ -702,11 +794,24 @@ fn forgotten(landscape: &Landscape<'_>, leaving: &[Shard], view: View<'_>) -> Ve
         Err(silent) => return waiting(told(&silent), None),
     };
     let leaves = |id: &NodeId| leaving.servers().any(|other| other.myself().id == *id);
+    // Servers that have not joined follow nobody, and join after the upgrade.
+    let follows_leaving = landscape
+        .servers()
+        .any(|one| one.followed().is_some_and(leaves));
     let attached = attached(landscape, leaves);
-    if !matches!(attached, Verdict::Done) {
+    if follows_leaving && !matches!(attached, Verdict::Done) {
         return attached;
     }
     for one in leaving.servers() {
+        if landscape.is_last_copy(&one) && !one.followed().is_some_and(leaves) {
+            return waiting(
+                format!(
+                    "pod {} may have the last copy of its keys, because its master is down",
+                    one.server.pod
+                ),
+                None,
+            );
+        }
         let keys = match view.keys(one.server) {
             // Whoever copies a master has nothing of its own.
             _ if !one.myself().is_master() => 0,
@@ -717,10 +822,10 @@ fn forgotten(landscape: &Landscape<'_>, leaving: &[Shard], view: View<'_>) -> Ve
             return Verdict::Fail(problem);
         }
     }
-    let stays = |id: &NodeId| landscape.servers().any(|one| one.myself().id == *id);
+
     let (mut commands, mut behind) = (Vec::new(), Vec::new());
     for one in landscape.servers() {
-        for (id, node) in one.nodes.others.iter().filter(|(id, _)| !stays(id)) {
+        for (id, node) in one.nodes.others.iter().filter(|(id, _)| leaves(id)) {
             // To whoever has not heard where they are, slots of a node that it forgets are nobody's.
             if node.slots.is_empty() {
                 let request = Request::Forget(id.clone());
@@ -733,7 +838,7 @@ fn forgotten(landscape: &Landscape<'_>, leaving: &[Shard], view: View<'_>) -> Ve
     if !behind.is_empty() {
         let pods = behind.join(", ");
         return waiting(
-            format!("{pods} have not heard yet that slots of servers that leave have moved"),
+            format!("{pods} still list slots on the servers to remove"),
             None,
         );
     }
@@ -741,7 +846,10 @@ fn forgotten(landscape: &Landscape<'_>, leaving: &[Shard], view: View<'_>) -> Ve
         return Verdict::Done;
     }
     Verdict::Act {
-        why: format!("servers that leave are known {} times", commands.len()),
+        why: format!(
+            "removing servers from the cluster ({} CLUSTER FORGET commands)",
+            commands.len()
+        ),
         commands,
     }
 }
@@ -749,16 +857,17 @@ fn forgotten(landscape: &Landscape<'_>, leaving: &[Shard], view: View<'_>) -> Ve
 /// Why a server that leaves must not be forgotten: it has what nobody else has.
 fn kept(server: &Server, slots: &Slots, keys: u64) -> Option<Problem> {
     let why = if !slots.is_empty() {
-        format!("it shall leave and has the slots {slots}")
+        format!("it cannot be removed, because it still owns slots {slots}")
     } else if keys > 0 {
-        format!("it shall leave and has {keys} keys of slots that are not its own")
+        format!("it cannot be removed, because it has {keys} keys in slots that it does not own")
     } else {
         return None;
     };
     Some(Problem {
         object: format!("pod {}", server.pod),
         why,
-        remedy: "run the upgrade again: they are moved first".to_owned(),
+        remedy: "run helm rollback, which repairs and rebalances the slots, then scale in again"
+            .to_owned(),
     })
 }
 
@@ -775,8 +884,9 @@ pub(crate) fn without_master(shard: &Shard) -> Problem {
         .collect();
     Problem {
         object: format!("shard {}", shard.number),
-        why: format!("{} are all replicas of somebody else", pods.join(", ")),
-        remedy: "bring the master of this shard back, or have one of them take over (CLUSTER FAILOVER FORCE), then run the upgrade again"
+        why: format!("it has no master: {} all replicate from a node outside the shard", pods.join(", ")),
+        remedy: "restore the shard's master, or run CLUSTER FAILOVER FORCE on one of these pods; then run the upgrade \
+         again"
             .to_owned(),
     }
 }
@@ -791,18 +901,18 @@ pub(crate) fn serving(landscape: &Landscape<'_>, view: View<'_>) -> Verdict<Comm
             .map(|cluster| cluster.text("cluster_state").unwrap_or("unknown"));
         match state {
             Ok("ok") => {}
-            Ok(state) => missing.push(format!("{pod} says that the cluster's state is {state}")),
+            Ok(state) => missing.push(format!("{pod} reports cluster_state:{state}")),
             Err(unanswered) => missing.push(format!("{}: {}", unanswered.object, unanswered.why)),
         }
         let owners = one.nodes.owners();
         if *first_owners.get_or_insert_with(|| owners.clone()) != owners {
-            missing.push(format!("{pod} has another opinion of who has which slots"));
+            missing.push(format!("{pod} disagrees about slot ownership"));
         }
         for other in landscape.servers().filter(|one| !one.myself().is_master()) {
             let known = one.nodes.others.get(&other.myself().id);
             if known.is_some_and(Node::is_master) {
                 missing.push(format!(
-                    "{pod} has not heard yet that {} is a replica",
+                    "{pod} does not list {} as a replica yet",
                     other.server.pod
                 ));
             }

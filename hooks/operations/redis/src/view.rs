@@ -18,6 +18,8 @@ const REPLICATION: &str = "replication";
 const SERVER: &str = "server";
 /// The section that is about memory.
 const MEMORY: &str = "memory";
+/// The section with the key count of each database.
+const KEYSPACE: &str = "keyspace";
 
 /// An observation, read by kind.
 #[derive(Clone, Copy, Debug)]
@@ -80,18 +82,22 @@ impl<'a> View<'a> {
         }
     }
 
-    fn answer(self, server: &Server, request: Request) -> Result<&'a redis::Answer, Unanswered> {
+    pub(crate) fn answer(
+        self,
+        server: &Server,
+        request: Request,
+    ) -> Result<&'a redis::Answer, Unanswered> {
         let object = || format!("pod {}", server.pod);
         match self.seen.answer(&Query::redis(&server.address, request)) {
             Some(Ok(Answer::Redis(answer))) => Ok(answer),
-            Some(Ok(Answer::Kubernetes(_))) => Err(another(server)),
+            Some(Ok(_)) => Err(another(server)),
             Some(Err(unanswered)) => Err(Unanswered {
                 object: object(),
                 why: unanswered.why.clone(),
             }),
             None => Err(Unanswered {
                 object: object(),
-                why: "was not asked".to_owned(),
+                why: "was not queried".to_owned(),
             }),
         }
     }
@@ -149,6 +155,59 @@ impl<'a> View<'a> {
             redis::Answer::Information(information) => Ok(information),
             _ => Err(another(server)),
         }
+    }
+
+    /// The objects of the release with their history.
+    pub(crate) fn inventory(
+        self,
+        cluster: &str,
+    ) -> Result<&'a kubernetes::inventory::Inventory, Unanswered> {
+        match self.seen.answer(&Query::Inventory(cluster.to_owned())) {
+            Some(Ok(Answer::Inventory(inventory))) => Ok(inventory),
+            Some(Err(unanswered)) => Err(unanswered.clone()),
+            _ => Err(not_asked()),
+        }
+    }
+
+    /// A section of a server's `INFO`.
+    pub(crate) fn section(
+        self,
+        server: &Server,
+        name: &'static str,
+    ) -> Result<&'a Information, Unanswered> {
+        match self.answer(server, Request::Information(name))? {
+            redis::Answer::Information(information) => Ok(information),
+            _ => Err(another(server)),
+        }
+    }
+
+    /// The key count of each database that has keys.
+    pub(crate) fn keyspace(self, server: &Server) -> Result<BTreeMap<u32, u64>, Unanswered> {
+        let databases = self
+            .section(server, KEYSPACE)?
+            .all()
+            .filter_map(|(name, value)| {
+                let keys = value.strip_prefix("keys=")?.split(',').next()?;
+                Some((name.strip_prefix("db")?.parse().ok()?, keys.parse().ok()?))
+            });
+        Ok(databases.collect())
+    }
+
+    /// Whether Kubernetes reports a server's pod as missing or not ready.
+    pub(crate) fn is_unready(self, cluster: &str, server: &Server) -> bool {
+        self.pods(cluster)
+            .is_ok_and(|pods| !pods.iter().any(|pod| pod.name == server.pod && pod.ready))
+    }
+
+    /// A text value of the revision that Helm applied last, by its JSON pointer.
+    pub(crate) fn applied(self, config_map: &str, pointer: &str) -> Option<String> {
+        let text = self
+            .config_map(config_map)
+            .ok()??
+            .data
+            .get("desired.json")?;
+        let file: serde_json::Value = serde_json::from_str(text).ok()?;
+        Some(file.get("values")?.pointer(pointer)?.as_str()?.to_owned())
     }
 
     /// What a server has of some settings; those that it does not know are left out.
@@ -271,14 +330,14 @@ impl<'a> View<'a> {
 fn not_asked() -> Unanswered {
     Unanswered {
         object: "Kubernetes API".to_owned(),
-        why: "was not asked".to_owned(),
+        why: "was not queried".to_owned(),
     }
 }
 
-fn another(server: &Server) -> Unanswered {
+pub(crate) fn another(server: &Server) -> Unanswered {
     Unanswered {
         object: format!("pod {}", server.pod),
-        why: "it answered another question".to_owned(),
+        why: "unexpected response type".to_owned(),
     }
 }
 
@@ -367,6 +426,11 @@ pub fn ask_memory(server: &Server) -> Query {
     Query::redis(&server.address, Request::Information(MEMORY))
 }
 
+/// The query for a server's key count per database.
+pub(crate) fn ask_keyspace(server: &Server) -> Query {
+    Query::redis(&server.address, Request::Information(KEYSPACE))
+}
+
 /// The question what a server has of some settings.
 #[must_use]
 pub fn ask_configuration(server: &Server, names: &[String]) -> Query {
@@ -414,6 +478,19 @@ impl<'a> Standing<'a> {
     pub fn is_virgin(&self) -> bool {
         let myself = self.myself();
         myself.is_master() && myself.slots.is_empty() && self.nodes.others.is_empty()
+    }
+
+    /// The node that it replicates from.
+    pub(crate) fn followed(&self) -> Option<&'a NodeId> {
+        match &self.myself().role {
+            redis::Role::Replica { of } => of.as_ref(),
+            _ => None,
+        }
+    }
+
+    /// Whether it has completed a handshake with no other node.
+    pub(crate) fn is_alone(&self) -> bool {
+        self.nodes.others.values().all(|node| node.is_meeting)
     }
 
     /// Whether it knows a node, and has met it.
@@ -469,6 +546,33 @@ impl<'a> Landscape<'a> {
             .find(|standing| !standing.myself().slots.is_empty())
             .or_else(|| masters().find(|standing| followed(&standing.myself().id)))
             .or_else(|| masters().next())
+    }
+
+    /// The master of a shard, if it responded and has slots.
+    pub(crate) fn owner(&self, shard: &'a Shard) -> Option<Standing<'a>> {
+        self.master(shard)
+            .filter(|master| !master.myself().slots.is_empty())
+    }
+
+    /// Whether a node is one of the servers that responded.
+    pub(crate) fn has(&self, id: &NodeId) -> bool {
+        self.servers.values().any(|nodes| nodes.myself.id == *id)
+    }
+
+    /// Whether a replica follows a master with slots that none of the responding servers owns.
+    pub(crate) fn is_last_copy(&self, replica: &Standing<'_>) -> bool {
+        let master = replica
+            .followed()
+            .and_then(|id| replica.nodes.others.get(id));
+        master.is_some_and(|master| !master.slots.without(&self.owned()).is_empty())
+    }
+
+    /// A shard with only the servers that responded.
+    pub(crate) fn responding(&self, shard: &'a Shard) -> Shard {
+        Shard {
+            number: shard.number,
+            servers: self.of(shard).map(|one| one.server.clone()).collect(),
+        }
     }
 
     /// The slots that somebody has, as each says of itself.

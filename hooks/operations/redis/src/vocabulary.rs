@@ -2,6 +2,7 @@
 
 use midships_client_kubernetes as kubernetes;
 use midships_client_kubernetes::growth::{ClaimGrowth, Room};
+use midships_client_kubernetes::inventory::{Change, Inventory};
 use midships_client_redis as redis;
 use midships_client_redis::migration::Task;
 
@@ -12,6 +13,8 @@ use crate::guard::Clearance;
 pub enum Query {
     /// Of the Kubernetes API.
     Kubernetes(kubernetes::Query),
+    /// The StatefulSets, pods and PVCs of the release with this full name.
+    Inventory(String),
     /// Of a server.
     Redis {
         /// Its address, `host:port`.
@@ -26,6 +29,8 @@ pub enum Query {
 pub enum Answer {
     /// By the Kubernetes API.
     Kubernetes(kubernetes::Answer),
+    /// To [`Query::Inventory`].
+    Inventory(Inventory),
     /// By a server.
     Redis(redis::Answer),
 }
@@ -46,6 +51,8 @@ pub enum Command {
     GrowClaim(ClaimGrowth),
     /// Delete a StatefulSet and leave its pods running; Helm makes it anew.
     MakeRoom(Room),
+    /// Change a StatefulSet, a pod or a PVC.
+    Change(Box<Change>),
     /// Move slots with their keys, each task beside the others, as many as a short time allows.
     Move(Vec<Task>),
 }

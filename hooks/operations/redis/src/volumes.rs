@@ -1,6 +1,8 @@
 //! Volumes grow, and StatefulSets make room for new ones that ask for as much.
 
+use midships_client_kubernetes::Pod;
 use midships_client_kubernetes::growth::{self, GrownClaim};
+use midships_client_kubernetes::inventory::Change;
 use midships_engine::step::{Progress, Unanswered, Verdict};
 
 use crate::steps::{Observation, told, waiting};
@@ -13,14 +15,26 @@ pub(crate) fn grown(cluster: &str, claims: &[GrownClaim], seen: &Observation) ->
         Ok(found) => found,
         Err(unanswered) => return waiting(told(&[unanswered]), None),
     };
-    let growth = match growth::growth(claims, found) {
+    // A file system is expanded only while a pod mounts it, and that pod may need the new values to start.
+    let is_deferred = |wanted: &GrownClaim| {
+        let pod = wanted.name.strip_prefix("data-").unwrap_or_default();
+        View::new(seen)
+            .pods(cluster)
+            .is_ok_and(|pods| is_down(pod, pods))
+            && found
+                .iter()
+                .any(|claim| claim.name == wanted.name && wanted.is_asked(claim))
+    };
+    let mut claims = claims.to_vec();
+    claims.retain(|wanted| !is_deferred(wanted));
+    let growth = match growth::growth(&claims, found) {
         Ok(growth) => growth,
         Err(problem) => return Verdict::Fail(problem),
     };
     let total = claims.len();
     if !growth.told.is_empty() {
         return Verdict::Act {
-            why: format!("{} of {total} volumes have to grow", growth.told.len()),
+            why: format!("expanding {} of {total} PVCs", growth.told.len()),
             commands: growth.told.into_iter().map(Command::GrowClaim).collect(),
         };
     }
@@ -33,7 +47,7 @@ pub(crate) fn grown(cluster: &str, claims: &[GrownClaim], seen: &Observation) ->
         total: count(total),
         unit: "volumes".to_owned(),
     };
-    let why = format!("volumes grow: {}", growth.under_way.join("; "));
+    let why = format!("PVCs are expanding: {}", growth.under_way.join("; "));
     waiting(why, Some(progress))
 }
 
@@ -57,6 +71,10 @@ pub(crate) fn room(
         .unwrap_or_else(|unanswered| waiting(told(&[unanswered]), None))
 }
 
+fn is_down(name: &str, pods: &[Pod]) -> bool {
+    !pods.iter().any(|pod| pod.name == name && pod.ready)
+}
+
 fn made_room(
     cluster: &str,
     stateful_set: &str,
@@ -76,8 +94,21 @@ fn made_room(
     Ok(match growth::clear_room(set, mebibytes, pods, claims) {
         Ok(room) => Verdict::Act {
             commands: vec![Command::MakeRoom(room)],
-            why: format!("StatefulSet {stateful_set} asks for volumes of another size"),
+            why: format!(
+                "deleting StatefulSet {stateful_set}, orphaning its pods, so that Helm can apply the new volume size"
+            ),
         },
+        Err(why)
+            if (0..set.replicas)
+                .any(|ordinal| is_down(&format!("{stateful_set}-{ordinal}"), pods)) =>
+        {
+            Verdict::Act {
+                commands: vec![Command::Change(Box::new(Change::OrphanPods(set.clone())))],
+                why: format!(
+                    "recreating StatefulSet {stateful_set} without waiting, because a pod may need the new values: {why}"
+                ),
+            }
+        }
         Err(why) => waiting(why, None),
     })
 }

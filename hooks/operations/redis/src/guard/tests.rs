@@ -93,7 +93,7 @@ fn shards_stay_whose_keys_do_not_fit_into_the_others() {
         12_000.try_into().unwrap(),
         100,
     );
-    for (bound, fits) in [("40000", false), ("80000", true)] {
+    for (bound, fits) in [("40000", false), ("80000", false), ("120000", true)] {
         let mut cluster = standing.clone().with_setting("maxmemory", bound);
         let planning = planned(&mut cluster, &operation);
         assert_eq!(matches!(planning, Planning::Steps(_)), fits, "{planning:?}");

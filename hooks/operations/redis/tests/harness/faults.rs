@@ -122,6 +122,7 @@ const TABLE: &[Row] = &[
             "drain_shards",
             "masters_stay",
             "node_restarted",
+            "rebalance_slots",
             "restart_servers",
             "server_restarted",
             "watched_master_stays",
@@ -314,6 +315,12 @@ const TABLE: &[Row] = &[
 fn name(request: &Request) -> &'static str {
     match request {
         Request::Nodes => "nodes",
+        Request::Users => "users",
+        Request::Libraries => "libraries",
+        Request::SlotSizes(_) => "slot sizes",
+        Request::CopyUsers { .. } => "copy users",
+        Request::CopyLibraries { .. } => "copy libraries",
+        Request::ResetReplica => "reset replica",
         Request::Cluster => "cluster",
         Request::Information(_) => "information",
         Request::Keys => "keys",
@@ -546,7 +553,10 @@ impl World for Refusing<'_> {
                 })
             }
             Command::Move(tasks) => self.moves(tasks),
-            Command::Restart(_) | Command::GrowClaim(_) | Command::MakeRoom(_) => None,
+            Command::Restart(_)
+            | Command::GrowClaim(_)
+            | Command::MakeRoom(_)
+            | Command::Change(_) => None,
         };
         fault.map_or_else(|| self.world.perform(command, permit), Err)
     }

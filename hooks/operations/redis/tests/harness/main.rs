@@ -289,7 +289,7 @@ fn shards_leave_only_if_their_keys_fit_into_the_others() {
     assert!(problem.why.contains("shards.count"), "{problem:?}");
     let leaving = "shop-redis-cluster-shard-2-0";
     assert_eq!(cluster.slots_of(leaving), full.slots_of(leaving));
-    for (name, value) in [("maxmemory", "80000"), ("maxmemory-policy", "allkeys-lru")] {
+    for (name, value) in [("maxmemory", "120000"), ("maxmemory-policy", "allkeys-lru")] {
         let operation = PlaceSlots::new(after.clone(), Placing::DrainShards, Phase::Before);
         let ground = Arc::new(Mutex::new(Ground::new(
             full.clone().with_setting(name, value),
@@ -1044,7 +1044,10 @@ fn goes_that_fail_in_a_row_are_given_up() {
     let Outcome::Stuck(problem) = outcome else {
         panic!("{outcome:?}");
     };
-    assert!(problem.why.contains("5 attempts in a row"), "{problem:?}");
+    assert!(
+        problem.why.contains("5 failed attempts in a row"),
+        "{problem:?}"
+    );
 }
 
 /// Runs the operation once; returns what became of it and what was told.
@@ -1088,8 +1091,8 @@ fn a_cluster_is_never_made_over_data() {
     let id = "00000000000000000000000000000000000000ff".parse().unwrap();
     let foreign = Cluster::fresh(&wanted).with_stranger("shop-redis-cluster-shard-1-1", &id);
     for (start, expected) in [
-        (lost, "the slots 0-99 are nobody's"),
-        (filled, "its server has 7 keys"),
+        (lost, "slots 0-99 are unassigned"),
+        (filled, "this server has 7 keys"),
         (
             foreign,
             "knows the node 00000000000000000000000000000000000000ff",

@@ -1,0 +1,174 @@
+//! Finds pods on an outdated template that serve nobody, so that they can be replaced without waiting for any other pod.
+
+use midships_client_kubernetes::{DataVolume, Pod, StatefulSet};
+use midships_client_redis::Request;
+use midships_engine::step::{Memory, Unanswered, Verdict};
+use serde::{Deserialize, Serialize};
+
+use crate::desired::{Desired, Server};
+use crate::guard;
+use crate::view::{Standing, View, ask_pods, ask_replication, ask_stateful_sets};
+use crate::vocabulary::{Command, Query};
+
+/// The section of `INFO` that says whether a server is loading its data.
+const PERSISTENCE: &str = "persistence";
+
+/// The pods of a release.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub struct Fleet {
+    cluster: String,
+    servers: Vec<Server>,
+    sentinels: Vec<Server>,
+    is_cluster: bool,
+    is_scheduled: bool,
+}
+
+/// A pod on an outdated template.
+struct Outdated<'a> {
+    server: &'a Server,
+    pod: &'a Pod,
+    set: &'a StatefulSet,
+}
+
+impl Fleet {
+    pub(crate) fn of(desired: &Desired, is_scheduled: bool) -> Self {
+        Self {
+            cluster: desired.full_name.clone(),
+            servers: desired.servers().cloned().collect(),
+            sentinels: desired
+                .watch()
+                .map(|watch| watch.sentinels.clone())
+                .unwrap_or_default(),
+            is_cluster: desired.is_cluster(),
+            is_scheduled,
+        }
+    }
+
+    pub(crate) fn queries(&self, view: View<'_>) -> Vec<Query> {
+        let mut queries = vec![ask_stateful_sets(&self.cluster), ask_pods(&self.cluster)];
+        for Outdated { server, pod, .. } in self.outdated(&self.servers, view).unwrap_or_default() {
+            if pod.ready {
+                continue;
+            }
+            queries.push(Query::redis(
+                &server.address,
+                Request::Information(PERSISTENCE),
+            ));
+            if self.is_cluster {
+                queries.push(Query::redis(&server.address, Request::Nodes));
+            } else {
+                queries.extend(ask_replication([server]));
+            }
+        }
+        queries
+    }
+
+    /// Evicts the dead pods. It does not wait for their successors, so that no plan stays open if they cannot start either.
+    pub(crate) fn assess(&self, view: View<'_>) -> Result<Verdict<Command>, Unanswered> {
+        let mut dead = self.outdated(&self.servers, view)?;
+        dead.retain(|one| !one.pod.ready && self.is_dead(one, view));
+        let (running, failing): (Vec<_>, Vec<_>) = self
+            .outdated(&self.sentinels, view)?
+            .into_iter()
+            .partition(|one| one.pod.ready);
+        dead.extend(failing);
+        // Servers cannot become ready while the Sentinels have, for example, the wrong certificate.
+        let is_unready = |server: &Server| view.is_unready(&self.cluster, server);
+        if dead.is_empty()
+            && !self.is_scheduled
+            && self.servers.iter().all(is_unready)
+            && let Some(next) = running.into_iter().next()
+        {
+            let pods = view.pods(&self.cluster)?;
+            let is_away = |one: &&Server| {
+                !pods
+                    .iter()
+                    .any(|pod| pod.name == one.pod && pod.ready && !pod.terminating)
+            };
+            if let Some(away) = self.sentinels.iter().find(is_away) {
+                return Ok(Verdict::Wait {
+                    why: format!("pod {} is not ready", away.pod),
+                    progress: None,
+                    memory: Memory::new(),
+                });
+            }
+            dead.push(next);
+        }
+        if dead.is_empty() {
+            return Ok(Verdict::Done);
+        }
+        let names: Vec<&str> = dead.iter().map(|one| one.pod.name.as_str()).collect();
+        Ok(Verdict::Act {
+            why: format!(
+                "replacing unhealthy pods on an outdated revision: {}",
+                names.join(", ")
+            ),
+            commands: dead
+                .iter()
+                .map(|one| Command::Restart(guard::clear_dead(one.pod)))
+                .collect(),
+        })
+    }
+
+    fn outdated<'a>(
+        &self,
+        servers: &'a [Server],
+        view: View<'a>,
+    ) -> Result<Vec<Outdated<'a>>, Unanswered> {
+        let (sets, pods) = (
+            view.stateful_sets(&self.cluster)?,
+            view.pods(&self.cluster)?,
+        );
+        let mut outdated = Vec::new();
+        for server in servers {
+            let name = server.stateful_set();
+            let set = sets.iter().find(|set| set.name == name);
+            let pod = pods
+                .iter()
+                .find(|pod| pod.name == server.pod && !pod.terminating);
+            let (Some(set), Some(pod)) = (set, pod) else {
+                continue;
+            };
+            let unknown = |why: &str| Unanswered {
+                object: format!("StatefulSet {name}"),
+                why: why.to_owned(),
+            };
+            if set.is_newer_than(pod).map_err(unknown)? {
+                outdated.push(Outdated { server, pod, set });
+            }
+        }
+        Ok(outdated)
+    }
+
+    /// Whether the server of a pod that is not ready serves nobody. One that does is left to the rolling restart.
+    fn is_dead(&self, &Outdated { server, pod, set }: &Outdated<'_>, view: View<'_>) -> bool {
+        let loses_files = set.data == DataVolume::EmptyDir && pod.has_run;
+        let is_failing = pod.phase != "Running" || pod.restarts > 0;
+        let state = view.section(server, PERSISTENCE);
+        if self.is_scheduled {
+            return state.is_err() && is_failing && !loses_files;
+        }
+        match state {
+            // Outside a cluster, the rolling restart starts with such a server, provided that another one is ready.
+            Err(_) => {
+                is_failing
+                    || self.is_cluster
+                    || self
+                        .servers
+                        .iter()
+                        .all(|one| view.is_unready(&self.cluster, one))
+            }
+            // A server that is OOM-killed while loading responds for a moment after each start.
+            Ok(state) if state.truth("loading") == Some(true) => is_failing,
+            Ok(_) if self.is_cluster => view
+                .nodes(server)
+                .is_ok_and(|nodes| Standing { server, nodes }.is_alone()),
+            Ok(_) => {
+                !loses_files
+                    && view
+                        .replication(server)
+                        .is_ok_and(|state| state.text("slave_priority") == Some("0"))
+            }
+        }
+    }
+}

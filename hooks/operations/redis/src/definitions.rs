@@ -1,0 +1,196 @@
+//! Decides which ACL users and function libraries a server gets from the others.
+//!
+//! Redis replicates functions within a shard, but not between shards, and ACL users not at all. Users are only copied to a server that has
+//! none, so that a user who was deliberately changed or deleted on one server stays so.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use midships_client_redis::{self as redis, Request};
+use midships_engine::step::{Memory, Unanswered, Verdict};
+
+use crate::desired::{Server, Shard};
+use crate::view::{Landscape, View, another, ask_nodes, ask_replication};
+use crate::vocabulary::{Command, Query};
+
+/// The queries for the ACL users of some servers.
+pub(crate) fn ask_users<'a>(
+    servers: impl IntoIterator<Item = &'a Server>,
+) -> impl Iterator<Item = Query> {
+    servers
+        .into_iter()
+        .map(|server| Query::redis(&server.address, Request::Users))
+}
+
+/// The queries that [`assess`] needs.
+pub(crate) fn queries(shards: &[Shard], is_cluster: bool, view: View<'_>) -> Vec<Query> {
+    let servers = || shards.iter().flat_map(|shard| &shard.servers);
+    let mut queries: Vec<Query> = ask_users(servers()).collect();
+    if !is_cluster {
+        queries.extend(ask_replication(servers()));
+        return queries;
+    }
+    queries.extend(ask_nodes(shards));
+    let landscape = view.answering(shards);
+    let masters = || shards.iter().filter_map(|shard| landscape.master(shard));
+    if masters().any(|one| one.myself().slots.is_empty()) {
+        queries.extend(masters().map(|one| Query::redis(&one.server.address, Request::Libraries)));
+    }
+    queries
+}
+
+/// Copies users and libraries to masters without slots, and users to replicas.
+pub(crate) fn assess(shards: &[Shard], is_cluster: bool, view: View<'_>) -> Verdict<Command> {
+    let commands = || {
+        let mut commands = Vec::new();
+        for server in shards.iter().flat_map(|shard| &shard.servers) {
+            if is_cluster {
+                view.nodes(server)?;
+            } else {
+                view.replication(server)?;
+            }
+        }
+        let landscape = view.answering(shards);
+        for shard in shards {
+            let master = if is_cluster {
+                landscape.master(shard).map(|one| one.server)
+            } else {
+                master_of_set(&shard.servers, view)
+            };
+            let Some(master) = master else {
+                continue;
+            };
+            if is_cluster && landscape.owner(shard).is_none() {
+                let owners = owners(&landscape);
+                commands.extend(copy_users(&owners, master, view)?);
+                commands.extend(copy_libraries(&owners, master, view)?);
+            }
+            for replica in &shard.servers {
+                commands.extend(copy_users(&[master], replica, view)?);
+            }
+        }
+        Ok(commands)
+    };
+    verdict(commands())
+}
+
+/// Gives a restarted server of a cluster its users back: those of its master, or of the other masters if it is one.
+pub(crate) fn restore_in_cluster(
+    server: &Server,
+    landscape: &Landscape<'_>,
+    view: View<'_>,
+) -> Verdict<Command> {
+    let shard = landscape
+        .shards()
+        .iter()
+        .find(|shard| shard.servers.contains(server));
+    let sources = match shard.and_then(|shard| landscape.master(shard)) {
+        Some(master) if master.server != server => vec![master.server],
+        _ => owners(landscape),
+    };
+    verdict(copy_users(&sources, server, view).map(Vec::from_iter))
+}
+
+/// Gives a restarted replica the users of its master.
+pub(crate) fn restore_in_set(
+    server: &Server,
+    servers: &[Server],
+    view: View<'_>,
+) -> Verdict<Command> {
+    verdict(copy_users(master_of_set(servers, view).as_slice(), server, view).map(Vec::from_iter))
+}
+
+fn master_of_set<'a>(servers: &'a [Server], view: View<'_>) -> Option<&'a Server> {
+    servers.iter().find(|server| {
+        view.replication(server)
+            .is_ok_and(|state| state.text("role") == Some("master"))
+    })
+}
+
+fn owners<'a>(landscape: &Landscape<'a>) -> Vec<&'a Server> {
+    landscape
+        .shards()
+        .iter()
+        .filter_map(|shard| landscape.owner(shard))
+        .map(|one| one.server)
+        .collect()
+}
+
+/// Copies the users that the sources have in common. A source without any has lost them in a restart and is ignored.
+fn copy_users(
+    sources: &[&Server],
+    target: &Server,
+    view: View<'_>,
+) -> Result<Option<Command>, Unanswered> {
+    if !users(target, view)?.is_empty() {
+        return Ok(None);
+    }
+    let mut common: Option<(String, BTreeSet<String>)> = None;
+    for source in sources {
+        let theirs = users(source, view)?;
+        if !theirs.is_empty() {
+            let (_, names) = common.get_or_insert_with(|| (source.address.clone(), theirs.clone()));
+            names.retain(|name| theirs.contains(name));
+        }
+    }
+    let common = common.filter(|(_, names)| !names.is_empty());
+    Ok(common
+        .map(|(from, names)| Command::redis(&target.address, Request::CopyUsers { from, names })))
+}
+
+/// Copies every library of any source. If the sources have different code, the first one wins.
+fn copy_libraries(
+    sources: &[&Server],
+    target: &Server,
+    view: View<'_>,
+) -> Result<Vec<Command>, Unanswered> {
+    let present = libraries(target, view)?;
+    let (mut decided, mut commands) = (BTreeSet::new(), Vec::new());
+    for source in sources {
+        let missing = libraries(source, view)?
+            .iter()
+            .filter(|(name, digest)| decided.insert(*name) && present.get(*name) != Some(digest));
+        let names: BTreeSet<String> = missing.map(|(name, _)| name.clone()).collect();
+        if !names.is_empty() {
+            commands.push(Command::redis(
+                &target.address,
+                Request::CopyLibraries {
+                    from: source.address.clone(),
+                    names,
+                },
+            ));
+        }
+    }
+    Ok(commands)
+}
+
+fn users<'a>(server: &Server, view: View<'a>) -> Result<&'a BTreeSet<String>, Unanswered> {
+    match view.answer(server, Request::Users)? {
+        redis::Answer::Users(names) => Ok(names),
+        _ => Err(another(server)),
+    }
+}
+
+fn libraries<'a>(
+    server: &Server,
+    view: View<'a>,
+) -> Result<&'a BTreeMap<String, [u8; 32]>, Unanswered> {
+    match view.answer(server, Request::Libraries)? {
+        redis::Answer::Libraries(digests) => Ok(digests),
+        _ => Err(another(server)),
+    }
+}
+
+fn verdict(commands: Result<Vec<Command>, Unanswered>) -> Verdict<Command> {
+    match commands {
+        Ok(commands) if commands.is_empty() => Verdict::Done,
+        Ok(commands) => Verdict::Act {
+            commands,
+            why: "copying ACL users and functions to servers that lack them".to_owned(),
+        },
+        Err(Unanswered { object, why }) => Verdict::Wait {
+            why: format!("{object}: {why}"),
+            progress: None,
+            memory: Memory::new(),
+        },
+    }
+}

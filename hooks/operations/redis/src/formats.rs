@@ -1,0 +1,89 @@
+//! Whether one release line of Redis or Valkey can read the files of another, including lines that `version` does not list.
+
+use std::fmt;
+
+use midships_client_redis::Information;
+use midships_model::redis::version::Version;
+
+/// A product with its major and minor version.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) struct Line {
+    is_valkey: bool,
+    number: (u32, u32),
+}
+
+impl Line {
+    /// The line of a running server, from `INFO server`.
+    pub(crate) fn running(program: &Information) -> Option<Self> {
+        let valkey = program.text("valkey_version");
+        Some(Self {
+            is_valkey: valkey.is_some(),
+            number: number(valkey.or(program.text("redis_version"))?)?,
+        })
+    }
+
+    /// The line that values select. An image tag that names a version overrides `version`.
+    pub(crate) fn wanted(version: Version, tag: &str) -> Option<Self> {
+        Some(Self {
+            is_valkey: version.name().starts_with("Valkey"),
+            number: number(tag).or(number(version.tag()))?,
+        })
+    }
+
+    /// Whether this line reads the RDB and AOF files of `writer`. Between unlisted lines, only upgrades are assumed to work.
+    pub(crate) fn reads(self, writer: Self) -> bool {
+        let listed = |line| {
+            Version::ALL
+                .into_iter()
+                .find(|version| Self::wanted(*version, "") == Some(line))
+        };
+        match (listed(self), listed(writer)) {
+            (Some(reader), Some(writer)) => reader.reads_append_only_files_of(writer),
+            _ if self.is_valkey == writer.is_valkey => self.number >= writer.number,
+            // Valkey forked from Redis 7.2 and kept its format until 9.0.
+            _ if self.is_valkey => writer.number <= (7, 2),
+            _ => self.number >= (7, 2) && writer.number < (9, 0),
+        }
+    }
+}
+
+impl fmt::Display for Line {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let product = if self.is_valkey { "Valkey" } else { "Redis" };
+        write!(formatter, "{product} {}.{}", self.number.0, self.number.1)
+    }
+}
+
+/// The version in a text such as `7.4.1-alpine`. Private tags such as `1.3` or `2026.1` name none.
+fn number(text: &str) -> Option<(u32, u32)> {
+    let (major, rest) = text.trim_start_matches('v').split_once('.')?;
+    let minor = rest.split(|letter: char| !letter.is_ascii_digit()).next()?;
+    Some((
+        major.parse().ok().filter(|major| (4..20).contains(major))?,
+        minor.parse().ok()?,
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_tag_that_contradicts_the_version_does_not_hide_a_downgrade() {
+        for (runs, version, tag, reads) in [
+            ("redis_version:7.4.1", Version::Redis7_0, "", false),
+            ("redis_version:7.4.1", Version::Redis7_0, "7.4-alpine", true),
+            ("redis_version:7.4.1", Version::Redis8_0, "", true),
+            ("redis_version:7.4.1", Version::Valkey8_1, "", false),
+            ("redis_version:7.2.6", Version::Valkey8_1, "", true),
+            ("redis_version:7.0.15", Version::Redis7_0, "5.0.14", false),
+            ("redis_version:7.0.15", Version::Redis7_0, "1.3", true),
+            ("redis_version:6.2.1", Version::Redis6_0, "", true),
+            ("valkey_version:9.0.0", Version::Redis8_0, "", false),
+        ] {
+            let writer = Line::running(&Information::of(runs)).unwrap();
+            let reader = Line::wanted(version, tag).unwrap();
+            assert_eq!(reader.reads(writer), reads, "{writer} to {reader}");
+        }
+    }
+}

@@ -1,0 +1,63 @@
+//! The values that take effect at a restart, and so must be checked against the running servers beforehand.
+
+use std::collections::BTreeMap;
+
+use midships_model::fields::{Storage, StorageMode};
+use midships_model::redis::persistence::PersistenceMode;
+use midships_model::redis::servers::Groups;
+
+/// What a release requires of its servers. A missing value is not checked.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Requirements {
+    /// `tuning.databases`.
+    pub databases: Option<u32>,
+    /// `server.resources.limits.memory`, in MiB.
+    pub memory_mebibytes: Option<u64>,
+    /// `server.image.tag`; empty for the tag that `version` implies.
+    pub image_tag: String,
+    /// `tls.secretName`.
+    pub tls_secret: String,
+    /// `persistence.storage`.
+    pub storage: Option<Storage>,
+    /// Whether `server.pod.affinity` has a required node affinity.
+    pub has_node_affinity: bool,
+    /// `sentinels.storage`.
+    pub sentinel_storage: Option<Storage>,
+    /// Whether a recreated pod starts without its data.
+    pub is_ephemeral: bool,
+    /// The digest of each component's pod template.
+    pub templates: BTreeMap<String, String>,
+    /// `shards.discardLostSlots`.
+    pub discards_lost_slots: bool,
+}
+
+impl Requirements {
+    /// The storage of the servers, if it is HostPath.
+    pub(crate) fn host_path(&self) -> Option<&Storage> {
+        self.storage
+            .as_ref()
+            .filter(|storage| storage.mode == StorageMode::HostPath)
+    }
+
+    pub(crate) fn of(groups: &Groups<'_>, templates: &BTreeMap<String, String>) -> Self {
+        let persistence = groups.persistence;
+        Self {
+            databases: Some(groups.tuning.databases),
+            memory_mebibytes: groups.server.resources.limits.memory.mebibytes(),
+            image_tag: groups.server.image.tag.clone(),
+            tls_secret: groups.tls.secret_name.clone(),
+            storage: Some(persistence.storage.clone()),
+            is_ephemeral: persistence.mode == PersistenceMode::None
+                || persistence.storage.mode == StorageMode::EmptyDir,
+            templates: templates.clone(),
+            has_node_affinity: serde_json::to_value(&groups.server.pod.affinity).is_ok_and(
+                |affinity| {
+                    affinity
+                        .pointer("/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution")
+                        .is_some()
+                },
+            ),
+            ..Self::default()
+        }
+    }
+}
