@@ -30,5 +30,5 @@ def sentinel(trial: Trial) -> None:
 
 def check_told(trial: Trial, said: str, field: str, wanted: int) -> None:
     """A refusal names the field, both numbers and the remedy."""
-    words = (f"{field}: Hard needs {wanted} nodes", "has found 3", "choose Soft")
+    words = (f"{field}: Hard needs {wanted} nodes", "the scheduler found 3", f"set {field} to Soft")
     trial.check(all(word in said for word in words), f"the refusal does not say {words}: {said}")

@@ -105,7 +105,7 @@ def check_middle_refused(release: RedisRelease, pod: str) -> None:
     damaged = release.run(pod, digest)
     api.delete("pods", release.namespace, pod)
     log = [*release.bed.kubectl, "logs", "--namespace", release.namespace, pod]
-    remedy = until("the log tells what to do", lambda: re.search(r"sound writes follow.*sh -c '(.*)'", command_result(log).stdout), 120, every=1)
+    remedy = until("the log tells what to do", lambda: re.search(r"valid writes follow.*sh -c '(.*)'", command_result(log).stdout), 120, every=1)
     trial.equal(release.run(pod, digest), damaged, "digest of the file while the start is refused")
     release.run(pod, remedy[1])
     release.await_ready()

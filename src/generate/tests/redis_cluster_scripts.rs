@@ -292,6 +292,26 @@ fn a_replica_lacks_data_only_where_its_master_has_more() {
     }
 }
 
+#[test]
+fn a_server_is_not_ready_until_it_has_joined_the_cluster() {
+    let pod = Pod::new();
+    let other = line(OTHER, "10.0.0.2", "master", "1");
+    let empty = without_slots("myself,master");
+    let owner = empty.replace("connected", "connected 0-99");
+    for (list, state, awaits) in [
+        (empty.clone(), "fail", true),
+        (format!("{empty}{other}"), "fail", true),
+        (format!("{empty}{other}"), "ok", false),
+        (owner.clone(), "fail", true),
+        (format!("{owner}{other}"), "fail", false),
+        (without_slots("myself,slave") + &other, "fail", false),
+    ] {
+        pod.answers("own", "cluster info", &format!("cluster_state:{state}\r\n"));
+        let program = format!("awaits_joining '{list}'");
+        assert_eq!(pod.says(&program), awaits, "{state}: {list}");
+    }
+}
+
 /// What a server that stops commands itself and others, as `place command`, in each shell.
 fn commanded(pod: &Pod, before: &[(&str, &str)]) -> Vec<String> {
     let commanded = pod.root.path().join("commanded");

@@ -14,7 +14,7 @@ set -eu
 greet
 case "$answer" in
   '' | 'Could not connect'* | Error*)
-    echo "${answer:-no answer}" >&2
+    echo "${answer:-no response}" >&2
     exit 1
     ;;
   LOADING*)
@@ -31,9 +31,16 @@ case "$answer" in
       sh /scripts/exporter.sh || true
     fi
 <% if isCluster %>
-    if [ "$1" = ready ] && lacks_data "$(ask info replication)" "$(ask cluster nodes)" "$(ask time | sed -n 1p)"; then
-      echo 'a replica that does not have the data of its master yet' >&2
-      exit 1
+    if [ "$1" = ready ]; then
+      list="$(ask cluster nodes)"
+      if lacks_data "$(ask info replication)" "$list" "$(ask time | sed -n 1p)"; then
+        echo 'this replica has not finished syncing with its master' >&2
+        exit 1
+      fi
+      if awaits_joining "$list"; then
+        echo 'this server has not joined the cluster yet; the hook Job of helm install, helm upgrade or selfHealing adds it' >&2
+        exit 1
+      fi
     fi
 <% endif %>
 <% if isSentinel %>
@@ -41,7 +48,7 @@ case "$answer" in
       state="$(ask info replication)"
       record "$state"
       if lacks_data "$state"; then
-        echo 'a server that does not have the data of the master yet, or that most Sentinels do not name yet' >&2
+        echo 'this server has not finished syncing, or a majority of Sentinels has not confirmed it as the master' >&2
         exit 1
       fi
     fi
