@@ -19,7 +19,8 @@ use super::{
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "RocketMQ",
-    about: "RocketMQ name servers and brokers, and name servers changed under load without a controller.",
+    about: "Apache RocketMQ name servers and brokers, with scaling and rolling upgrades run by Helm hooks instead of an \
+     operator.",
     keywords: &[
         "rocketmq",
         "message queue",
@@ -44,6 +45,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/proxy.sh",
         "scripts/remoting.bash",
         "scripts/remoting.sh",
+        "scripts/store.sh",
         "templates/NOTES.txt",
         "templates/_names.tpl",
         "templates/_rules.tpl",
@@ -86,9 +88,9 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     Ok(Facts {
         product: "RocketMQ",
         app_version: version(server).to_owned(),
-        what_notes_say: "addresses for clients, and what to run next",
+        what_notes_say: "client addresses and next steps",
         what_test_does: Some("sends a message to every master and reads it back"),
-        who_asks: "What the servers and one hook Job ask for",
+        who_asks: "Total resource requests of the servers and one hook Job",
         requested_cpu,
         requested_memory,
         credentials: administrator_and_accounts(),

@@ -10,7 +10,7 @@ use super::{Entry, Facts, administrator, reference, requested, secret_of_tls, so
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "RocketMQ topic transfer",
-    about: "Moves a topic of RocketMQ to other brokers while producers and consumers go on.",
+    about: "Transfers a RocketMQ topic to other brokers without stopping producers or consumers.",
     keywords: &[
         "rocketmq",
         "topic",
@@ -61,9 +61,9 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     Ok(Facts {
         product: "RocketMQ",
         app_version: version(&hook.image).to_owned(),
-        what_notes_say: "what was done, and how to take it back",
+        what_notes_say: "the result and how to roll back",
         what_test_does: None,
-        who_asks: "What the Job asks for",
+        who_asks: "Resource requests of the Job",
         requested_cpu,
         requested_memory,
         credentials: administrator(),

@@ -11,7 +11,7 @@ has_socket() {
 
 port="${own#*:}"
 if ! has_socket "$port" 0A; then
-  echo "the broker does not listen at port $port yet"
+  echo "the broker is not listening on port $port yet"
   exit 1
 fi
 
@@ -21,22 +21,22 @@ fi
 
 now="$(date +%s)"
 [ -s << closedMark >> ] || echo $((now + << replicaWait >>)) ><< closedMark >>
-why='no replica has come within << replicaWait >> s'
+why='no replica connected within << replicaWait >> s'
 if has_socket $((port + << replicationAbove >>)) 01; then
   why='a replica is connected'
   # Before 5.0 it is sent nothing until its first heartbeat, which comes five to six seconds after it has connected.
   [ "$(cat << closedMark >>)" -le $((now + 7)) ] || echo $((now + 7)) ><< closedMark >>
 fi
 if [ "$now" -lt "$(cat << closedMark >>)" ]; then
-  echo 'the master takes no messages until a replica follows it, for << replicaWait >> s at most'
+  echo 'the master stays read-only until a replica connects, for up to << replicaWait >> s'
   exit 1
 fi
 
 # Twice: a first registration that is under way may tell the new version of the topics with the permission of before, and name
 # servers pass over a version that they know.
 if ! { permit 6 && permit 6; }; then
-  echo 'the master does not take the command to open: see that it knows the keys of accessControl.secretName, and that the certificate of tls.secretName is valid'
+  echo 'cannot make the master writable: check the credentials in accessControl.secretName and the certificate in tls.secretName'
   exit 1
 fi
 rm << closedMark >>
-echo "the master takes messages: $why" >/proc/1/fd/1
+echo "the master is writable: $why" >/proc/1/fd/1

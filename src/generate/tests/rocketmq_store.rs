@@ -1,0 +1,91 @@
+//! The checks that RocketMQ's start scripts make on a volume, run with this machine's shell.
+#![cfg(test)]
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::path::Path;
+use std::process::{Command, Output};
+
+const SMALL: u64 = 16 << 20;
+const DEFAULT: u64 = 1 << 30;
+
+/// Runs commands after `store.sh`, with these files on the volume and 16 MiB commit log files in the configuration.
+fn run(files: &[(&str, u64)], commands: &str) -> Output {
+    let directory = tempfile::tempdir().unwrap();
+    let root = directory.path();
+    let generated =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../charts/rocketmq/scripts/store.sh");
+    let script = fs::read_to_string(generated)
+        .unwrap()
+        .replace("/data/store/", "./")
+        .replace("/config/brokers/", "./");
+    let configuration =
+        format!("mappedFileSizeCommitLog={SMALL}\nmappedFileSizeConsumeQueue=2000\n");
+    fs::write(root.join("broker.conf"), configuration).unwrap();
+    for (folder, bytes) in files {
+        let folder = root.join(folder);
+        fs::create_dir_all(&folder).unwrap();
+        File::create(folder.join("00000000000000000000"))
+            .unwrap()
+            .set_len(*bytes)
+            .unwrap();
+    }
+    Command::new("sh")
+        .args(["-euc", &format!("{script}\n{commands}")])
+        .current_dir(root)
+        .output()
+        .unwrap()
+}
+
+/// The commit log and consume queue file sizes, which must be equal under both spellings.
+fn sizes(files: &[(&str, u64)], setup: &str) -> [u64; 2] {
+    let output = run(files, &format!("{setup}\nfile_size_settings"));
+    assert!(output.status.success(), "{output:?}");
+    let text = String::from_utf8(output.stdout).unwrap();
+    let settings: BTreeMap<_, _> = text
+        .lines()
+        .map(|line| line.split_once('=').unwrap())
+        .collect();
+    ["CommitLog", "ConsumeQueue"].map(|kind| {
+        let size = settings[&*format!("mappedFileSize{kind}")];
+        assert_eq!(settings[&*format!("mapedFileSize{kind}")], size);
+        size.parse().unwrap()
+    })
+}
+
+#[test]
+fn an_empty_store_gets_the_configured_sizes() {
+    assert_eq!(sizes(&[("commitlog", 0)], ""), [SMALL, 2_000]);
+}
+
+#[test]
+fn old_commitlog_size_is_kept() {
+    let files = [("commitlog", DEFAULT), ("consumequeue/orders/0", 6_000_000)];
+    assert_eq!(sizes(&files, ""), [DEFAULT, 6_000_000]);
+}
+
+#[test]
+fn an_empty_broker_follows_its_peer() {
+    let ask =
+        format!("ask() {{ [ \"$1\" = r-0-master.ns ] && echo mapedFileSizeCommitLog={DEFAULT}; }}");
+    for (id, role, size) in [(2, "replica-2", DEFAULT), (0, "master", SMALL)] {
+        let setup = format!("{ask}; MIDSHIPS_BROKER_ID={id} MIDSHIPS_HOST=r-0-{role}.ns");
+        assert_eq!(sizes(&[], &setup)[0], size);
+    }
+}
+
+#[test]
+fn hostpath_restart_on_another_node_is_refused() {
+    for (pod, node, starts) in [("s-0", "a", true), ("s-1", "a", false), ("s-2", "c", true)] {
+        let setup = format!(
+            "MIDSHIPS_DATA_NODES='s-0=a s-1=b' MIDSHIPS_POD_NAME={pod} MIDSHIPS_NODE={node}"
+        );
+        let output = run(&[], &format!("{setup}; require_data_node brokers"));
+        assert_eq!(output.status.success(), starts, "{output:?}");
+        assert_eq!(
+            String::from_utf8_lossy(&output.stderr).contains("brokers.storage.lostNodes"),
+            !starts
+        );
+    }
+    assert!(run(&[], "require_data_node brokers").status.success());
+}
