@@ -312,7 +312,7 @@ pub struct SubscriptionGroup {
 #[derive(Debug, Clone, Eq, PartialEq, Snafu)]
 pub enum DecodeError {
     /// The server said no.
-    #[snafu(display("the server (version {version}) declined with code {code} ({}): {}", meaning(*code), first_line(remark)))]
+    #[snafu(display("the server (version {version}) rejected the request with code {code} ({}): {}", meaning(*code), first_line(remark)))]
     Declined {
         /// The server's version.
         version: ProductVersion,
@@ -322,13 +322,15 @@ pub enum DecodeError {
         remark: String,
     },
     /// The server is stopping and did not take the request.
-    #[snafu(display("the server (version {version}) is stopping; ask again, or ask another one"))]
+    #[snafu(display(
+        "the server (version {version}) is shutting down; retry, or use another server"
+    ))]
     GoingAway {
         /// The server's version.
         version: ProductVersion,
     },
     /// The frame is a request.
-    #[snafu(display("the frame is a request; expected an answer (flag with bit 0)"))]
+    #[snafu(display("the frame is a request; expected a response (flag bit 0 set)"))]
     NotAnAnswer,
     /// The body is not what the product's JSON library writes.
     #[snafu(display("the body is not JSON: {source}"))]
@@ -343,16 +345,16 @@ pub enum DecodeError {
         source: properties::Error,
     },
     /// A header field is missing or is no number.
-    #[snafu(display("the header field `{field}` is missing or no whole number from 0"))]
+    #[snafu(display("the header field `{field}` is missing or not a non-negative integer"))]
     Header {
         /// Its name.
         field: &'static str,
     },
     /// The body is not a list of messages.
-    #[snafu(display("the body is no list of messages as versions 4 and 5 keep them"))]
+    #[snafu(display("the body is not a RocketMQ 4 or 5 message list"))]
     Messages,
     /// A field of the body is missing or has the wrong form.
-    #[snafu(display("field `{field}` of the body is missing or wrong; expected {expected}"))]
+    #[snafu(display("field `{field}` of the body is missing or invalid; expected {expected}"))]
     Field {
         /// Its path.
         field: String,
@@ -364,27 +366,27 @@ pub enum DecodeError {
 /// A response code in words (`ResponseCode` of the product).
 fn meaning(code: i32) -> &'static str {
     match code {
-        ERROR => "error in the server",
+        ERROR => "internal server error",
         2 => "busy",
         UNSUPPORTED => "request not supported by this version",
         10 => "flush to disk timed out",
         11 => "replica not available",
         12 => "flush to replica timed out",
-        13 => "message illegal",
+        13 => "invalid message",
         14 => "service not available",
         15 => "version not supported",
         16 => "no permission; check the access keys and the broker's list of protected properties",
         NO_TOPIC => "no such topic",
         NO_MESSAGE => "no message arrived in time",
-        21 => "no such place in the queue",
+        21 => "offset out of range",
         NOT_FOUND => "not found",
         24 => "no such subscription",
         26 => "no such subscription group",
-        NOT_ONLINE => "nobody of the group is online",
+        NOT_ONLINE => "no consumer of the group is online",
         NOT_LEADER => "this controller is not the leader",
-        2009 => "the controller knows no such broker, or hears of it still",
-        2011 => "the master is the same as before",
-        2012 => "no such broker is in sync",
+        2009 => "the broker is unknown to the controller, or is still alive",
+        2011 => "the broker is already the master",
+        2012 => "the broker is not in the in-sync set",
         _ => "unknown code",
     }
 }
@@ -546,7 +548,7 @@ fn cluster_info(root: &Node) -> Result<ClusterInfo, DecodeError> {
 fn broker_group(node: &Node) -> Result<BrokerGroup, DecodeError> {
     let addresses = node
         .field("brokerAddrs")
-        .numbered("a whole number as the key: the broker id")?
+        .numbered("an integer key (the broker ID)")?
         .into_iter()
         .map(|(id, address)| Ok((id, address.text()?)))
         .collect::<Result<_, _>>()?;

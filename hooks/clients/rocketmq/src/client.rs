@@ -46,7 +46,7 @@ impl Default for Timeouts {
 pub enum CallError {
     /// The address has no port or no host.
     #[snafu(display(
-        "`{address}` is no address; expected `host:port` with a port from 1 to 65535"
+        "invalid address `{address}`; expected `host:port` with a port from 1 to 65535"
     ))]
     BadAddress {
         /// The address given.
@@ -63,7 +63,7 @@ pub enum CallError {
         source: io::Error,
     },
     /// TLS is required, and the server does not speak it or presents no certificate that is trusted. Nothing was sent.
-    #[snafu(display("{address} speaks no TLS that is trusted ({request}): {source}"))]
+    #[snafu(display("TLS handshake with {address} failed ({request}): {source}"))]
     Untrusted {
         /// The server's address.
         address: String,
@@ -73,7 +73,7 @@ pub enum CallError {
         source: io::Error,
     },
     /// The request may have been sent, and no answer came.
-    #[snafu(display("{address} did not answer ({request}): {source}"))]
+    #[snafu(display("{address} did not respond ({request}): {source}"))]
     NoAnswer {
         /// The server's address.
         address: String,
@@ -109,7 +109,7 @@ pub enum CallError {
         source: DecodeError,
     },
     /// The server answered something that this request is not answered with.
-    #[snafu(display("{address} answered in an unknown form ({request}): {source}"))]
+    #[snafu(display("{address} sent an invalid response ({request}): {source}"))]
     Malformed {
         /// The server's address.
         address: String,
@@ -436,19 +436,19 @@ impl Client {
     /// # Errors
     /// When it cannot be reached, or presents none that is trusted.
     pub async fn certificate(&self, address: &str) -> Result<CertificateDer<'static>, CallError> {
-        const WORDS: &str = "its certificate";
+        const WORDS: &str = "get certificate";
         ensure!(is_address(address), BadAddressSnafu { address });
         let end = Instant::now() + self.timeouts.call;
         let stream = self.reach(address, WORDS, end).await?;
         let presented = async {
             let Some(encryption) = &self.encryption else {
-                return Err(io::Error::other("this client trusts no authority"));
+                return Err(io::Error::other("no trusted CA is configured"));
             };
             let stream = encryption.over(stream).await?;
             let (_, session) = stream.get_ref();
             let own = session.peer_certificates().and_then(<[_]>::first);
             own.map(|own| own.clone().into_owned())
-                .ok_or_else(|| io::Error::other("it presents none"))
+                .ok_or_else(|| io::Error::other("the server presented no certificate"))
         };
         let presented = within(end, presented).await;
         presented.map_err(|source| untrusted(address, WORDS, source))
@@ -459,7 +459,7 @@ impl Client {
     /// # Errors
     /// When it cannot be reached, or is silent.
     pub async fn speaks_tls(&self, address: &str) -> Result<bool, CallError> {
-        const WORDS: &str = "whether it speaks TLS";
+        const WORDS: &str = "detect TLS";
         ensure!(is_address(address), BadAddressSnafu { address });
         let end = Instant::now() + self.timeouts.call;
         let stream = self.reach(address, WORDS, end).await?;
@@ -506,12 +506,9 @@ pub fn is_address(text: &str) -> bool {
 
 /// Waits for an operation until a moment.
 async fn within<T>(end: Instant, operation: impl Future<Output = io::Result<T>>) -> io::Result<T> {
-    timeout_at(end, operation).await.unwrap_or_else(|_| {
-        Err(io::Error::new(
-            io::ErrorKind::TimedOut,
-            "nothing came within the time allowed",
-        ))
-    })
+    timeout_at(end, operation)
+        .await
+        .unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, "timed out")))
 }
 
 /// Reads frames until one answers the opaque number; requests of the server and answers to others are passed over.
@@ -540,7 +537,7 @@ async fn receive(
         if bytes.len() != 4 + total {
             return Err(io::Error::new(
                 io::ErrorKind::UnexpectedEof,
-                "the connection was closed in the middle of an answer",
+                "the connection was closed during a response",
             ));
         }
         match Frame::from_bytes(&bytes) {

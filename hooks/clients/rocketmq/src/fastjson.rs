@@ -48,7 +48,7 @@ pub enum Key {
 #[derive(Debug, Clone, Eq, PartialEq, Snafu)]
 pub enum Error {
     /// The bytes are not UTF-8.
-    #[snafu(display("the text is not UTF-8 from byte {position} on"))]
+    #[snafu(display("invalid UTF-8 at byte {position}"))]
     NotText {
         /// The first byte that is wrong.
         position: usize,
@@ -283,7 +283,7 @@ pub fn parse(bytes: &[u8]) -> Result<Value, Error> {
     ensure!(
         parser.position == bytes.len(),
         UnexpectedSnafu {
-            expected: "the end",
+            expected: "end of input",
             position: parser.position
         }
     );
@@ -425,7 +425,7 @@ impl<'a> Parser<'a> {
     fn key(&mut self) -> Result<Key, Error> {
         self.count()?;
         self.skip_blank();
-        let expected = "a key (text in quotes, a whole number of 64 bits or an object)";
+        let expected = "a key (a quoted string, a 64-bit integer or an object)";
         match self.peek() {
             Some(quote @ (b'"' | b'\'')) => Ok(Key::Text(self.quoted(quote)?)),
             Some(b'{') => Ok(Key::Object(self.object()?)),
@@ -487,7 +487,7 @@ impl<'a> Parser<'a> {
             value.push_str(rest.get(..plain).unwrap_or_default());
             self.position += plain;
             match self.peek() {
-                None => return self.unexpected("the end of a text"),
+                None => return self.unexpected("a closing quote"),
                 Some(b'\\') => {
                     self.position += 1;
                     let character = self.escape()?;
@@ -504,7 +504,7 @@ impl<'a> Parser<'a> {
     /// Reads what follows a backslash: the escapes of JSON, and those that the product's library knows besides.
     fn escape(&mut self) -> Result<char, Error> {
         let Some(byte) = self.peek() else {
-            return self.unexpected("an escape");
+            return self.unexpected("an escape sequence");
         };
         let character = match byte {
             b'n' => '\n',
@@ -524,7 +524,7 @@ impl<'a> Parser<'a> {
                 self.position += 1;
                 return self.unicode();
             }
-            _ => return self.unexpected("an escape"),
+            _ => return self.unexpected("an escape sequence"),
         };
         self.position += 1;
         Ok(character)

@@ -62,7 +62,7 @@ pub enum FrameError {
         limit: usize,
     },
     /// A length does not fit the bytes that are there.
-    #[snafu(display("{part} claims {claimed} bytes where {present} are present"))]
+    #[snafu(display("{part} declares {claimed} bytes but has {present}"))]
     Length {
         /// Which part.
         part: &'static str,
@@ -72,7 +72,7 @@ pub enum FrameError {
         present: usize,
     },
     /// A header's format is neither 0 nor 1.
-    #[snafu(display("header format {format} is not known; expected 0 (JSON) or 1 (binary)"))]
+    #[snafu(display("unknown header format {format}; expected 0 (JSON) or 1 (binary)"))]
     Format {
         /// The number found.
         format: u8,
@@ -84,7 +84,7 @@ pub enum FrameError {
         source: fastjson::Error,
     },
     /// A field of the header has the wrong form.
-    #[snafu(display("header field `{field}` is wrong; expected {expected}"))]
+    #[snafu(display("header field `{field}` is invalid; expected {expected}"))]
     Field {
         /// The field's name.
         field: String,
@@ -201,7 +201,7 @@ impl Frame {
         let short = |field: &str, value: i32| {
             i16::try_from(value).ok().context(FieldSnafu {
                 field,
-                expected: "a number that fits 16 bits",
+                expected: "a 16-bit integer",
             })
         };
         let limit = LARGEST_HEADER;
@@ -295,11 +295,11 @@ impl Frame {
         let number = |field: &str| match value.get(field) {
             Some(Value::Integer(number)) => i32::try_from(*number).ok().context(FieldSnafu {
                 field,
-                expected: "a number of 32 bits",
+                expected: "a 32-bit integer",
             }),
             _ => FieldSnafu {
                 field,
-                expected: "a whole number",
+                expected: "an integer",
             }
             .fail(),
         };
@@ -450,10 +450,10 @@ impl<'a> Reader<'a> {
         if length == 0 {
             return Ok(None);
         }
-        let bytes = self.take("a text of the header", length)?;
+        let bytes = self.take("a header string", length)?;
         let text = std::str::from_utf8(bytes).ok().context(FieldSnafu {
             field,
-            expected: "text in UTF-8",
+            expected: "a UTF-8 string",
         })?;
         Ok(Some(text.to_owned()))
     }

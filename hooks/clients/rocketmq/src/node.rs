@@ -95,14 +95,14 @@ impl<'a> Node<'a> {
     pub(crate) fn integer(&self) -> Result<i64, DecodeError> {
         match self.value {
             Some(Value::Integer(number)) => Ok(*number),
-            _ => self.wrong("a whole number"),
+            _ => self.wrong("an integer"),
         }
     }
 
     pub(crate) fn count(&self) -> Result<u32, DecodeError> {
         match u32::try_from(self.integer()?) {
             Ok(count) => Ok(count),
-            Err(_) => self.wrong("a whole number from 0 to 4294967295"),
+            Err(_) => self.wrong("an integer from 0 to 4294967295"),
         }
     }
 
@@ -185,7 +185,7 @@ impl<'a> Node<'a> {
             if !names.contains(&name.as_str()) {
                 match node.value.and_then(Value::to_json) {
                     Some(value) => rest.insert(name, value),
-                    None => return node.wrong("a value of standard JSON"),
+                    None => return node.wrong("a standard JSON value"),
                 };
             }
         }

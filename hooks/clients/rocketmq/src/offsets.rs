@@ -241,7 +241,7 @@ impl DelayOffsets {
 }
 
 fn numbered_offsets(node: &Node) -> Result<BTreeMap<u32, i64>, DecodeError> {
-    node.numbered("a whole number as the key: a queue or a delay level")?
+    node.numbered("an integer key (a queue ID or a delay level)")?
         .into_iter()
         .map(|(number, offset)| Ok((number, offset.integer()?)))
         .collect()

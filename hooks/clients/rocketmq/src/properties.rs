@@ -23,7 +23,7 @@ pub enum Error {
         position: usize,
     },
     /// The text is not UTF-8.
-    #[snafu(display("the text is not UTF-8 from byte {position} on"))]
+    #[snafu(display("invalid UTF-8 at byte {position}"))]
     NotText {
         /// The first byte that is wrong.
         position: usize,

@@ -58,13 +58,13 @@ pub enum Header {
 #[derive(Debug, Clone, Eq, PartialEq, Snafu)]
 pub enum Error {
     /// The bytes are shorter than the frame's lengths say, or of an unknown format.
-    #[snafu(display("the bytes are no whole frame; expected both lengths, a header and a body"))]
+    #[snafu(display("incomplete frame; expected both lengths, a header and a body"))]
     NotAFrame,
     /// A header in JSON is not text.
-    #[snafu(display("the header is not UTF-8, which JSON must be"))]
+    #[snafu(display("the JSON header is not valid UTF-8"))]
     NotText,
     /// A binary header or body is not in hexadecimal digits.
-    #[snafu(display("a binary header or body is not in pairs of hexadecimal digits"))]
+    #[snafu(display("a binary header or body is not valid hexadecimal"))]
     Digits,
 }
 

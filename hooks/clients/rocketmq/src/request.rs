@@ -335,7 +335,7 @@ impl fmt::Display for Request {
             Self::TopicConfigurations => formatter.write_str("topic configurations"),
             Self::SubscriptionGroups => formatter.write_str("subscription groups"),
             Self::TopicStatistics { topic } => {
-                write!(formatter, "places of the queues of topic `{topic}`")
+                write!(formatter, "queue offsets of topic `{topic}`")
             }
             Self::ConsumeStatistics { group, topic: None } => {
                 write!(formatter, "progress of group `{group}`")
@@ -364,36 +364,48 @@ impl fmt::Display for Request {
             ),
             Self::TopicGroups { topic } => write!(formatter, "groups of topic `{topic}`"),
             Self::ConsumerConnections { group } => {
-                write!(formatter, "members of group `{group}`")
+                write!(formatter, "consumers in group `{group}`")
             }
             Self::ProducerConnections { group, .. } => {
-                write!(formatter, "members of group `{group}` of producers")
+                write!(formatter, "producers in group `{group}`")
             }
             Self::DelayOffsets => formatter.write_str("offsets of the delay levels"),
-            Self::TimerMetrics => formatter.write_str("numbers of timed messages"),
-            Self::ReplicationStatus => formatter.write_str("status of the replication"),
+            Self::TimerMetrics => formatter.write_str("timer message counts"),
+            Self::ReplicationStatus => formatter.write_str("replication status"),
             Self::PutSubscriptionGroup { group } => {
-                write!(formatter, "making group `{}`", group.name)
+                write!(formatter, "creating or updating group `{}`", group.name)
             }
             Self::DeleteSubscriptionGroup { group, .. } => {
                 write!(formatter, "removing group `{group}`")
             }
             Self::PutTopic { configuration, .. } => {
-                write!(formatter, "making topic `{}`", configuration.name)
+                write!(
+                    formatter,
+                    "creating or updating topic `{}`",
+                    configuration.name
+                )
             }
             Self::PutTopics { configurations } => {
-                write!(formatter, "making {} topics", configurations.len())
+                write!(
+                    formatter,
+                    "creating or updating {} topics",
+                    configurations.len()
+                )
             }
             Self::DeleteTopic { topic } => write!(formatter, "removing topic `{topic}`"),
             Self::ForgetTopic { topic, .. } => {
-                write!(formatter, "forgetting the route of topic `{topic}`")
+                write!(formatter, "deleting the route of topic `{topic}`")
             }
             Self::Elections { .. } => formatter.write_str("elections"),
             Self::ElectMaster { group, id, .. } => {
                 write!(formatter, "electing broker {id} master of `{group}`")
             }
             Self::ForgetBrokers { group, ids, .. } => {
-                write!(formatter, "forgetting brokers {} of `{group}`", listed(ids))
+                write!(
+                    formatter,
+                    "deregistering brokers {} of `{group}`",
+                    listed(ids)
+                )
             }
             Self::SendMessage { topic, .. } => write!(formatter, "sending to topic `{topic}`"),
             Self::PullMessage { topic, .. } => write!(formatter, "reading topic `{topic}`"),
@@ -627,10 +639,10 @@ fn fields_of_message(request: &Request) -> Vec<(&'static str, String)> {
 #[derive(Debug, Clone, Eq, PartialEq, Snafu)]
 pub enum Error {
     /// It is an answer.
-    #[snafu(display("the frame is an answer; expected a request (flag without bit 0)"))]
+    #[snafu(display("the frame is a response; expected a request (flag bit 0 clear)"))]
     NotARequest,
     /// No request has this code.
-    #[snafu(display("request code {code} is not known"))]
+    #[snafu(display("unknown request code {code}"))]
     UnknownCode {
         /// The code in the frame.
         code: i32,
@@ -645,7 +657,7 @@ pub enum Error {
     },
     /// A header field is no number of the right kind.
     #[snafu(display(
-        "the header field `{field}` of request code {code} is no whole number from 0"
+        "the header field `{field}` of request code {code} is not a non-negative integer"
     ))]
     Number {
         /// The code in the frame.
@@ -664,7 +676,7 @@ pub enum Error {
         field: &'static str,
     },
     /// The body is not what the request carries.
-    #[snafu(display("the body of request code {code} is wrong: {source}"))]
+    #[snafu(display("the body of request code {code} is invalid: {source}"))]
     Body {
         /// The code in the frame.
         code: i32,
