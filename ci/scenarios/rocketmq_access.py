@@ -42,9 +42,9 @@ def brokers(trial: Trial) -> None:
         rolled(trial, release, "enforcement", ENFORCED)
 
         check_who_is_let_in(release, keys)
-        refused(release, {"accessControl": {"secretName": STRANGER}}, "refuses the user `administrator` of its Secret")
-        refused(release, {"accessControl": {"secretName": "missing"}}, "its Secret does not exist")
-        refused(release, {"accessControl": {"secretName": "", "enforced": False}}, "asks who one is")
+        refused(release, {"accessControl": {"secretName": STRANGER}}, "rejects the Secret's user `administrator`")
+        refused(release, {"accessControl": {"secretName": "missing"}}, "does not exist or has no key")
+        refused(release, {"accessControl": {"secretName": "", "enforced": False}}, "requires authentication")
 
         # What the operations and a pod's own drain ask is signed.
         release.set_name_servers(2)
@@ -54,7 +54,7 @@ def brokers(trial: Trial) -> None:
         passes(trial, release, 4)
         check_replica_asks(release)
 
-        refused(release, {"accessControl": {"secretName": SUCCESSOR}}, "refuses the user `successor` of its Secret")
+        refused(release, {"accessControl": {"secretName": SUCCESSOR}}, "rejects the Secret's user `successor`")
         make_successor(release, keys[SUCCESSOR])
         rolled(trial, release, "administrator", {"accessControl": {"secretName": SUCCESSOR, "enforced": False}})
         rolled(trial, release, "end of signatures", {"accessControl": {"secretName": ""}})
@@ -123,8 +123,8 @@ def by_file(trial: Trial) -> None:
 
         check_who_is_let_in(release, keys, ASKED_WHO_BY_4)
         check_no_example(release)
-        refused(release, {"accessControl": {"secretName": STRANGER}}, "refuses the user `administrator` of its Secret")
-        refused(release, {"accessControl": {"secretName": "", "enforced": False}}, "asks who one is")
+        refused(release, {"accessControl": {"secretName": STRANGER}}, "rejects the Secret's user `administrator`")
+        refused(release, {"accessControl": {"secretName": "", "enforced": False}}, "requires authentication")
 
         # What the operations and a pod's own drain ask is signed.
         release.set_name_servers(2)
@@ -155,7 +155,7 @@ def by_file_fresh(trial: Trial) -> None:
         load.await_listed(1)
         passes(trial, release, 4)
 
-        refused(release, {"accessControl": {"secretName": TAKEN_OVER}}, "refuses the user `successor` of its Secret")
+        refused(release, {"accessControl": {"secretName": TAKEN_OVER}}, "rejects the Secret's user `successor`")
         renewed(trial, release, "both administrators", {"accessControl": {"secretName": TOGETHER}})
         renewed(trial, release, "successor", {"accessControl": {"secretName": TAKEN_OVER}})
         trial.equal(asked(release, keys[SUCCESSOR]).returncode, 0, "exit code of a question of the successor")

@@ -92,7 +92,7 @@ def refused_back(trial: Trial, release: Release) -> None:
     result = release.apply("upgrade", {"nameServers": tag, "brokers": tag})
     trial.check(result.returncode != 0, "helm upgrade to an older image succeeded")
     events = trial.bed.api.list("events", release.namespace)
-    reasons = [event["message"] for event in events if "older one may not read" in event.get("message", "")]
+    reasons = [event["message"] for event in events if "older version may not read" in event.get("message", "")]
     trial.check(reasons, f"no Event says why; helm said: {result.stderr.strip()[-1500:]}")
     trial.note(f"refused: {reasons[-1]}")
     trial.equal(lives(release.pods()), before, "uid and restarts of each pod")

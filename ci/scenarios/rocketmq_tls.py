@@ -26,7 +26,7 @@ CERTIFICATES, OTHER, UNFIT, OLD_FORM = "certificates", "another-authority", "unf
 NAMED, ENFORCED = {"tls": {"secretName": CERTIFICATES}}, {"tls": {"enforced": True}}
 UNNAMED = {"tls": {"secretName": ""}}
 ENFORCED_FROM_START = {"tls": {"secretName": CERTIFICATES, "enforced": True}}
-NO_CERTIFICATE = "presents no certificate that an authority"
+NO_CERTIFICATE = "presents no certificate issued by a CA"
 
 
 @contextmanager
@@ -54,8 +54,8 @@ def brokers(trial: Trial) -> None:
             release.install()
             load = Load(release, watched=1)
             refused(release, ENFORCED_FROM_START, NO_CERTIFICATE)
-            refused(release, {"tls": {"secretName": "missing"}}, "its Secret does not exist")
-            refused(release, {"tls": {"secretName": UNFIT}}, "it is not that of the certificate")
+            refused(release, {"tls": {"secretName": "missing"}}, "the Secret does not exist")
+            refused(release, {"tls": {"secretName": UNFIT}}, "does not match the certificate")
             refused(release, {"tls": {"secretName": OLD_FORM}}, "PKCS#8")
             rolled(trial, release, "Secret, while clients speak plain text", NAMED)
             load.finish()
@@ -65,8 +65,8 @@ def brokers(trial: Trial) -> None:
             rolled(trial, release, "enforcement", ENFORCED)
             check_who_is_answered(release, own, other)
             refused(release, {"tls": {"secretName": OTHER}}, NO_CERTIFICATE)
-            refused(release, {"tls": {"secretName": OTHER, "enforced": False}}, "has issued")
-            refused(release, {"tls": {"secretName": "", "enforced": False}}, "and no Secret is named")
+            refused(release, {"tls": {"secretName": OTHER, "enforced": False}}, "was not issued by a CA")
+            refused(release, {"tls": {"secretName": "", "enforced": False}}, "but no TLS Secret is set")
 
             release.set_name_servers(2)
             replace_drained(trial, release, f"{release.full_name}-broker-0-master-0", evicted=True)
@@ -90,7 +90,7 @@ def ends(trial: Trial) -> None:
         with authorities(release):
             release.install()
             load = Load(release, watched=1)
-            refused(release, {**UNNAMED, "brokers": {"groups": 3}}, "would not reach each other")
+            refused(release, {**UNNAMED, "brokers": {"groups": 3}}, "could not reach each other")
             before = lives(release.pods("name-server"))
             renewed(trial, release, "end of TLS", UNNAMED)
             kept = [name for name, life in lives(release.pods("name-server")).items() if before[name] == life]

@@ -345,7 +345,7 @@ def refused(trial: Trial) -> None:
         empty = kept(target)
         result = Transfer(source, target, "undrained").apply("install")
         trial.check(result.returncode != 0, "a topic was to go while a group without members had messages left")
-        told_of(trial, source, "no member of it is connected")
+        told_of(trial, source, "no consumer is connected")
         told_of(trial, source, "more-000")
         trial.equal((kept(source), kept(target)), (before, empty), "source and target")
 

@@ -62,6 +62,11 @@ impl Family for Rocketmq {
                 .await
                 .map(Answer::Kubernetes)
                 .map_err(|error| error.unanswered()),
+            Query::Inventory(cluster) => kubernetes
+                .inventory(cluster)
+                .await
+                .map(Answer::Inventory)
+                .map_err(|error| error.unanswered()),
             Query::Rocketmq { address, request } => self
                 .client
                 .call(address, request)
@@ -80,6 +85,7 @@ impl Family for Rocketmq {
             Command::Restart(clearance) => {
                 family::evict(kubernetes, clearance.pod(), clearance.uid()).await
             }
+            Command::Change(change) => kubernetes.change(change).await,
             Command::GrowClaim(claim) => kubernetes.perform(&claim.command()).await,
             Command::MakeRoom(room) => kubernetes.perform(&room.command()).await,
             Command::Rocketmq { address, request } => self
@@ -135,6 +141,13 @@ impl Work for RocketmqWork {
             Self::Cluster { desired, phase } => release::operations(desired, *phase),
             Self::Transfer(wish) => vec![Box::new(TransferTopic::new(Wish::clone(wish)))],
             Self::Nothing => Vec::new(),
+        }
+    }
+
+    fn repairs(&self) -> Vec<Box<dyn Operation<Step = RocketmqStep>>> {
+        match self {
+            Self::Cluster { desired, .. } => release::repairs(desired),
+            Self::Transfer(_) | Self::Nothing => Vec::new(),
         }
     }
 

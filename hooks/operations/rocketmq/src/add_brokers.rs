@@ -27,13 +27,18 @@ use midships_model::fields::StorageMode;
 use midships_model::rocketmq::{KeptVolumes, OrderedTopics};
 
 use crate::desired::{Broker, Desired, Phase};
+use crate::health::{self, Health};
 use crate::metadata::{self, MARK};
+use crate::recovery::lost_volumes;
 use crate::steps::addition::{
     agreed_order, copied_topics, order_queries, user_groups, user_topics, version,
 };
 use crate::steps::{Addition, AdditionPart, Gone, RocketmqStep, Scene};
 use crate::survey::{self, unanswering};
-use crate::view::{View, ask_claims, ask_elections, ask_log_end, ask_pods, ask_stateful_sets};
+use crate::view::{
+    View, ask_claims, ask_config_map, ask_elections, ask_inventory, ask_log_end, ask_pods,
+    ask_stateful_sets,
+};
 use crate::vocabulary::{Answer, Query};
 
 /// How many volumes a refusal names.
@@ -44,6 +49,8 @@ const NAMED: usize = 5;
 pub struct AddBrokers {
     desired: Desired,
     phase: Phase,
+    /// Whether only masters with a lost volume or an interrupted copy are filled.
+    only_repairs: bool,
 }
 
 /// What is known of a master.
@@ -64,7 +71,20 @@ impl AddBrokers {
     /// Fills the groups of a release that are new.
     #[must_use]
     pub fn new(desired: Desired, phase: Phase) -> Self {
-        Self { desired, phase }
+        Self {
+            desired,
+            phase,
+            only_repairs: false,
+        }
+    }
+
+    /// Fills only masters that lost their volume or were left half filled. Other groups may be empty on purpose.
+    pub(crate) fn repairing(desired: Desired, phase: Phase) -> Self {
+        Self {
+            desired,
+            phase,
+            only_repairs: true,
+        }
     }
 
     fn reuses_volumes(&self) -> bool {
@@ -108,6 +128,9 @@ impl AddBrokers {
         if coming.is_empty() || !self.desired.is_elected() || !is_seen || !stands {
             return Ok(gone);
         }
+        if Health::of(&self.desired.full_name, view).never_served(&controllers) {
+            return Ok(gone);
+        }
         let claims = view.claims(&self.desired.full_name)?;
         let begins_with_nothing = |broker: &Broker| {
             let claim = claim_of(broker);
@@ -140,7 +163,7 @@ impl AddBrokers {
             if let Some(alive) = known.iter().find(|known| known.alive) {
                 return Err(Unanswered {
                     object: format!("broker {}", alive.address),
-                    why: "it is to be made anew, and controllers have heard of the one before within their last ten seconds"
+                    why: "the controllers received a heartbeat from the previous broker at this address within the last 10 s"
                         .to_owned(),
                 });
             }
@@ -148,7 +171,7 @@ impl AddBrokers {
             if !is_new && !known.is_empty() && !election.in_sync.iter().any(stays) {
                 return Err(Unanswered {
                     object: format!("group {name}"),
-                    why: "none of those whose volumes are there is in sync, so that none could be elected".to_owned(),
+                    why: "no broker that still has its volume is in sync, so no master could be elected".to_owned(),
                 });
             }
             if !known.is_empty() {
@@ -174,15 +197,24 @@ impl AddBrokers {
                 Planning::Steps(vec![RocketmqStep::BrokersForgotten { gone: gone.clone() }])
             }
         };
-        if coming.is_empty() || self.reuses_volumes() {
-            return Ok(forgetting(format!("{} brokers are added", coming.len())));
+        // A rollback cannot change `keptVolumes`, and these are the volumes that its revision had.
+        if coming.is_empty() || self.reuses_volumes() || health::is_rollback(&self.desired, view) {
+            return Ok(forgetting(format!(
+                "{} brokers will be added",
+                coming.len()
+            )));
         }
-        let claims = view.claims(&self.desired.full_name)?;
-        let mut kept: Vec<String> = coming.iter().map(|broker| claim_of(broker)).collect();
-        kept.retain(|name| claims.iter().any(|claim| claim.name == *name));
+        let inventory = view.inventory(&self.desired.full_name)?;
+        let volumes = coming
+            .iter()
+            .filter_map(|broker| inventory.volume(&broker.pod));
+        let kept: Vec<String> = volumes
+            .filter(|volume| !volume.is_blank && volume.unused_at.is_none())
+            .map(|volume| volume.claim.name.clone())
+            .collect();
         if kept.is_empty() {
             return Ok(forgetting(format!(
-                "{} brokers are added, and none left a volume before",
+                "{} brokers will be added; none has a retained PVC with data",
                 coming.len()
             )));
         }
@@ -191,30 +223,47 @@ impl AddBrokers {
         Ok(Planning::Refused(Problem {
             object: "brokers.keptVolumes".to_owned(),
             why: format!(
-                "{} volume claims stand of brokers that would be added, with the messages, topics and offsets of those \
-                 that left: {named}",
+                "{} brokers to be added have retained PVCs with old messages, topics and offsets: {named}",
                 kept.len()
             ),
             remedy: format!(
-                "delete the claims for brokers that begin with nothing (kubectl delete persistentvolumeclaim {named}), \
-                 or set `brokers.keptVolumes: Reuse`"
+                "set `brokers.keptVolumes: Reuse` to keep that data, or delete the PVCs to start empty (kubectl delete \
+                 persistentvolumeclaim {named})"
             ),
         }))
     }
 
     /// The masters that are new, and the one to copy from.
     fn addition(&self, view: View<'_>) -> Result<Option<Found>, Unanswered> {
+        view.inventory(&self.desired.full_name)?;
+        let is_lost = |master: &Broker| {
+            Health::of(&self.desired.full_name, view).lost_volume(master, &self.desired)
+        };
         let mut found = Vec::new();
         for master in self.desired.masters() {
-            found.push((master.clone(), state(master, view)?));
+            found.push((master.clone(), state(master, is_lost(master), view)?));
         }
         let mut masters = self.desired.masters();
         let Some(source) = masters.find(|master| master.name == self.desired.source_group) else {
             return Ok(None);
         };
+        // A source that lost its volume is itself filled, from the first group that is in use.
+        let mut used = found
+            .iter()
+            .filter(|(_, state)| *state == State::Used)
+            .map(|(master, _)| master);
+        let source = if is_lost(source) && used.clone().all(|master| master != source) {
+            used.next().unwrap_or(source)
+        } else {
+            source
+        };
         let targets = found
             .iter()
             .filter(|(master, state)| *state != State::Used && master.name != source.name)
+            .filter(|(master, state)| {
+                !self.only_repairs || *state == State::Marked || is_lost(master)
+            })
+            .filter(|(master, _)| lost_volumes::only_copy(master, &self.desired, view).is_none())
             .map(|(master, _)| master.clone())
             .collect();
         let addition = Addition {
@@ -232,12 +281,12 @@ impl AddBrokers {
             return Ok(Planning::Refused(Problem {
                 object: "brokers.newGroupsFrom".to_owned(),
                 why: format!("the release has no group `{}`", self.desired.source_group),
-                remedy: "name a group that the release has, counted from 0".to_owned(),
+                remedy: "set it to the zero-based index of an existing group".to_owned(),
             }));
         };
         if addition.targets.is_empty() {
             return nothing(format!(
-                "{} groups have topics, subscription groups or messages of their own",
+                "none of the {} groups needs topics copied to it",
                 found.len()
             ));
         }
@@ -248,9 +297,9 @@ impl AddBrokers {
         {
             return Ok(Planning::Refused(Problem {
                 object: format!("broker {}", source.pod),
-                why: "new groups would be filled from it, and it is itself a new one that was not filled to the end"
+                why: "it is the source for new groups, but the copy of its own topics is incomplete"
                     .to_owned(),
-                remedy: "set `brokers.newGroupsFrom` to a group that has all topics, then run the upgrade again"
+                remedy: "set `brokers.newGroupsFrom` to a group that has all topics, then retry the upgrade"
                     .to_owned(),
             }));
         }
@@ -258,7 +307,7 @@ impl AddBrokers {
         let has_marks = found.iter().any(|(_, state)| *state == State::Marked);
         if topics.is_empty() && user_groups(source, view)?.is_empty() && !has_marks {
             return nothing(format!(
-                "{} groups are new, and group {} has nothing that they could get",
+                "{} groups are new, and group {} has no topics or subscription groups to copy",
                 addition.targets.len(),
                 source.name
             ));
@@ -271,9 +320,9 @@ impl AddBrokers {
         {
             return Ok(Planning::Refused(problem));
         }
-        let empty = found.into_iter().filter(|(master, state)| {
-            *state == State::Empty && master.name != addition.source.name
-        });
+        let empty = found
+            .into_iter()
+            .filter(|(master, state)| *state == State::Empty && addition.targets.contains(master));
         let unmarked = empty.map(|(master, _)| master.name).collect();
         Ok(Planning::Steps(self.steps(&addition, unmarked)))
     }
@@ -292,13 +341,13 @@ impl AddBrokers {
                     return Ok(Some(Problem {
                         object: format!("topic {}", topic.name),
                         why: format!(
-                            "it has the attribute `{attribute}` at {}, which runs RocketMQ {from}; the new broker {} \
-                             runs {to} and does not know it",
+                            "it has the attribute `{attribute}` on {} (RocketMQ {from}), which the new broker {} \
+                             (RocketMQ {to}) does not support",
                             addition.source.pod, target.pod
                         ),
                         remedy: format!(
-                            "bring all brokers to RocketMQ {from}, or take the attribute from the topic (mqadmin \
-                             updateTopic -a -{attribute}), then run the upgrade again"
+                            "upgrade all brokers to RocketMQ {from}, or remove the attribute (mqadmin updateTopic -a \
+                             -{attribute}), then retry the upgrade"
                         ),
                     }));
                 }
@@ -342,7 +391,7 @@ fn claim_of(broker: &Broker) -> String {
     format!("data-{}", broker.pod)
 }
 
-fn state(master: &Broker, view: View<'_>) -> Result<State, Unanswered> {
+fn state(master: &Broker, lost_volume: bool, view: View<'_>) -> Result<State, Unanswered> {
     if view
         .subscription_groups(&master.address)?
         .contains_key(MARK)
@@ -354,8 +403,11 @@ fn state(master: &Broker, view: View<'_>) -> Result<State, Unanswered> {
         view.topic_configurations(&master.address)?,
         &view.settings(&master.address)?,
     );
-    let is_used = !user_groups(master, view)?.is_empty()
-        || !user_topics(master, view)?.is_empty()
+    // Consumers with cached routes recreate their groups and retry topics on a broker that comes back empty.
+    let is_used = (!lost_volume && !user_groups(master, view)?.is_empty())
+        || user_topics(master, view)?
+            .iter()
+            .any(|topic| !(lost_volume && topic.name.starts_with('%')))
         || (view.log_end(&master.address)? > 0 && !is_traced);
     Ok(if is_used { State::Used } else { State::Empty })
 }
@@ -388,6 +440,8 @@ impl Operation for AddBrokers {
             let coming = self.coming(view);
             if !coming.is_empty() && (self.desired.is_elected() || !self.reuses_volumes()) {
                 wanted.push(ask_claims(cluster));
+                wanted.push(ask_inventory(cluster));
+                wanted.push(ask_config_map(&self.desired.after_config_map()));
             }
             for broker in coming {
                 wanted.extend(ask_elections(&self.desired.controllers, &broker.name));
@@ -397,6 +451,7 @@ impl Operation for AddBrokers {
         let masters: Vec<&Broker> = self.desired.masters().collect();
         // With one group there is nobody to get anything from.
         if masters.len() > 1 {
+            wanted.extend(lost_volumes::queries(&self.desired, view));
             wanted.extend(survey::naming_queries(&self.desired, view));
             for master in &masters {
                 wanted.extend(ask_log_end(master, view));
@@ -424,7 +479,7 @@ impl Operation for AddBrokers {
         let masters: Vec<&Broker> = self.desired.masters().collect();
         if masters.len() < 2 {
             return Planning::Nothing {
-                why: "there is no other group".to_owned(),
+                why: "there is no other group to copy topics from".to_owned(),
             };
         }
         if let Err(planning) = survey::settings_of(&self.desired, &masters, view) {

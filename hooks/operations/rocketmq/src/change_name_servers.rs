@@ -12,7 +12,7 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_kubernetes::{self as kubernetes, DataVolume};
 use midships_client_rocketmq::Request;
@@ -22,6 +22,8 @@ use sha2::{Digest, Sha256};
 
 use crate::desired::{Broker, Desired, Phase};
 use crate::fixed;
+use crate::health::{self, Health};
+use crate::recovery::stateful_sets;
 use crate::steps::{self, Reason, RocketmqStep, Scene, ToldBroker};
 use crate::survey;
 use crate::view::{BrokerSettings, View, ask_config_map, ask_pods, ask_stateful_sets, list_of};
@@ -84,6 +86,13 @@ impl Operation for ChangeNameServers {
         } else {
             "no restarts"
         });
+        // A plan that waits for a pod on a broken template must not be resumed when the template is corrected.
+        add(self.desired.broker_template.as_deref().unwrap_or_default());
+        add(self
+            .desired
+            .name_server_template
+            .as_deref()
+            .unwrap_or_default());
         add("brokers");
         for broker in &self.desired.brokers {
             add(&broker.address);
@@ -112,8 +121,25 @@ impl Operation for ChangeNameServers {
             ask_config_map(&self.desired.broker_config_map()),
         ];
         match self.phase {
-            Phase::Before => wanted.extend(self.queries_before(view)),
+            Phase::Before => {
+                wanted.extend(health::queries(cluster, view));
+                wanted.extend(self.queries_before(view));
+            }
             Phase::After => wanted.extend(self.queries_after(view)),
+        }
+        for found in self
+            .desired
+            .brokers
+            .iter()
+            .filter_map(|broker| view.settings(&broker.address).ok())
+        {
+            let used = list_of(found.name_servers());
+            if used.is_disjoint(&list_of(&self.desired.list())) {
+                wanted.extend(
+                    used.into_iter()
+                        .map(|server| Query::rocketmq(server, Request::ClusterInfo)),
+                );
+            }
         }
         view.unasked(wanted)
     }
@@ -218,21 +244,39 @@ impl ChangeNameServers {
         if sets.is_empty() {
             return survey::nothing_stands();
         }
-        let leaving = self.leaving(sets);
+        let mut leaving = self.leaving(sets);
         let configuration = match view.config_map(&self.desired.broker_config_map()) {
             Ok(configuration) => configuration,
             Err(unanswered) => return survey::unanswering(&unanswered.object, &unanswered.why),
         };
-        if let Some(problem) = fixed::changed(&self.desired, sets, configuration)
-            .or_else(|| fixed::encrypted_together(&self.desired, sets, pods))
+        let health = Health::of(&self.desired.full_name, view);
+        let binding = stateful_sets::binding(&self.desired, sets, view);
+        let has_store = leaving.standing.is_empty()
+            || leaving
+                .standing
+                .iter()
+                .any(|broker| !health.never_served(broker.stateful_set()));
+        let mut started = pods.to_vec();
+        started.retain(|pod| !health.never_started(&pod.name));
+        if let Some(problem) =
+            fixed::changed(&self.desired, &binding, configuration.filter(|_| has_store))
+                .or_else(|| fixed::encrypted_together(&self.desired, sets, &started))
         {
             return Planning::Refused(problem);
         }
         if !self.changes(view, &leaving) {
             return Planning::Nothing {
-                why: "the name server list stays as it is".to_owned(),
+                why: "the name server list is unchanged".to_owned(),
             };
         }
+        // A failing name server has no clients to move. A broker that is down must not hold up the values that fix other pods: it
+        // gets the new list when it starts, or from the post-upgrade phase.
+        leaving
+            .servers
+            .retain(|server| !health.is_failing_at(server));
+        leaving
+            .standing
+            .retain(|broker| !(view.is_down(broker) && health.any_failing()));
         // What already answers of the desired list is what brokers can use until Helm has applied it.
         let remaining: Vec<String> = self
             .desired
@@ -252,7 +296,7 @@ impl ChangeNameServers {
         };
         if settings.is_empty() {
             return Planning::Nothing {
-                why: "no brokers of this release stand".to_owned(),
+                why: "this release has no running brokers".to_owned(),
             };
         }
         if let Some(planning) = self
@@ -264,14 +308,20 @@ impl ChangeNameServers {
         if leaving.servers.is_empty() {
             return Planning::Nothing {
                 why: format!(
-                    "{} brokers answer and can take the new list; no name server leaves",
+                    "{} brokers can accept the new list; no running name server is removed",
                     settings.len()
                 ),
             };
         }
         if remaining.is_empty() {
+            if self.only_new_values_help(view, &leaving) {
+                return Planning::Nothing {
+                    why: "the remaining name servers cannot start until the new values are applied"
+                        .to_owned(),
+                };
+            }
             let why = format!(
-                "none of the desired name servers answers yet: `{}`",
+                "none of the new name servers responds yet: `{}`",
                 self.desired.list()
             );
             return Planning::Wait {
@@ -280,6 +330,23 @@ impl ChangeNameServers {
             };
         }
         self.plan_leaving(view, &leaving, &settings, remaining)
+    }
+
+    /// Whether every remaining name server is failing, and the removed ones hold no keys that would be lost.
+    fn only_new_values_help(&self, view: View<'_>, leaving: &Leaving<'_>) -> bool {
+        let health = Health::of(&self.desired.full_name, view);
+        let namespaces = &self.desired.key_value_namespaces;
+        let is_empty = |server: &String| {
+            namespaces
+                .iter()
+                .all(|name| view.key_values(server, name).is_ok_and(BTreeMap::is_empty))
+        };
+        let own = &self.desired.own_name_servers;
+        own.iter().all(|pod| health.is_failing(pod))
+            && (leaving.servers.iter().all(is_empty)
+                || own
+                    .iter()
+                    .any(|pod| health.has_used_claim(&self.desired.name_server_set(), pod)))
     }
 
     /// Refuses while brokers of others are registered at a name server that leaves.
@@ -315,9 +382,7 @@ impl ChangeNameServers {
                     otherwise: Problem {
                         object: format!("name server {server}"),
                         why: format!("brokers of other releases are registered there: {names}"),
-                        remedy: "upgrade those releases first, with a list that lacks this name \
-                                 server"
-                            .to_owned(),
+                        remedy: "remove this name server from those releases first".to_owned(),
                     },
                 });
             }
@@ -336,18 +401,21 @@ impl ChangeNameServers {
         let wanted = list_of(&list);
         for (broker, found) in settings {
             let used = list_of(found.name_servers());
-            if !used.is_empty() && used.is_disjoint(&wanted) {
+            // If none of the old servers responds, as after an install with wrong addresses, no client depends on them.
+            if used.is_disjoint(&wanted)
+                && used.iter().any(|server| view.cluster_info(server).is_ok())
+            {
                 return Some(Planning::Refused(in_two_upgrades(
                     &format!("broker {}", broker.pod),
                     format!(
-                        "it uses the name servers `{}`, and none of them is among the desired ones: \
-                         `{list}`",
+                        "it uses the name servers `{}`, and none of them is in the new list `{list}`",
                         found.name_servers()
                     ),
                 )));
             }
         }
-        let (kept, targets) = self.kept_and_new(settings);
+        let (mut kept, targets) = self.kept_and_new(settings);
+        kept.retain(|server| !Health::of(&self.desired.full_name, view).is_failing_at(server));
         if targets.is_empty() || kept.is_empty() {
             return None;
         }
@@ -431,8 +499,7 @@ impl ChangeNameServers {
                          `brokers.allowRestart` is false",
                         found.version
                     ),
-                    remedy: "set `brokers.allowRestart: true` to have brokers restarted one at a \
-                             time, or move to 4.9.4 or newer"
+                    remedy: "set `brokers.allowRestart: true` to allow a rolling restart, or upgrade to RocketMQ 4.9.4 or later"
                         .to_owned(),
                 }));
             }
@@ -444,12 +511,11 @@ impl ChangeNameServers {
                 return Some(Planning::Refused(Problem {
                     object: format!("broker {}", broker.pod),
                     why: format!(
-                        "RocketMQ {} has to be restarted for a new name server list, and with \
-                         `brokers.storage.mode: EmptyDir` its messages would go with its pod",
+                        "RocketMQ {} needs a restart to change its name server list, and with `brokers.storage.mode: \
+                         EmptyDir` a restart deletes its messages",
                         found.version
                     ),
-                    remedy: "keep the name servers as they are, or move the messages to a release \
-                             with `brokers.storage.mode: StorageClass`"
+                    remedy: "keep the current name servers, or migrate to a release with `brokers.storage.mode: StorageClass`"
                         .to_owned(),
                 }));
             }
@@ -481,7 +547,7 @@ impl ChangeNameServers {
                     .is_ok_and(|info| broker.is_registered(info))
             });
             if !known {
-                let why = format!("it is not registered at any name server that stays: `{list}`");
+                let why = format!("it is not registered with any remaining name server: `{list}`");
                 let object = format!("broker {}", broker.pod);
                 return Planning::Wait {
                     why: format!("{object}: {why}"),
@@ -499,7 +565,7 @@ impl ChangeNameServers {
             .collect();
         if told.is_empty() {
             return Planning::Nothing {
-                why: "no broker uses the name servers that leave".to_owned(),
+                why: "no broker uses the name servers being removed".to_owned(),
             };
         }
         let brokers: Vec<Broker> = told.iter().map(|told| told.broker.clone()).collect();
@@ -578,7 +644,10 @@ impl ChangeNameServers {
         }
         if self.desired.brokers.is_empty() {
             return Planning::Nothing {
-                why: format!("{} name servers serve", self.desired.name_servers.len()),
+                why: format!(
+                    "{} name servers are available",
+                    self.desired.name_servers.len()
+                ),
             };
         }
         let brokers: Vec<&Broker> = self.desired.brokers.iter().collect();
@@ -626,12 +695,15 @@ impl ChangeNameServers {
         let mut why = Vec::new();
         if !missing.is_empty() {
             why.push(format!(
-                "name servers do not answer: {}",
+                "name servers are not responding: {}",
                 missing.join("; ")
             ));
         }
         if !leaving.is_empty() {
-            why.push(format!("name servers still stop: {}", leaving.join(", ")));
+            why.push(format!(
+                "name servers are still terminating: {}",
+                leaving.join(", ")
+            ));
         }
         let why = why.join("; ");
         Some(Planning::Wait {
@@ -639,8 +711,8 @@ impl ChangeNameServers {
             otherwise: Problem {
                 object: "nameServers".to_owned(),
                 why,
-                remedy: "look at these pods (kubectl describe pod), then run the upgrade again; \
-                         brokers go on with the list that they have"
+                remedy: "check these pods (kubectl describe pod), then upgrade with corrected values or roll back; \
+                 brokers keep their current name server list"
                     .to_owned(),
             },
         })
@@ -661,12 +733,11 @@ impl ChangeNameServers {
         Some(Planning::Refused(Problem {
             object: format!("ConfigMap {name}, key `name-servers`"),
             why: format!(
-                "brokers would read `{}` at their next start, and `{}` is desired",
+                "brokers would read `{}` at their next start, but the values require `{}`",
                 found.map_or("nothing", |list| list.trim()),
                 self.desired.list()
             ),
-            remedy: "run `helm upgrade` again with the values that are wanted; nothing but Helm \
-                     may change this object"
+            remedy: "run `helm upgrade` again with the intended values, and do not edit this ConfigMap by hand"
                 .to_owned(),
         }))
     }
@@ -735,7 +806,7 @@ impl ChangeNameServers {
         if missing.is_empty() {
             return Planning::Nothing {
                 why: format!(
-                    "{} brokers are registered at {} name servers",
+                    "{} brokers are registered with {} name servers",
                     scene.brokers.len(),
                     scene.name_servers.len()
                 ),
@@ -747,8 +818,7 @@ impl ChangeNameServers {
             otherwise: Problem {
                 object: "brokers".to_owned(),
                 why,
-                remedy: "look at the logs of these brokers: they cannot reach the name servers \
-                         named here"
+                remedy: "check the brokers' logs and their network access to these name servers"
                     .to_owned(),
             },
         }

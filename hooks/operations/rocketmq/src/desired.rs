@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use midships_client_kubernetes::StatefulSet;
+use midships_client_kubernetes::pinning::{Policy, Relocation};
 use midships_client_rocketmq::ClusterInfo;
 use midships_engine::journal::hexadecimal;
 pub use midships_engine::step::Phase;
 use midships_model::desired;
+use midships_model::fields::{Storage, StorageMode};
 use midships_model::rocketmq::names::{Names, Role};
 use midships_model::rocketmq::{
     KeptVolumes, NAME_SERVER_PORT, NameServerSource, ORDER_CONFIGURATION, OrderedTopics, Timing,
@@ -40,6 +42,13 @@ impl Broker {
     #[must_use]
     pub fn stateful_set(&self) -> &str {
         self.pod.strip_suffix("-0").unwrap_or(&self.pod)
+    }
+
+    /// The full name of its release, for steps that do not store it.
+    pub(crate) fn release(&self) -> &str {
+        self.pod
+            .rsplit_once("-broker-")
+            .map_or("", |(release, _)| release)
     }
 
     /// Whether it is the master of its group.
@@ -82,6 +91,9 @@ pub struct Drain {
     pub seconds: u64,
     /// Whether messages that groups have given up may go with the brokers that keep them.
     pub discard_dead_letters: bool,
+    /// Whether messages that no connected consumer is reading may be deleted with their brokers.
+    #[serde(default)]
+    pub discard_unread: bool,
 }
 
 /// What a release shall be.
@@ -133,6 +145,9 @@ pub struct Desired {
     pub kept_volumes: KeptVolumes,
     /// How groups that leave are drained.
     pub drain: Drain,
+    /// How the StatefulSets with HostPath volumes are pinned.
+    #[serde(default)]
+    pub host_paths: Vec<Policy>,
     /// The number of the release's revision that asks for this, where that is known.
     pub revision: Option<u64>,
     /// A digest of everything that the release's values ask for.
@@ -168,7 +183,7 @@ impl Desired {
                 id,
             }
         };
-        Self {
+        let mut desired = Self {
             dns_zone: format!("{}.svc.{}", names.namespace, names.cluster_domain),
             own_name_servers: (0..own)
                 .map(|number| names.name_server_pod(number))
@@ -206,11 +221,49 @@ impl Desired {
             drain: Drain {
                 seconds: u64::from(values.brokers.drain_minutes) * 60,
                 discard_dead_letters: values.brokers.discard_dead_letters,
+                discard_unread: values.brokers.discard_unread_messages,
             },
             ordered_topics: values.brokers.ordered_topics,
             revision,
             digest: digest(file),
-        }
+            host_paths: Vec::new(),
+        };
+        desired.host_paths = desired.pinning(values);
+        desired
+    }
+
+    fn pinning(&self, values: &Values) -> Vec<Policy> {
+        let (servers, controllers, brokers) =
+            (&values.name_servers, &values.controllers, &values.brokers);
+        let name_servers = pinning(
+            &self.name_server_set(),
+            self.own_name_servers.len(),
+            &servers.storage,
+            &servers.pod.affinity,
+        );
+        let controllers = pinning(
+            &self.controller_set(),
+            self.controllers.len(),
+            &controllers.storage,
+            &controllers.pod.affinity,
+        )
+        .map(|policy| Policy {
+            relocation: Relocation::Evict,
+            ..policy
+        });
+        self.brokers
+            .iter()
+            .filter_map(|broker| {
+                pinning(
+                    broker.stateful_set(),
+                    1,
+                    &brokers.storage,
+                    &brokers.pod.affinity,
+                )
+            })
+            .chain(name_servers)
+            .chain(controllers)
+            .collect()
     }
 
     /// The number of the group and what follows it in the name of a StatefulSet of brokers.
@@ -330,7 +383,18 @@ impl Desired {
 
 /// A digest of a release's names, templates and values.
 fn digest(file: &desired::Desired<Values>) -> String {
-    // Values that came from JSON can be written as JSON; were they not, no two would be told apart, and no plan be left.
-    let text = serde_json::to_vec(file).unwrap_or_default();
-    hexadecimal(&Sha256::digest(&text))
+    hexadecimal(&Sha256::digest(file.fingerprint_json().unwrap_or_default()))
+}
+
+/// How a StatefulSet is pinned, if it has pods with HostPath volumes.
+fn pinning(set: &str, pods: usize, storage: &Storage, affinity: &impl Serialize) -> Option<Policy> {
+    let affinity = serde_json::to_value(affinity).unwrap_or_default();
+    let required = affinity.pointer("/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution");
+    (pods > 0 && storage.mode == StorageMode::HostPath).then(|| Policy {
+        set: set.to_owned(),
+        replicas: i64::try_from(pods).unwrap_or_default(),
+        lost_nodes: storage.lost_nodes.clone(),
+        custom_affinity: required.is_some_and(|terms| !terms.is_null()),
+        relocation: Relocation::Steer,
+    })
 }

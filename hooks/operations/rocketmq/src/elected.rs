@@ -102,14 +102,14 @@ impl<O: Operation<Step = RocketmqStep>> Operation for Elected<O> {
         if self.phase == Phase::After
             && let Some(group) = without_one_master(&self.desired(view).brokers.iter())
         {
-            let why = "none of its brokers is the master, or more than one says so";
+            let why = "it has no master, or more than one";
             return Planning::Wait {
                 why: format!("group {group}: {why}"),
                 otherwise: Problem {
                     object: format!("group {group}"),
                     why: why.to_owned(),
-                    remedy: "look at its brokers and at the controllers: those that were in sync must come back, and more \
-                             than half of the controllers must serve; then run the upgrade again"
+                    remedy: "restore a majority of the controllers and at least one in-sync broker of this group, then \
+                     retry the upgrade"
                         .to_owned(),
                 },
             };

@@ -179,8 +179,9 @@ pub fn encrypted_together(
     };
     if desired.is_elected() && !desired.encrypted {
         return Some(refused(
-            "controllers would give their certificate up before brokers, which speak TLS and would not reach them".to_owned(),
-            "leave the Secret: with `tls.enforced: false` servers take plain text too",
+            "TLS cannot be disabled with controllers: they would restart first, and brokers that still use TLS could not \
+             reach them".to_owned(),
+            "keep the Secret and set `tls.enforced: false` to accept plaintext connections too",
         ));
     }
     let find = |name: &str| sets.iter().find(|set| set.name == name);
@@ -190,20 +191,23 @@ pub fn encrypted_together(
         .map(|broker| format!("broker {} is added", broker.pod));
     let wanted = i64::try_from(desired.own_name_servers.len()).unwrap_or(i64::MAX);
     let counted = find(&desired.name_server_set()).filter(|set| set.replicas != wanted);
-    let number =
-        counted.map(|set| format!("`nameServers.count` goes from {} to {wanted}", set.replicas));
+    let number = counted.map(|set| {
+        format!(
+            "`nameServers.count` changes from {} to {wanted}",
+            set.replicas
+        )
+    });
     let also = added.or(number)?;
     let event = if desired.encrypted {
-        "get their first certificate"
+        "enables TLS"
     } else {
-        "give their certificate up"
+        "disables TLS"
     };
     Some(refused(
         format!(
-            "{also} in the same upgrade in which servers {event}, and servers with and without one would not reach each \
-             other"
+            "{also} in the same upgrade that {event}, and servers with and without TLS could not reach each other"
         ),
-        "change the number of servers in an upgrade of its own, before this one or after it",
+        "scale and change TLS in separate upgrades",
     ))
 }
 
@@ -255,7 +259,7 @@ pub(crate) fn port_of(set: &StatefulSet) -> u32 {
 }
 
 /// What of a component's storage differs, if anything.
-fn moved(set: &StatefulSet, wanted: &DataPlace, section: &str) -> Option<Problem> {
+pub(crate) fn moved(set: &StatefulSet, wanted: &DataPlace, section: &str) -> Option<Problem> {
     let differs = |field: &str, stands: &str, wants: &str| {
         Some(problem(
             &set.name,
@@ -286,7 +290,7 @@ fn moved(set: &StatefulSet, wanted: &DataPlace, section: &str) -> Option<Problem
                 let words = |class: &Option<String>| {
                     class
                         .clone()
-                        .unwrap_or_else(|| "the default class".to_owned())
+                        .unwrap_or_else(|| "the default StorageClass".to_owned())
                 };
                 return differs("className", &words(class), &words(&wanted.class));
             }
@@ -303,12 +307,11 @@ fn problem(object: &str, field: &str, stands: &str, wanted: &str) -> Problem {
     Problem {
         object: field.to_owned(),
         why: format!(
-            "{object} was created with {stands}, the new values say {wanted}, and this field cannot \
-             be changed once the release stands"
+            "{object} was created with {stands} and the new values set {wanted}, but this field cannot be changed after \
+             installation"
         ),
         remedy: format!(
-            "set `{field}` back to {stands}; for another value install a second release and move to \
-             it"
+            "set `{field}` back to {stands}; to use another value, install a new release and migrate to it"
         ),
     }
 }

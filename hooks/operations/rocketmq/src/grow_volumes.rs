@@ -4,13 +4,15 @@
 //! size and has it before its StatefulSet is deleted with its pods left running; Helm makes it anew with the new size, and
 //! it takes the pods over. No pod restarts. Nothing is ever made smaller: a rollback keeps the volumes as they are.
 
-use midships_client_kubernetes::growth::{self, Resized};
+use midships_client_kubernetes::growth::Resized;
 use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_engine::step::{Limits, Operation, Planning, Seen};
 use midships_model::fields::Bytes;
 
 use crate::desired::{Desired, Phase};
 use crate::fixed::DataPlace;
+use crate::health;
+use crate::recovery::stateful_sets::is_recreated;
 use crate::steps::RocketmqStep;
 use crate::survey::{self, unanswering};
 use crate::view::{View, ask_claims, ask_config_map, ask_stateful_sets};
@@ -56,12 +58,6 @@ impl GrowVolumes {
         });
         resized.collect()
     }
-
-    /// Whether the desired state is that of an earlier revision than the one that stands.
-    fn is_rollback(&self, view: View<'_>) -> bool {
-        let stands = view.config_map(&self.desired.after_config_map());
-        growth::is_rollback(self.desired.revision, stands.ok().flatten())
-    }
 }
 
 impl Operation for GrowVolumes {
@@ -92,6 +88,7 @@ impl Operation for GrowVolumes {
             .is_ok_and(|sets| !self.resized(sets).is_empty());
         if resized {
             wanted.push(ask_claims(cluster));
+            wanted.extend(health::queries(cluster, view));
             wanted.push(ask_config_map(&self.desired.after_config_map()));
         }
         view.unasked(wanted)
@@ -107,17 +104,20 @@ impl Operation for GrowVolumes {
         if sets.is_empty() {
             return survey::nothing_stands();
         }
-        let resized = self.resized(sets);
+        let mut resized = self.resized(sets);
+        if let Ok(inventory) = view.inventory(cluster) {
+            resized.retain(|one| !is_recreated(&self.desired, inventory, one.set));
+        }
         if resized.is_empty() {
             return Planning::Nothing {
-                why: "volumes stay as large as they are".to_owned(),
+                why: "volume sizes are unchanged".to_owned(),
             };
         }
         let claims = match view.claims(cluster) {
             Ok(claims) => claims,
             Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
         };
-        let rollback = self.is_rollback(view);
+        let rollback = health::is_rollback(&self.desired, view);
         let mut grown = Vec::new();
         let mut rooms = Vec::new();
         for one in resized {
@@ -131,6 +131,12 @@ impl Operation for GrowVolumes {
                 mebibytes: one.after,
             });
         }
+        // Kubernetes cannot expand an unbound PVC.
+        grown.retain(|wanted| {
+            claims
+                .iter()
+                .any(|claim| claim.name == wanted.name && claim.capacity.is_some())
+        });
         let mut steps = Vec::new();
         if !grown.is_empty() {
             steps.push(RocketmqStep::ClaimsGrown {

@@ -65,19 +65,19 @@ pub fn clear(
         .map(|name| view.describe_pod(cluster, name))
         .collect();
     if !away.is_empty() {
-        return Err(format!("another broker is away: {}", away.join(", ")));
+        return Err(format!("another broker is down: {}", away.join(", ")));
     }
     for server in name_servers {
         let registered = view.cluster_info(server).map_err(|unanswered| {
             format!(
-                "name server {} does not answer: {}",
+                "name server {} is not responding: {}",
                 unanswered.object, unanswered.why
             )
         })?;
         for other in brokers.iter().filter(|other| other.pod != broker.pod) {
             if !other.is_registered(registered) {
                 return Err(format!(
-                    "broker {} is not registered at {server}",
+                    "broker {} is not registered with {server}",
                     other.pod
                 ));
             }
@@ -91,7 +91,7 @@ pub fn clear(
             .settings(&other.address)
             .map_err(|unanswered| format!("broker {}: {}", other.pod, unanswered.why))?;
         if !settings.is_open() {
-            return Err(format!("broker {} is closed for writing", other.pod));
+            return Err(format!("broker {} is read-only", other.pod));
         }
     }
     Ok(Clearance {
@@ -115,12 +115,12 @@ pub fn clear_name_server(
     let listed = view.cluster_info(&renewal.address).ok();
     for server in &renewal.others {
         let info = view.cluster_info(server).map_err(|unanswered| {
-            format!("name server {server} does not answer: {}", unanswered.why)
+            format!("name server {server} is not responding: {}", unanswered.why)
         })?;
         for broker in &renewal.brokers {
             if !broker.is_registered(info) {
                 return Err(format!(
-                    "broker {} is not registered at {server}",
+                    "broker {} is not registered with {server}",
                     broker.pod
                 ));
             }
@@ -131,7 +131,7 @@ pub fn clear_name_server(
             .find(|name| !info.brokers.contains_key(*name));
         if let Some(name) = lacking {
             return Err(format!(
-                "{server} lacks broker {name}, which {} lists",
+                "{server} does not list broker {name}, which {} lists",
                 renewal.address
             ));
         }

@@ -12,7 +12,7 @@ use midships_engine::step::{Problem, Unanswered};
 
 use crate::desired::Broker;
 use crate::metadata::{is_dead_letters, is_system_group};
-use crate::steps::addition::user_topics;
+use crate::steps::addition::{user_groups, user_topics};
 use crate::view::View;
 use crate::vocabulary::Query;
 
@@ -40,6 +40,9 @@ const HIDDEN_POP_SETTING: &str = "popConsumerKVServiceEnable";
 
 /// How members of a group get messages when each gets all; where they are is on their own disks.
 pub(crate) const BROADCASTING: &str = "BROADCASTING";
+
+/// Stands in for a consumer of a topic that has none: it has no offsets, so every retained message is unread.
+const NO_GROUP: &str = "MIDSHIPS_NO_CONSUMER";
 
 /// Messages that somebody has not got yet.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
@@ -99,17 +102,16 @@ pub(crate) fn untold(master: &Broker, view: View<'_>) -> Result<Option<Problem>,
     Ok(is_hidden.then(|| Problem {
         object: format!("broker {}", master.pod),
         why: format!(
-            "`{HIDDEN_POP_SETTING}` is true, so that no request tells which messages were handed out by POP and not \
-             confirmed"
+            "`{HIDDEN_POP_SETTING}` is true, so unacknowledged POP messages cannot be counted"
         ),
         remedy: format!(
-            "set `{HIDDEN_POP_SETTING}: false` in `brokers.configuration`, and remove groups with another upgrade"
+            "set `{HIDDEN_POP_SETTING}: false` in `brokers.configuration`, then scale in with a second upgrade"
         ),
     }))
 }
 
 /// The questions that tell what is left at a master, as far as they are known from what was answered.
-pub(crate) fn queries(master: &Broker, view: View<'_>) -> Vec<Query> {
+pub(crate) fn queries(master: &Broker, discard_unread: bool, view: View<'_>) -> Vec<Query> {
     let ask = |request: Request| Query::rocketmq(&master.address, request);
     let mut wanted = vec![
         ask(Request::BrokerConfiguration),
@@ -144,7 +146,16 @@ pub(crate) fn queries(master: &Broker, view: View<'_>) -> Vec<Query> {
             group: group.to_owned(),
         }));
     }
+    if discard_unread {
+        let groups = user_groups(master, view).unwrap_or_default().into_keys();
+        wanted.extend(groups.map(|group| {
+            ask(Request::ConsumerConnections {
+                group: group.to_owned(),
+            })
+        }));
+    }
     for topic in half_told(master, view).unwrap_or_default() {
+        wanted.push(ask(progress(NO_GROUP, topic)));
         let groups = waiting(master, topic, &BTreeSet::new(), view).unwrap_or_default();
         wanted.extend(groups.into_iter().map(|group| ask(progress(group, topic))));
     }
@@ -233,7 +244,11 @@ fn unrecorded<'a>(
 }
 
 /// What is left at a master.
-pub(crate) fn lag(master: &Broker, view: View<'_>) -> Result<Lag, Unanswered> {
+pub(crate) fn lag(
+    master: &Broker,
+    discard_unread: bool,
+    view: View<'_>,
+) -> Result<Lag, Unanswered> {
     let settings = view.settings(&master.address)?;
     let mut lag = Lag {
         goes_by: settings
@@ -253,7 +268,14 @@ pub(crate) fn lag(master: &Broker, view: View<'_>) -> Result<Lag, Unanswered> {
         if is_dead_letters(&topic.name) {
             continue;
         }
+        if !discard_unread {
+            lag.remainders
+                .extend(without_consumer(master, topic, view)?);
+        }
         for group in waiting(master, topic, &lag.broadcast, view)? {
+            if discard_unread && view.consumer_connections(&master.address, group)?.is_none() {
+                continue;
+            }
             let who = format!("group {group}");
             let behind = behind(master, topic, group, settings.version, view)?;
             lag.remainders.extend(
@@ -270,6 +292,52 @@ pub(crate) fn lag(master: &Broker, view: View<'_>) -> Result<Lag, Unanswered> {
     }
     internal(master, view, &mut lag)?;
     Ok(lag)
+}
+
+/// The messages of a topic to which no subscription group has subscribed or committed an offset.
+pub(crate) fn without_consumer(
+    master: &Broker,
+    topic: &TopicConfiguration,
+    view: View<'_>,
+) -> Result<Option<Remainder>, Unanswered> {
+    // Retry and dead-letter topics belong to one group and have their own rules.
+    if topic.name.starts_with(RETRY_PREFIX) || is_dead_letters(&topic.name) {
+        return Ok(None);
+    }
+    let known = view.subscription_groups(&master.address)?;
+    let offsets = &view.consumer_offsets(&master.address)?.groups;
+    let has_offset = |group: &String| {
+        offsets
+            .get(group)
+            .is_some_and(|topics| topics.contains_key(&topic.name))
+    };
+    // Offsets can outlive their group. A group that is listed without offsets is connected.
+    let connected = view
+        .topic_groups(&master.address, &topic.name)?
+        .iter()
+        .filter(|group| !has_offset(group));
+    if known
+        .keys()
+        .filter(|group| has_offset(group))
+        .chain(connected)
+        .any(|group| !is_system_group(group))
+    {
+        return Ok(None);
+    }
+    let version = view.settings(&master.address)?.version;
+    let count: i64 = behind(master, topic, NO_GROUP, version, view)?
+        .iter()
+        .map(|(_, count)| count)
+        .sum();
+    Ok((count > 0).then(|| {
+        remainder(
+            master,
+            "a consumer group that has not started",
+            &topic.name,
+            None,
+            count,
+        )
+    }))
 }
 
 /// The queues of a topic in which a group is not at the end, with the number of messages.
@@ -329,11 +397,11 @@ pub(crate) fn delayed<'a>(
         let (done, end) = places.ok_or_else(|| Unanswered {
             object: master.address.clone(),
             why: format!(
-                "its runtime information says `{value}` as `{key}`; expected two whole numbers"
+                "its runtime information reports `{value}` for `{key}`; expected two integers"
             ),
         })?;
         if end > done {
-            let who = format!("the delay level {level}");
+            let who = format!("delay level {level}");
             let topic = "SCHEDULE_TOPIC_XXXX";
             let left = remainder(master, &who, topic, None, end - done);
             found.push((level, done, left));
@@ -344,7 +412,7 @@ pub(crate) fn delayed<'a>(
 
 /// Messages with a time that are not delivered yet. Notes of what was handed out by POP have a time, too.
 pub(crate) fn timed(master: &Broker, view: View<'_>) -> Result<Vec<Remainder>, Unanswered> {
-    let who = "the time that they were given";
+    let who = "scheduled delivery";
     let topics = view.timer_metrics(&master.address)?.topics.iter();
     let mut found: Vec<Remainder> = topics
         .filter(|(_, timed)| timed.count > 0)
@@ -385,9 +453,9 @@ pub(crate) fn internal(master: &Broker, view: View<'_>, lag: &mut Lag) -> Result
                 continue;
             }
             let (left, who) = if is_half {
-                (&mut lag.remainders, "the end of their transactions")
+                (&mut lag.remainders, "open transactions")
             } else {
-                (&mut lag.handed_out, "consumers by POP")
+                (&mut lag.handed_out, "POP consumers")
             };
             left.push(remainder(master, who, &topic, Some(place.queue), count));
         }
@@ -415,9 +483,9 @@ mod tests {
         let mut seen = Seen::new(now, Memory::new());
         loop {
             let view = View::new(&seen);
-            let queries = view.unasked(queries(&brokers[0], view));
+            let queries = view.unasked(queries(&brokers[0], false, view));
             if queries.is_empty() {
-                return lag(&brokers[0], View::new(&seen)).unwrap();
+                return lag(&brokers[0], false, View::new(&seen)).unwrap();
             }
             for query in queries {
                 let answer = cluster.ask(now, &query);
@@ -427,7 +495,9 @@ mod tests {
     }
 
     fn standing(release: &str) -> Cluster {
-        Cluster::standing(&desired(1, 1, 0, true), version(release)).with_closed(POD)
+        Cluster::standing(&desired(1, 1, 0, true), version(release))
+            .with_closed(POD)
+            .with_consumer(POD, "audit", "payments", 9)
     }
 
     fn words(lag: &Lag) -> Vec<String> {
@@ -460,7 +530,7 @@ mod tests {
             words.contains("2 messages for group billing in topic %RETRY%billing"),
             "{words}"
         );
-        assert!(words.contains("the delay level 3"), "{words}");
+        assert!(words.contains("delay level 3"), "{words}");
         assert!(!words.contains("DLQ"), "{words}");
     }
 

@@ -8,6 +8,7 @@ use crate::change_name_servers::ChangeNameServers;
 use crate::desired::{Desired, Phase};
 use crate::elected::Elected;
 use crate::grow_volumes::GrowVolumes;
+use crate::recovery::{Recovery, Task};
 use crate::remove_brokers::RemoveBrokers;
 use crate::renew_pods::RenewPods;
 use crate::restart_brokers::RestartBrokers;
@@ -37,10 +38,18 @@ where
 #[must_use]
 pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
     let removal = operation(desired, phase, RemoveBrokers::new);
-    let mut operations: Vec<OnRelease> = vec![
-        Box::new(RenewPods::new(desired.clone(), phase)),
-        operation(desired, phase, ChangeNameServers::new),
-    ];
+    let mut operations: Vec<OnRelease> = Vec::new();
+    // Before any pod is replaced, so that it returns to its node.
+    operations.extend(pinning(Task::PinKnownPods, desired, phase));
+    operations.push(Box::new(RenewPods::new(desired.clone(), phase)));
+    if phase == Phase::After {
+        operations.push(recovery(Task::DeleteLeftovers, desired, phase));
+    }
+    operations.push(operation(desired, phase, ChangeNameServers::new));
+    if phase == Phase::After {
+        operations.extend(pinning(Task::PinAllPods, desired, phase));
+    }
+    operations.push(recovery(Task::RestoreKeyValues, desired, phase));
     let (first, last) = match phase {
         Phase::After => (Some(removal), None),
         // Brokers that leave are closed as late as possible: until then clients can turn to them while others restart.
@@ -52,10 +61,38 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
     operations.push(operation(desired, phase, RestartBrokers::new));
     operations.extend(last);
     if phase == Phase::Before {
+        operations.push(recovery(Task::ResetStatefulSets, desired, phase));
         // The last one: the others look at StatefulSets, which it takes away.
         operations.push(Box::new(GrowVolumes::new(desired.clone())));
+    } else {
+        operations.push(recovery(Task::CheckLostVolumes, desired, phase));
     }
     operations
+}
+
+/// The operations of a scheduled self-healing run. They lose no data, never scale or restart a healthy pod, and plan nothing on a
+/// healthy release.
+#[must_use]
+pub fn repairs(desired: &Desired) -> Vec<OnRelease> {
+    let phase = Phase::After;
+    // A discard field that was left set applies to Helm runs only.
+    let mut desired = desired.clone();
+    desired.drain.discard_unread = false;
+    let desired = &desired;
+    let mut repairs = Vec::from_iter(pinning(Task::PinKnownPods, desired, phase));
+    repairs.push(Box::new(RenewPods::new(desired.clone(), phase)));
+    repairs.push(recovery(Task::RestoreKeyValues, desired, phase));
+    repairs.push(operation(desired, phase, AddBrokers::repairing));
+    repairs.push(recovery(Task::ReopenBrokers, desired, phase));
+    repairs
+}
+
+fn recovery(task: Task, desired: &Desired, phase: Phase) -> OnRelease {
+    Box::new(Recovery::new(task, desired.clone(), phase))
+}
+
+fn pinning(task: Task, desired: &Desired, phase: Phase) -> Option<OnRelease> {
+    (!desired.host_paths.is_empty()).then(|| recovery(task, desired, phase))
 }
 
 /// When they are surveyed: before Helm has changed anything, what one of them refuses is refused before another one acts.

@@ -21,17 +21,16 @@ use midships_engine::step::{Limits, Operation, Planning, Problem, Seen, Unanswer
 use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopics};
 
 use crate::desired::{Broker, Desired, Phase, without_one_master};
+use crate::health::{self, Health};
 use crate::lag;
-use crate::metadata::{DRAINED_MARK, LEAVING_MARK, is_compacted, is_dead_letters, static_topics};
+use crate::losses::{self, Safeguards, dead_letters, only_there};
+use crate::metadata::{DRAINED_MARK, LEAVING_MARK, is_compacted, static_topics};
 use crate::steps::addition::{order_queries, user_topics};
 use crate::steps::key_values::disagreement;
 use crate::steps::{Removal, RemovalPart, RocketmqStep, Scene, ShortenedEntry};
 use crate::survey::{self, unanswering};
-use crate::view::{View, ask_log_end, ask_pods, ask_stateful_sets, list_of};
+use crate::view::{View, ask_log_end, list_of, settings_query};
 use crate::vocabulary::{Answer, Query};
-
-/// How many topics a refusal names.
-const NAMED: usize = 5;
 
 /// What is between the parts of an entry of the order configuration.
 const PLACES: char = ';';
@@ -55,7 +54,7 @@ impl RemoveBrokers {
     }
 
     /// The StatefulSets of brokers that the desired release has no longer.
-    fn leaving<'a>(&self, view: View<'a>) -> Vec<&'a StatefulSet> {
+    fn surplus<'a>(&self, view: View<'a>) -> Vec<&'a StatefulSet> {
         let kept = [
             self.desired.name_server_set(),
             self.desired.controller_set(),
@@ -65,6 +64,31 @@ impl RemoveBrokers {
             .iter()
             .filter(|set| !kept.contains(&set.name) && !self.desired.has_broker_set(&set.name))
             .collect()
+    }
+
+    /// Those of them that must be checked or drained: not the ones that never served, or are down and may be discarded.
+    fn leaving<'a>(&self, view: View<'a>) -> Vec<&'a StatefulSet> {
+        let mut sets = self.surplus(view);
+        sets.retain(|set| {
+            let is_down = self
+                .desired
+                .standing_broker(set)
+                .is_some_and(|broker| view.is_down(&broker));
+            !(self.health(view).never_served(&set.name)
+                || is_down && self.desired.drain.discard_unread)
+        });
+        sets
+    }
+
+    fn health<'a>(&self, view: View<'a>) -> Health<'a> {
+        Health::of(&self.desired.full_name, view)
+    }
+
+    /// The name servers that these brokers use, except failing ones.
+    fn name_servers(&self, brokers: &[&Broker], view: View<'_>) -> Result<Vec<String>, Unanswered> {
+        let mut used = used_name_servers(brokers.iter().copied(), view)?;
+        used.retain(|server| !self.health(view).is_failing_at(server));
+        Ok(used)
     }
 
     fn leaving_brokers(&self, view: View<'_>) -> Vec<Broker> {
@@ -164,13 +188,17 @@ impl RemoveBrokers {
         orphan.map(|pod| pod.name.clone())
     }
 
-    /// The masters that stand and stay.
+    /// The masters that stand and stay, except failing ones, which only the new values can fix.
     fn staying_masters(&self, view: View<'_>) -> Vec<&Broker> {
         let sets = view
             .stateful_sets(&self.desired.full_name)
             .unwrap_or_default();
         let stands = |broker: &&Broker| sets.iter().any(|set| set.name == broker.stateful_set());
-        self.desired.masters().filter(stands).collect()
+        self.desired
+            .masters()
+            .filter(stands)
+            .filter(|master| !self.health(view).is_failing(&master.pod))
+            .collect()
     }
 
     fn plan_before(&self, view: View<'_>) -> Planning<RocketmqStep> {
@@ -182,14 +210,14 @@ impl RemoveBrokers {
             return survey::nothing_stands();
         }
         if let Some(pod) = self.orphan(sets, view) {
-            let why = "the new values have no such broker, and no StatefulSet owns its pod, so that Helm would leave it";
+            let why = "the new values remove this broker, but no StatefulSet owns its pod, so Helm would not delete it";
             return Planning::Wait {
                 why: format!("pod {pod}: {why}"),
                 otherwise: Problem {
                     object: format!("pod {pod}"),
                     why: why.to_owned(),
-                    remedy: "run the upgrade with the groups and replicas that it had before, which makes its StatefulSet \
-                             anew, then take brokers away with another one"
+                    remedy: "upgrade with the previous `brokers.groups` and `brokers.replicasPerGroup` to recreate the \
+                     StatefulSet, then scale in with a second upgrade"
                         .to_owned(),
                 },
             };
@@ -203,13 +231,13 @@ impl RemoveBrokers {
             }));
         }
         if let Some(group) = self.without_master(view) {
-            let why = "it has no master, or more than one, while brokers are to leave";
+            let why = "it has no master, or more than one, so brokers cannot be removed safely";
             return Planning::Wait {
                 why: format!("group {group}: {why}"),
                 otherwise: Problem {
                     object: format!("group {group}"),
                     why: why.to_owned(),
-                    remedy: "bring its brokers back, then run the upgrade again".to_owned(),
+                    remedy: "run `helm upgrade` with working values that keep all brokers, then scale in with a second upgrade".to_owned(),
                 },
             };
         }
@@ -225,7 +253,7 @@ impl RemoveBrokers {
             return Planning::Refused(Problem {
                 object: "brokers.groups".to_owned(),
                 why: format!(
-                    "group {} would leave, and with `brokers.replicasPerGroup` the master of another group at the same time",
+                    "this upgrade removes group {} and, through `brokers.replicasPerGroup`, also the master of another group",
                     master.name
                 ),
                 remedy: "change `brokers.replicasPerGroup` and `brokers.groups` in two upgrades"
@@ -240,24 +268,30 @@ impl RemoveBrokers {
 
     fn plan_leaving(&self, leaving: &[&StatefulSet], view: View<'_>) -> Planning<RocketmqStep> {
         let staying = self.staying_masters(view);
-        if staying.is_empty() {
+        if self.desired.brokers.is_empty() {
             return Planning::Refused(Problem {
                 object: "brokers".to_owned(),
-                why: "no group that stands now would stay, so nobody could take over its topics"
+                why: "the new values remove every group, so no broker could take over the topics"
                     .to_owned(),
-                remedy: "keep at least one of the groups that stand".to_owned(),
+                remedy: "keep `brokers.enabled: true`, or uninstall the release".to_owned(),
             });
         }
         let is_unknown = |set: &&&StatefulSet| self.desired.standing_broker(set).is_none();
         if let Some(set) = leaving.iter().find(is_unknown) {
             return Planning::Refused(Problem {
                 object: format!("StatefulSet {}", set.name),
-                why: "the new values have no such broker, and neither its name nor its variables say which one it is"
+                why: "it has this release's label, but its name and environment do not identify a broker"
                     .to_owned(),
-                remedy: "look at what has made it; the chart's own are named after group and role".to_owned(),
+                remedy: "if the chart did not create it, remove its `midships/cluster` label".to_owned(),
             });
         }
         let masters = self.leaving_masters(view);
+        if let Some(master) = masters.iter().find(|master| view.is_down(master)) {
+            return survey::waiting(Problem { object: view.describe_pod(&self.desired.full_name, &master.pod),
+why: "the broker is down, so it cannot be drained, and it may hold unread messages".to_owned(),
+remedy: "run `helm upgrade` with working values that keep this group and remove it afterwards, or set \
+ `brokers.discardUnreadMessages: true`".to_owned(), });
+        }
         let asked: Vec<&Broker> = masters.iter().chain(staying.iter().copied()).collect();
         let settings = match survey::settings_of(&self.desired, &asked, view) {
             Ok(settings) => settings,
@@ -272,7 +306,7 @@ impl RemoveBrokers {
         if masters.is_empty() {
             let number = leaving.len();
             return Planning::Nothing {
-                why: format!("{number} replicas leave, and their masters have all that they have"),
+                why: format!("{number} replicas can be removed safely"),
             };
         }
         let staying_settings: Vec<_> = settings
@@ -304,10 +338,10 @@ impl RemoveBrokers {
         Some(Problem {
             object: "brokers.replicasPerGroup".to_owned(),
             why: format!(
-                "each send to {} waits for a replica until that broker is restarted, and none would stay",
+                "{} uses synchronous replication until it restarts, and no replica would remain",
                 master.pod
             ),
-            remedy: "set `brokers.replication: Asynchronous` in an upgrade of its own first, then take the replicas away"
+            remedy: "set `brokers.replication: Asynchronous` first, then remove the replicas in a second upgrade"
                 .to_owned(),
         })
     }
@@ -315,31 +349,43 @@ impl RemoveBrokers {
     /// Waits while a replica that leaves has what its master lacks, such as one whose volume was lost. One that does not
     /// answer is not asked again: whoever takes it away may do so because it is broken.
     fn check_replicas(&self, view: View<'_>) -> Option<Planning<RocketmqStep>> {
+        if self.desired.drain.discard_unread {
+            return None;
+        }
         for (replica, master) in self.leaving_replicas(view) {
-            let Ok(end) = view.log_end(&replica.address) else {
-                continue;
-            };
-            let there = match view.log_end(&master.address) {
-                Ok(there) => there,
+            match losses::replica_ahead(&replica, master, view) {
+                Ok(None) => {}
+                Ok(Some(problem)) => return Some(survey::waiting(problem)),
                 Err(unanswered) => return Some(unanswering(&unanswered.object, &unanswered.why)),
-            };
-            if there < end {
-                let why = format!(
-                    "its commit log ends at {end}, that of its master {} at {there}: it has messages that the master lacks",
-                    master.pod
-                );
-                return Some(Planning::Wait {
-                    why: format!("broker {}: {why}", replica.pod),
-                    otherwise: Problem {
-                        object: format!("broker {}", replica.pod),
-                        why,
-                        remedy: "keep this replica, and find out why its master has lost messages"
-                            .to_owned(),
-                    },
-                });
             }
         }
-        None
+        // A master that is failing or leaves too cannot be compared byte for byte, but one that lost its volume is empty.
+        let surplus = self
+            .surplus(view)
+            .into_iter()
+            .filter_map(|set| self.desired.standing_broker(set));
+        let masters = surplus
+            .filter(Broker::is_master)
+            .chain(self.desired.masters().cloned());
+        let mut empty = masters.filter(|master| {
+            self.health(view).never_served(master.stateful_set())
+                || view.log_end(&master.address) == Ok(0)
+        });
+        let leaving = self.leaving_brokers(view);
+        empty.find_map(|master| {
+            let replica = leaving.iter().find(|other| {
+                other.name == master.name
+                    && other.pod != master.pod
+                    && view.log_end(&other.address) != Ok(0)
+            })?;
+            Some(survey::waiting(losses::only_copy(
+                replica,
+                format!(
+                    "its master {} is empty, so it may hold the only copy of the group's messages",
+                    master.pod
+                ),
+            )))
+        })
     }
 
     fn plan_removal(
@@ -353,14 +399,20 @@ impl RemoveBrokers {
                 return Ok(Planning::Refused(problem));
             }
         }
-        let name_servers = used_name_servers(staying.iter().copied(), view)?;
+        let name_servers = self.name_servers(staying, view)?;
         let entries = match self.entries(masters, &name_servers, view)? {
             Ok(entries) => entries,
             Err(problem) => return Ok(Planning::Refused(problem)),
         };
-        if entries.is_empty() && all_drained(masters, view)? {
+        let discard_unread = self.desired.drain.discard_unread;
+        for master in masters.iter().filter(|_| !discard_unread) {
+            if let Some(problem) = losses::unread(master, view)? {
+                return Ok(Planning::Refused(problem));
+            }
+        }
+        if entries.is_empty() && all_drained(masters, discard_unread, view)? {
             return Ok(Planning::Nothing {
-                why: format!("{} groups leave, and nothing is left there", masters.len()),
+                why: format!("{} groups are drained and can be removed", masters.len()),
             });
         }
         let mut heirs = self.leaving_brokers(view);
@@ -369,7 +421,24 @@ impl RemoveBrokers {
                 && !broker.is_master()
                 && masters.iter().any(|master| master.name == broker.name)
         });
+        let mut remaining = self.desired.lasting_brokers();
+        remaining.retain(|broker| {
+            broker.id.is_none_or(|id| id == 0)
+                && staying.iter().any(|master| master.name == broker.name)
+        });
+        let replicas = self
+            .leaving_replicas(view)
+            .into_iter()
+            .filter(|_| !discard_unread);
         let removal = Removal {
+            safeguards: Safeguards {
+                remaining,
+                replicas: replicas
+                    .map(|(replica, master)| (replica, master.clone()))
+                    .collect(),
+                keep_dead_letters: !self.desired.drain.discard_dead_letters,
+                discard_unread,
+            },
             masters: masters.to_vec(),
             heirs,
             name_servers,
@@ -407,7 +476,9 @@ impl RemoveBrokers {
             return Ok(Some(problem));
         }
         match only_there(master, staying, view)? {
-            Some(problem) => Ok(Some(problem)),
+            Some(problem) if staying.len() < self.desired.masters().count() => Ok(Some(Problem {
+remedy: "a remaining group is down: run `helm upgrade` with working values that keep this group, and remove it afterwards".to_owned(), ..problem })),
+Some(problem) => Ok(Some(problem)),
             None if self.desired.drain.discard_dead_letters => Ok(None),
             None => dead_letters(master, view),
         }
@@ -455,18 +526,18 @@ impl RemoveBrokers {
                 continue;
             }
             let why = if wanted.trim_matches(PLACES).is_empty() {
-                "its order configuration names no group that stays"
+                "its order configuration lists no remaining group"
             } else if self.desired.ordered_topics == OrderedTopics::Spread {
                 entries.insert(topic.to_owned(), entry);
                 continue;
             } else {
-                "its order configuration names a group that leaves, and messages of one key would go to other queues"
+                "its order configuration lists a group being removed, so messages with the same key would move to other queues"
             };
             return Ok(Err(Problem {
                 object: format!("topic {topic}"),
                 why: format!("{why}: `{previous}`"),
-                remedy: "set the order of this topic to groups that stay (mqadmin updateOrderConf) when nobody sends to \
-                         it, or set `brokers.orderedTopics: Spread` where the order may break"
+                remedy: "stop its producers and list only remaining groups (mqadmin updateOrderConf), or set \
+                 `brokers.orderedTopics: Spread` to accept out-of-order delivery"
                     .to_owned(),
             }));
         }
@@ -491,7 +562,7 @@ fn opening(marked: impl Iterator<Item = Broker>) -> Planning<RocketmqStep> {
     let masters: Vec<Broker> = marked.collect();
     if masters.is_empty() {
         return Planning::Nothing {
-            why: "no broker leaves, and none that stays was to leave".to_owned(),
+            why: "no broker needs to be drained or made writable again".to_owned(),
         };
     }
     Planning::Steps(vec![RocketmqStep::MastersOpened { masters }])
@@ -515,11 +586,17 @@ fn used_name_servers<'b>(
 }
 
 /// Whether all these masters are closed and known to have nothing left since then.
-fn all_drained(masters: &[Broker], view: View<'_>) -> Result<bool, Unanswered> {
+fn all_drained(
+    masters: &[Broker],
+    discard_unread: bool,
+    view: View<'_>,
+) -> Result<bool, Unanswered> {
     for master in masters {
         if !is_marked(master, view)?
             || view.settings(&master.address)?.is_open()
-            || !lag::lag(master, view)?.remainders.is_empty()
+            || !lag::lag(master, discard_unread, view)?
+                .remainders
+                .is_empty()
         {
             return Ok(false);
         }
@@ -540,83 +617,24 @@ fn bound(master: &Broker, view: View<'_>) -> Result<Option<Problem>, Unanswered>
     let refused = |topic: &str, why: &str, remedy: &str| {
         Some(Problem {
             object: format!("topic {topic}"),
-            why: format!("{why} {}, which leaves", master.pod),
-            remedy: format!("{remedy}, then run the upgrade again"),
+            why: format!("{why} {}, which would be removed", master.pod),
+            remedy: format!("{remedy}, then retry the upgrade"),
         })
     };
     for topic in user_topics(master, view)? {
         if fixed.contains(topic.name.as_str()) {
             return Ok(refused(
                 &topic.name,
-                "it is static, and some of its queues have their place at",
+                "it is a static topic with queues mapped to",
                 "move its queues (mqadmin remappingStaticTopic)",
             ));
         }
         if is_compacted(topic) {
             return Ok(refused(
                 &topic.name,
-                "it keeps the last message of each key, and some of them are at",
-                "send them again to a topic of groups that stay and remove this one",
+                "it is a compacted topic that keeps the last message of each key on",
+                "republish its messages to a topic on the remaining groups and delete this topic",
             ));
-        }
-    }
-    Ok(None)
-}
-
-/// Refuses while a topic is written at this master and nowhere else.
-fn only_there(
-    master: &Broker,
-    staying: &[&Broker],
-    view: View<'_>,
-) -> Result<Option<Problem>, Unanswered> {
-    let mut elsewhere = BTreeSet::new();
-    for other in staying {
-        let topics = view.topic_configurations(&other.address)?.values();
-        elsewhere.extend(
-            topics
-                .filter(|topic| topic.is_written())
-                .map(|topic| &topic.name),
-        );
-    }
-    let topics = user_topics(master, view)?;
-    let only: Vec<&str> = topics
-        .into_iter()
-        .filter(|topic| topic.is_written() && !elsewhere.contains(&topic.name))
-        .map(|topic| topic.name.as_str())
-        // Those of groups that try again or give up are made where they are needed.
-        .filter(|name| !name.starts_with('%'))
-        .collect();
-    Ok((!only.is_empty()).then(|| Problem {
-        object: format!("broker {}", master.pod),
-        why: format!(
-            "{} topics are written only in groups that leave: {}",
-            only.len(),
-            only.iter().take(NAMED).copied().collect::<Vec<_>>().join(", ")
-        ),
-        remedy: "make these topics in a group that stays (mqadmin updateTopic -b), or remove them, then run the upgrade \
-                 again"
-            .to_owned(),
-    }))
-}
-
-/// Refuses while messages lie at this master that a group has given up.
-fn dead_letters(master: &Broker, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
-    for topic in user_topics(master, view)? {
-        if !is_dead_letters(&topic.name) {
-            continue;
-        }
-        let places = &view.topic_statistics(&master.address, &topic.name)?.queues;
-        let count: i64 = places
-            .iter()
-            .map(|place| place.maximum_offset - place.minimum_offset)
-            .sum();
-        if count > 0 {
-            return Ok(Some(Problem {
-                object: format!("topic {}", topic.name),
-                why: format!("{count} messages that the group has given up lie at {}, which leaves", master.pod),
-                remedy: "take them out, or set `brokers.discardDeadLetters: true` to let them go with the broker"
-                    .to_owned(),
-            }));
         }
     }
     Ok(None)
@@ -639,7 +657,7 @@ impl Operation for RemoveBrokers {
 
     fn limits(&self) -> Limits {
         Limits {
-            rounds: 6,
+            rounds: 8,
             ..survey::limits(&self.desired, self.phase)
         }
     }
@@ -656,7 +674,12 @@ impl Operation for RemoveBrokers {
                     .collect(),
             );
         }
-        let mut wanted = vec![ask_stateful_sets(cluster), ask_pods(cluster)];
+        let mut wanted = health::queries(cluster, view);
+        let surplus = self
+            .surplus(view)
+            .into_iter()
+            .filter_map(|set| self.desired.standing_broker(set));
+        wanted.extend(surplus.map(|broker| settings_query(&broker)));
         let leaving = self.leaving_masters(view);
         let staying = self.staying_masters(view);
         if self.leaving(view).is_empty() {
@@ -672,12 +695,10 @@ impl Operation for RemoveBrokers {
             return view.unasked(wanted);
         }
         for (replica, master) in self.leaving_replicas(view) {
-            let queries = ask_log_end(&replica, view);
-            // The master afterwards, since it goes on.
-            if queries.iter().all(|query| view.is_asked(query)) {
-                wanted.extend(ask_log_end(master, view));
-            }
-            wanted.extend(queries);
+            wanted.extend(losses::replica_queries(&replica, master, view));
+        }
+        for broker in self.leaving_brokers(view) {
+            wanted.extend(ask_log_end(&broker, view));
         }
         for master in leaving.iter().chain(staying.iter().copied()) {
             wanted.push(ask(master, Request::BrokerConfiguration));
@@ -687,27 +708,15 @@ impl Operation for RemoveBrokers {
         }
         wanted.extend(survey::naming_queries(&self.desired, view));
         if !leaving.is_empty() {
-            let used = used_name_servers(staying.iter().copied(), view).unwrap_or_default();
+            let used = self.name_servers(&staying, view).unwrap_or_default();
             wanted.extend(order_queries(&used));
         }
         for master in &leaving {
-            wanted.push(ask(master, Request::RuntimeInformation));
-            wanted.push(ask(master, Request::SubscriptionGroups));
-            if is_marked(master, view).unwrap_or_default() {
-                wanted.extend(lag::queries(master, view));
-            }
-            let topics = user_topics(master, view).unwrap_or_default();
-            let letters = topics
-                .into_iter()
-                .filter(|topic| is_dead_letters(&topic.name));
-            wanted.extend(letters.map(|topic| {
-                ask(
-                    master,
-                    Request::TopicStatistics {
-                        topic: topic.name.clone(),
-                    },
-                )
-            }));
+            wanted.extend(lag::queries(
+                master,
+                self.desired.drain.discard_unread,
+                view,
+            ));
         }
         view.unasked(wanted)
     }

@@ -5,13 +5,15 @@
 
 use std::collections::BTreeSet;
 
+use midships_client_kubernetes::DataVolume;
 use midships_engine::step::{Limits, Operation, Planning, Seen};
 
 use crate::desired::{Desired, Phase};
 use crate::guard;
+use crate::health::{self, Health};
 use crate::steps::{RocketmqStep, Server, Silent, set_is_newer};
 use crate::survey::{self, unanswering};
-use crate::view::{View, ask_pods, ask_stateful_sets};
+use crate::view::View;
 use crate::vocabulary::{Answer, Query};
 
 /// The operation, for one release and one phase.
@@ -82,7 +84,7 @@ impl Operation for RenewPods {
     fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
-        let mut wanted = vec![ask_stateful_sets(cluster), ask_pods(cluster)];
+        let mut wanted = health::queries(cluster, view);
         // Only what is not ready is asked whether it serves.
         let unready: BTreeSet<&str> = view
             .pods(cluster)
@@ -115,6 +117,16 @@ impl Operation for RenewPods {
             if guard::clear_silent(&silent, pod, seen).is_none() {
                 continue;
             }
+            // An interrupted upgrade may have deleted the StatefulSet; Helm recreates it.
+            let Some(set) = sets.iter().find(|set| set.name == silent.stateful_set) else {
+                continue;
+            };
+            let loses_messages = silent.server == Server::Broker
+                && set.data == DataVolume::EmptyDir
+                && !Health::of(cluster, view).never_started(&pod.name);
+            if loses_messages && !self.desired.drain.discard_unread {
+                continue;
+            }
             match set_is_newer(pod, &silent.stateful_set, sets) {
                 Ok(true) => steps.push(RocketmqStep::PodRenewed { silent }),
                 Ok(false) => {}
@@ -123,7 +135,7 @@ impl Operation for RenewPods {
         }
         if steps.is_empty() {
             Planning::Nothing {
-                why: "no pod of an older template stands that does not serve".to_owned(),
+                why: "no unhealthy pods on an outdated revision".to_owned(),
             }
         } else {
             Planning::Steps(steps)

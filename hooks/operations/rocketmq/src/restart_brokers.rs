@@ -11,11 +11,13 @@ use midships_client_rocketmq::Request;
 use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
 
 use crate::desired::{Broker, Desired, Phase};
+use crate::health::{self, Health};
 use crate::restart_name_servers::RestartNameServers;
+use crate::steps::addition::user_topics;
 use crate::steps::{Reason, RocketmqStep, Scene, SetBroker, set_is_newer};
 use crate::survey::{self, unanswering};
 use crate::version;
-use crate::view::{BrokerSettings, View, ask_pods, ask_stateful_sets};
+use crate::view::{BrokerSettings, View, ask_log_end};
 use crate::vocabulary::{Answer, Query};
 
 /// The operation, for one release and one phase.
@@ -69,7 +71,26 @@ impl RestartBrokers {
             return survey::nothing_stands();
         }
         let changing = self.changing(view);
-        if let Some(problem) = self.check_leave(&changing) {
+        let health = Health::of(cluster, view);
+        // After a failed revision, a refusal here would also keep the failing pods from being replaced. The post-upgrade phase
+        // replaces them first, and then refuses to restart the healthy ones.
+        let is_recovering = sets.iter().any(|set| {
+            (0..set.replicas).any(|ordinal| {
+                let pod = format!("{}-{ordinal}", set.name);
+                health.never_started(&pod)
+                    || health.is_failing(&pod)
+                        && (set.data != DataVolume::EmptyDir || self.desired.drain.discard_unread)
+            })
+        });
+        // Pods that never took the applied template may be on the desired one already.
+        let mut restarted = changing.clone();
+        restarted.retain(|(broker, set)| {
+            set.template == self.desired.broker_template
+                || !pods
+                    .iter()
+                    .any(|pod| pod.name == broker.pod && set.is_newer_than(pod) == Ok(true))
+        });
+        if !is_recovering && let Some(problem) = self.check_leave(&restarted, view) {
             return Planning::Refused(problem);
         }
         for (broker, set) in &changing {
@@ -80,12 +101,15 @@ impl RestartBrokers {
                 Ok(found) => found.version,
                 Err(unanswered) => {
                     let pod = pods.iter().find(|pod| pod.name == broker.pod);
-                    if pod.is_none_or(|pod| !pod.has_run) {
+                    if pod.is_none_or(|pod| !pod.has_run) || health.never_started(&broker.pod) {
                         // What has never run has stored nothing.
                         continue;
                     }
-                    let told = view.describe_pod(cluster, &broker.pod);
-                    return unanswering(&told, &unanswered.why);
+                    let Some(running) = pod.and_then(|pod| version::of_image(&pod.image)) else {
+                        let told = view.describe_pod(cluster, &broker.pod);
+                        return unanswering(&told, &unanswered.why);
+                    };
+                    running
                 }
             };
             let object = format!("broker {}", broker.pod);
@@ -96,36 +120,41 @@ impl RestartBrokers {
         }
         Planning::Nothing {
             why: if changing.is_empty() {
-                "the pods of brokers stay as they are".to_owned()
+                "the broker pod template is unchanged".to_owned()
             } else {
                 let number = changing.len();
-                format!("{number} brokers can be restarted one at a time after the upgrade")
+                format!("{number} brokers will get a rolling restart after the upgrade")
             },
         }
     }
 
     /// Refuses restarts that nobody has allowed, or that would lose messages.
-    fn check_leave(&self, changing: &[(&Broker, &StatefulSet)]) -> Option<Problem> {
-        let (broker, set) = changing.first()?;
-        if !self.desired.allow_restart {
+    fn check_leave(&self, changing: &[(&Broker, &StatefulSet)], view: View<'_>) -> Option<Problem> {
+        if !changing.is_empty() && !self.desired.allow_restart {
             return Some(Problem {
                 object: "brokers".to_owned(),
                 why: format!(
-                    "{} brokers have to be restarted for a change of image, resources, configuration or pod, and \
+                    "{} brokers need a restart to apply a new image, resources, configuration or pod settings, but \
                      `brokers.allowRestart` is false",
                     changing.len()
                 ),
-                remedy: "set `brokers.allowRestart: true` to have them restarted one at a time, drained, or keep \
-                         these values as they are"
+                remedy: "run `helm upgrade` with `brokers.allowRestart: true` to allow a rolling restart, or revert these \
+                 changes"
                     .to_owned(),
             });
         }
-        (set.data == DataVolume::EmptyDir).then(|| Problem {
+        let is_empty = |broker: &Broker| {
+            view.log_end(&broker.address) == Ok(0)
+                && user_topics(broker, view).is_ok_and(|topics| topics.is_empty())
+        };
+        let (broker, _) = changing
+            .iter()
+            .find(|(broker, set)| set.data == DataVolume::EmptyDir && !is_empty(broker))?;
+        Some(Problem {
             object: format!("broker {}", broker.pod),
-            why: "it has to be restarted, and with `brokers.storage.mode: EmptyDir` its messages would go with its pod"
+            why: "it needs a restart, and with `brokers.storage.mode: EmptyDir` a restart deletes its messages"
                 .to_owned(),
-            remedy: "keep these values as they are, or move the messages to a release with \
-                     `brokers.storage.mode: StorageClass`"
+            remedy: "revert these changes, or migrate to a release with `brokers.storage.mode: StorageClass`"
                 .to_owned(),
         })
     }
@@ -161,10 +190,7 @@ impl RestartBrokers {
         let told = self.differing(&settings, &outdated);
         if outdated.is_empty() && told.is_empty() {
             return Planning::Nothing {
-                why: format!(
-                    "{} brokers are of the newest template and settings",
-                    brokers.len()
-                ),
+                why: format!("{} brokers are up to date", brokers.len()),
             };
         }
         if !outdated.is_empty() {
@@ -173,7 +199,7 @@ impl RestartBrokers {
                 .into_iter()
                 .filter(|(broker, _)| outdated.contains(broker))
                 .collect();
-            if let Some(problem) = self.check_leave(&standing) {
+            if let Some(problem) = self.check_leave(&standing, view) {
                 return Planning::Refused(problem);
             }
             if let Some(planning) = survey::check_all_open(&self.desired, view, &settings) {
@@ -271,7 +297,7 @@ impl Operation for RestartBrokers {
     fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
-        let mut wanted = vec![ask_stateful_sets(cluster), ask_pods(cluster)];
+        let mut wanted = health::queries(cluster, view);
         let asked: Vec<&Broker> = match self.phase {
             Phase::Before => self
                 .changing(view)
@@ -286,6 +312,15 @@ impl Operation for RestartBrokers {
                 .map(|broker| Query::rocketmq(&broker.address, Request::BrokerConfiguration)),
         );
         if self.phase == Phase::After {
+            for (broker, set) in self.changing(view) {
+                if set.data == DataVolume::EmptyDir {
+                    wanted.extend(ask_log_end(broker, view));
+                    wanted.push(Query::rocketmq(
+                        &broker.address,
+                        Request::TopicConfigurations,
+                    ));
+                }
+            }
             wanted.extend(survey::naming_queries(&self.desired, view));
         }
         view.unasked(wanted)

@@ -7,10 +7,11 @@ use midships_engine::step::{Limits, Operation, Planning, Problem, Seen, Unanswer
 
 use crate::desired::{Desired, Phase};
 use crate::fixed::is_encryption_changing;
+use crate::health::{self, Health};
 use crate::steps::{NameServerRenewal, RocketmqStep, key_values, set_is_newer};
 use crate::survey::{self, unanswering};
 use crate::version;
-use crate::view::{View, ask_name_server, ask_pods, ask_stateful_sets};
+use crate::view::{View, ask_config_map, ask_name_server};
 use crate::vocabulary::{Answer, Query};
 
 /// The operation, for one release and one phase.
@@ -43,13 +44,18 @@ impl RestartNameServers {
         }
         let Some(set) = self.set(sets).filter(|set| self.changes(set)) else {
             return Planning::Nothing {
-                why: "the pods of name servers stay as they are".to_owned(),
+                why: "the name server pod template is unchanged".to_owned(),
             };
         };
         let tag = &self.desired.name_server_tag;
+        // Name servers are upgraded before brokers and store only a JSON file, so they must not block the way back.
+        let health = Health::of(&self.desired.full_name, view);
+
+        let is_recovering = health::is_rollback(&self.desired, view) || health.any_failing();
         for pod in &self.desired.own_name_servers {
             let address = self.desired.own_address(pod);
-            if !version::is_tagged(&set.image, tag)
+            if !is_recovering
+                && !version::is_tagged(&set.image, tag)
                 && let Ok(running) = view.name_server_version(&address)
                 && let Err(problem) = version::check(
                     &format!("name server {pod}"),
@@ -66,7 +72,7 @@ impl RestartNameServers {
         }
         Planning::Nothing {
             why: format!(
-                "{} name servers can be restarted one at a time after the upgrade",
+                "{} name servers will get a rolling restart after the upgrade",
                 self.desired.own_name_servers.len()
             ),
         }
@@ -86,7 +92,9 @@ impl RestartNameServers {
         let [pod] = self.desired.own_name_servers.as_slice() else {
             return None;
         };
-        if set.data != DataVolume::EmptyDir {
+        if set.data != DataVolume::EmptyDir
+            || Health::of(&self.desired.full_name, view).is_failing(pod)
+        {
             return None;
         }
         let address = self.desired.own_address(pod);
@@ -97,12 +105,11 @@ impl RestartNameServers {
                     return Some(Planning::Refused(Problem {
                         object: format!("name server {pod}"),
                         why: format!(
-                            "it has to be restarted, nobody else holds its {} keys of the key-value configuration \
-                             {namespace}, and with `nameServers.storage.mode: EmptyDir` they would go with its pod",
+                            "it needs a restart and holds the only copy of {} keys in the key-value namespace \
+                             {namespace}; with `nameServers.storage.mode: EmptyDir` a restart deletes them",
                             held.len()
                         ),
-                        remedy: "set `nameServers.count: 2` in an upgrade of its own first"
-                            .to_owned(),
+                        remedy: "set `nameServers.count: 2` in a separate upgrade first".to_owned(),
                     }));
                 }
                 Err(unanswered) => return Some(unanswering(&unanswered.object, &unanswered.why)),
@@ -121,13 +128,13 @@ impl RestartNameServers {
             why: why.to_owned(),
         };
         if self.desired.own_name_servers.is_empty() {
-            return nothing("this release has no name servers of its own");
+            return nothing("this release uses external name servers");
         }
         if self.follows_brokers(pods) {
-            return nothing("brokers speak TLS to name servers: they are restarted before");
+            return nothing("brokers still use TLS, so they restart before the name servers");
         }
         match self.steps(sets, pods) {
-            Ok(steps) if steps.is_empty() => nothing("every name server is of the newest template"),
+            Ok(steps) if steps.is_empty() => nothing("all name servers are up to date"),
             Ok(steps) => Planning::Steps(steps),
             Err(unanswered) => unanswering(&unanswered.object, &unanswered.why),
         }
@@ -205,11 +212,12 @@ impl Operation for RestartNameServers {
     fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
         let view = View::new(seen);
         let cluster = &self.desired.full_name;
-        let mut wanted = vec![ask_stateful_sets(cluster), ask_pods(cluster)];
+        let mut wanted = health::queries(cluster, view);
         let changes = view
             .stateful_sets(cluster)
             .is_ok_and(|sets| self.set(sets).is_some_and(|set| self.changes(set)));
         if self.phase == Phase::Before && changes {
+            wanted.push(ask_config_map(&self.desired.after_config_map()));
             for pod in &self.desired.own_name_servers {
                 let address = self.desired.own_address(pod);
                 wanted.extend(ask_name_server(&address));

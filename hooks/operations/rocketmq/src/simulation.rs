@@ -7,8 +7,11 @@
 
 mod elections;
 mod groups;
+mod inventory;
 mod metadata;
 mod queues;
+#[cfg(test)]
+mod recovery;
 pub mod scenario;
 pub mod topics;
 
@@ -936,6 +939,7 @@ impl Simulation for Cluster {
         self.advance(now);
         match query {
             Query::Kubernetes(query) => Ok(Answer::Kubernetes(self.ask_kubernetes(query))),
+            Query::Inventory(_) => Ok(Answer::Inventory(self.inventory())),
             Query::Rocketmq { address, request } => self.exchange(address, request),
         }
     }
@@ -945,6 +949,10 @@ impl Simulation for Cluster {
         match command {
             Command::Restart(clearance) => self.evict(clearance.pod(), clearance.uid()),
             Command::GrowClaim(claim) => self.grow(&claim.name, claim.mebibytes),
+            Command::Change(change) => {
+                self.change(change);
+                Ok(())
+            }
             Command::MakeRoom(room) => {
                 self.make_room(room);
                 Ok(())

@@ -53,11 +53,11 @@ pub(crate) fn settings_of<'a>(
     }
     if !silent.is_empty() {
         return Err(Box::new(Planning::Wait {
-            why: format!("brokers do not answer: {}", silent.join("; ")),
+            why: format!("brokers are not responding: {}", silent.join("; ")),
             otherwise: Problem {
                 object: "brokers".to_owned(),
-                why: format!("these do not answer: {}", silent.join("; ")),
-                remedy: "bring these pods (or their nodes) back, then run the upgrade again"
+                why: format!("not responding: {}", silent.join("; ")),
+                remedy: "upgrade with corrected values or roll back; if a node is down, restore it and retry the upgrade"
                     .to_owned(),
             },
         }));
@@ -77,12 +77,10 @@ pub(crate) fn settings_of<'a>(
             return Err(Box::new(Planning::Refused(Problem {
                 object: format!("broker {}", broker.pod),
                 why: format!(
-                    "its version {} is not known: whether it takes a name server list online \
-                     cannot be told",
+                    "unknown RocketMQ version {}: cannot determine whether it reloads its name server list without a restart",
                     found.version
                 ),
-                remedy: "use a released version of RocketMQ from 4.5.0 to 5.x, or a hook \
-                         image that knows this version"
+                remedy: "use a RocketMQ release from 4.5.0 to 5.x, or a hook image that supports this version"
                     .to_owned(),
             })));
         }
@@ -103,17 +101,15 @@ pub(crate) fn check_all_open(
         let (why, remedy) = if pod.is_some_and(|pod| pod.terminating) {
             (
                 view.describe_pod(cluster, &broker.pod),
-                "wait until it is back, then run the upgrade again",
+                "wait until the pod is ready, then retry the upgrade",
             )
         } else if broker.is_master() && !found.is_open() {
             (
                 format!(
-                    "it is closed for writing (`{PERMISSION_SETTING}` is {}), so that no other \
-                     broker can be restarted without sends failing",
+                    "it is read-only (`{PERMISSION_SETTING}` is {}), so stopping another broker would make sends fail",
                     found.permission()
                 ),
-                "open it again (mqadmin updateBrokerConfig -k brokerPermission -v 6), then run \
-                 the upgrade again",
+                "make it writable (mqadmin updateBrokerConfig -k brokerPermission -v 6), then retry the upgrade",
             )
         } else {
             continue;
@@ -137,7 +133,8 @@ pub(crate) fn unanswering(object: &str, why: &str) -> Planning<RocketmqStep> {
         otherwise: Problem {
             object: object.to_owned(),
             why: why.to_owned(),
-            remedy: "find out why it does not answer, then run the upgrade again".to_owned(),
+            remedy: "check that it is running and reachable from the hook Job, then retry"
+                .to_owned(),
         },
     }
 }
@@ -145,6 +142,14 @@ pub(crate) fn unanswering(object: &str, why: &str) -> Planning<RocketmqStep> {
 /// The finding where no StatefulSet of the release stands.
 pub(crate) fn nothing_stands() -> Planning<RocketmqStep> {
     Planning::Absent {
-        why: "nothing of this release stands yet".to_owned(),
+        why: "this release has no StatefulSets yet".to_owned(),
+    }
+}
+
+/// A wait for a problem to go away, and the refusal if it does not.
+pub(crate) fn waiting(problem: Problem) -> Planning<RocketmqStep> {
+    Planning::Wait {
+        why: format!("{}: {}", problem.object, problem.why),
+        otherwise: problem,
     }
 }

@@ -1,11 +1,11 @@
 //! What the tests of surveys share: a survey on a simulated cluster, and what it concludes in words.
 
 use midships_engine::simulation::Simulation;
-use midships_engine::step::{Memory, Operation, Planning, Seen, Step};
+use midships_engine::step::{Direction, Memory, Operation, Planning, Seen, Step, Verdict};
 
 use crate::simulation::Cluster;
 use crate::steps::RocketmqStep;
-use crate::vocabulary::{Answer, Query};
+use crate::vocabulary::{Answer, Command, Query};
 
 /// Surveys once, as the engine does: rounds of queries until the operation asks no more.
 pub fn surveyed<O>(operation: &O, cluster: &mut Cluster) -> Planning<RocketmqStep>
@@ -55,4 +55,16 @@ pub fn nothing(planning: &Planning<RocketmqStep>) -> &str {
         Planning::Nothing { why } => why,
         other => panic!("expected nothing, got {other:?}"),
     }
+}
+
+/// Observes and assesses a step once.
+pub fn assessed(step: &RocketmqStep, cluster: &mut Cluster) -> Verdict<Command> {
+    let mut seen = Seen::new(cluster.now(), Memory::new());
+    for _ in 0..step.limits().rounds {
+        for query in step.observe(Direction::Doing, &seen) {
+            let answer = cluster.ask(seen.now, &query);
+            seen.answers.insert(query, answer);
+        }
+    }
+    step.assess(Direction::Doing, &seen)
 }

@@ -26,7 +26,8 @@ use crate::lag::{self, BROADCASTING, Lag};
 use crate::metadata::{self, dead_letter_topic, retry_topic};
 use crate::steps::addition::order_queries;
 use crate::steps::transfer::{
-    Claim, MovedEntry, MovedGroup, POP, claim_query, consuming, held_claim, makes_groups, timed,
+    Claim, MovedEntry, MovedGroup, POP, Unread, claim_query, consuming, held_claim, makes_groups,
+    timed,
 };
 use crate::steps::{RocketmqStep, Transfer, TransferPart, key_values};
 use crate::survey::unanswering;
@@ -131,6 +132,7 @@ impl TransferTopic {
         self.check_consumers(&source, view)?;
         self.check_messages(&source, &groups, view)?;
         let entry = self.entry(&found, source.configuration)?;
+        self.check_unread(&source, view)?;
         let Source {
             masters: having,
             configuration,
@@ -161,6 +163,7 @@ impl TransferTopic {
             groups,
             entry,
             messages: self.wish.messages,
+            unread: self.unread(),
             route_refresh_seconds: self.wish.route_refresh_seconds,
             drain_seconds: self.wish.drain_seconds,
         };
@@ -200,14 +203,14 @@ impl TransferTopic {
                     otherwise: Problem {
                         object: side.field.to_owned(),
                         why: format!(
-                            "the name servers {} list no master of what it means ({what}); they list {}",
+                            "the name servers {} list no matching master ({what}); they list {}",
                             self.wish.name_servers.join(", "),
                             some_of(&all)
                         ),
                         remedy: format!(
-                            "name a release, a cluster or groups that stand there. Both sides must share their name servers: \
-                             clients have one list of name servers and would not find the topic elsewhere. See also \
-                             `nameServers.addresses` ({})",
+                            "set `{}` to a release, cluster or groups registered there, or correct \
+                             `nameServers.addresses`. Source and target must share their name servers, because clients \
+                             use only one list",
                             side.field
                         ),
                     },
@@ -222,11 +225,8 @@ impl TransferTopic {
         if !shared.is_empty() {
             return Err(refused(
                 "target".to_owned(),
-                format!(
-                    "it has groups that the source has too: {}",
-                    shared.join(", ")
-                ),
-                "name a target that shares no group with the source",
+                format!("it shares groups with the source: {}", shared.join(", ")),
+                "choose a target that shares no group with the source",
             ));
         }
         let both: Vec<Broker> = source.iter().chain(&target).cloned().collect();
@@ -234,7 +234,7 @@ impl TransferTopic {
             let settings = view.settings(&master.address)?;
             if !settings.is_open() {
                 let why = format!(
-                    "broker {} is closed for writing (`brokerPermission` is {})",
+                    "broker {} is read-only (`brokerPermission` is {})",
                     master.name,
                     settings.permission()
                 );
@@ -243,8 +243,8 @@ impl TransferTopic {
                     otherwise: Problem {
                         object: format!("broker {}", master.name),
                         why,
-                        remedy: "wait until its restart or removal is over, or open it (mqadmin updateBrokerConfig -k \
-                                 brokerPermission -v 6), then run the transfer again"
+                        remedy: "wait for its restart or scale-in to finish, or make it writable (mqadmin \
+                         updateBrokerConfig -k brokerPermission -v 6), then retry the transfer"
                             .to_owned(),
                     },
                 }));
@@ -272,15 +272,18 @@ impl TransferTopic {
                 Some(Claim::Known(transfer)) => own = Some(*transfer),
                 Some(Claim::Owned { .. }) => {
                     return Err(self.refused(
-                        format!("name server {server} has a claim of this release that this version cannot read"),
-                        "run the version of the chart that made it",
+                        format!("name server {server} holds a transfer lock of this release that this version cannot read"),
+                        "use the chart version that started the transfer",
                     ));
                 }
                 None => {}
             }
         }
         let (refresh, drain) = (self.wish.route_refresh_seconds, self.wish.drain_seconds);
-        Ok(own.map(|transfer| transfer.with_budgets(refresh, drain)))
+        Ok(own.map(|transfer| Transfer {
+            unread: self.unread(),
+            ..transfer.with_budgets(refresh, drain)
+        }))
     }
 
     /// Clients have one list of name servers: each of these must know both sides.
@@ -300,8 +303,8 @@ impl TransferTopic {
                          could not follow the topic",
                         some_of(&missing)
                     ),
-                    "transfer between clusters whose brokers all use the same name servers; in the chart rocketmq, \
-                     `nameServers.source: Release` has a release use those of another",
+                    "use the same name servers for both clusters; in the rocketmq chart, set `nameServers.source: \
+                     Release` to share those of another release",
                 ));
             }
         }
@@ -315,8 +318,8 @@ impl TransferTopic {
             let settings = view.settings(&master.address)?;
             if metadata::is_system_topic(name, master, &settings) || name.starts_with('%') {
                 return Err(self.refused(
-                    "it is the product's own, or a group's".to_owned(),
-                    "name a topic that somebody has made",
+                    "it is a system, retry or dead-letter topic".to_owned(),
+                    "set `topic` to an application topic",
                 ));
             }
             view.topic_configurations(&master.address)?;
@@ -333,8 +336,8 @@ impl TransferTopic {
             let table = view.topic_table(&master.address)?;
             if metadata::static_topics(table).contains(name) {
                 return Err(self.refused(
-                    "it is a static topic: its queues have their places".to_owned(),
-                    "move it with the product's own tools (mqadmin remappingStaticTopic)",
+                    "it is a static topic, whose queues are mapped to specific brokers".to_owned(),
+                    "move it with `mqadmin remappingStaticTopic`",
                 ));
             }
             version = version.min(view.settings(&master.address)?.version);
@@ -342,10 +345,10 @@ impl TransferTopic {
             if here.is_some_and(|here| !is_alike(here, configuration)) {
                 return Err(self.refused(
                     format!(
-                        "its settings at {} differ from those at {}",
+                        "its settings on {} differ from those on {}",
                         master.name, there[0].name
                     ),
-                    "give it the same settings at all groups of the source (mqadmin updateTopic)",
+                    "use the same settings on all source groups (mqadmin updateTopic)",
                 ));
             }
         }
@@ -354,8 +357,8 @@ impl TransferTopic {
         }
         if metadata::is_compacted(configuration) && !self.wish.keeps_source {
             return Err(self.refused(
-                "it keeps the last message of each key for those who come later, and messages are not moved".to_owned(),
-                "set `afterwards: KeepReadOnly`, or send what it keeps to another topic",
+                "it is a compacted topic that keeps the last message of each key, and a transfer does not copy messages".to_owned(),
+                "set `afterwards: KeepReadOnly`, or republish its messages to another topic",
             ));
         }
         if configuration.read_queues > configuration.write_queues
@@ -363,10 +366,12 @@ impl TransferTopic {
         {
             return Err(self.refused(
                 format!(
-                    "of its {} queues that are read {} are written, and brokers of {version} do not tell where the others end",
+                    "it has {} read queues but {} write queues, and RocketMQ {version} does not report offsets for \
+                     read-only queues",
                     configuration.read_queues, configuration.write_queues
                 ),
-                "wait until the others are consumed, then set as many queues to be read as to be written (mqadmin updateTopic)",
+                "wait until the read-only queues are consumed, then make the read and write queue counts equal (mqadmin \
+                 updateTopic)",
             ));
         }
         Ok(Source {
@@ -382,17 +387,17 @@ impl TransferTopic {
         if there.len() == found.target.len() {
             return NoTransfer::from(Planning::Nothing {
                 why: format!(
-                    "the target has topic {}, and the source does not",
+                    "topic {} is already on the target and no longer on the source",
                     self.wish.topic
                 ),
             });
         }
         self.refused(
             format!(
-                "no master of the source ({}) has it",
+                "it does not exist on any source master ({})",
                 self.wish.source.described()
             ),
-            "name a topic and a source that has it (midships-hook rocketmq topics lists them)",
+            "correct `topic` or `source`; `midships-hook rocketmq topics` lists the topics",
         )
     }
 
@@ -410,17 +415,17 @@ impl TransferTopic {
         if self.wish.keeps_source && found.target.iter().all(is_moved) {
             return NoTransfer::from(Planning::Nothing {
                 why: format!(
-                    "the target has topic {}, and the source keeps it closed for writing",
+                    "topic {} is already on the target and read-only on the source",
                     self.wish.topic
                 ),
             });
         }
         self.refused(
             format!(
-                "its permission is {} at the source: it is closed for writing",
+                "it is read-only on the source (permission {})",
                 configuration.permission
             ),
-            "open it (mqadmin updateTopicPerm -p 6), then run the transfer again",
+            "make it writable (mqadmin updateTopicPerm -p 6), then retry the transfer",
         )
     }
 
@@ -438,12 +443,13 @@ impl TransferTopic {
                 Some(there) if !is_alike(there, configuration) => {
                     return Err(self.refused(
                         format!(
-                            "broker {} of the target has it with other settings: {}; at the source: {}",
+                            "it exists on target broker {} with different settings: {}; on the source: {}",
                             master.name,
                             told(there),
                             told(configuration)
                         ),
-                        "remove it there, or give it the settings of the source (mqadmin updateTopic)",
+                        "apply the source's settings on the target (mqadmin updateTopic), or delete it there if its \
+                         messages are not needed",
                     ));
                 }
                 Some(_) => {}
@@ -455,10 +461,10 @@ impl TransferTopic {
             if let Some(attribute) = metadata::unknown_attribute(configuration, newest, version) {
                 return Err(self.refused(
                     format!(
-                        "it has the attribute `{attribute}`; broker {} of the target runs RocketMQ {version} and does not know it",
+                        "it has the attribute `{attribute}`, which target broker {} (RocketMQ {version}) does not support",
                         master.name
                     ),
-                    "bring the target to the version of the source, or take the attribute from the topic (mqadmin updateTopic -a)",
+                    "upgrade the target to the source's version, or remove the attribute (mqadmin updateTopic -a)",
                 ));
             }
         }
@@ -483,10 +489,10 @@ impl TransferTopic {
                     return Err(refused(
                         format!("subscription group {name}"),
                         format!(
-                            "its settings at {} differ from those at another group of the source",
+                            "its settings on {} differ from those on another source group",
                             master.name
                         ),
-                        "give it the same settings at all groups of the source (mqadmin updateSubGroup)",
+                        "use the same settings on all source groups (mqadmin updateSubGroup)",
                     ));
                 }
             }
@@ -507,10 +513,10 @@ impl TransferTopic {
                         return Err(refused(
                             format!("subscription group {name}"),
                             format!(
-                                "broker {} of the target has it with other settings than the source",
+                                "it exists on target broker {} with different settings than on the source",
                                 master.name
                             ),
-                            "give it the settings of the source there, or those of the target at the source (mqadmin updateSubGroup)",
+                            "use the same settings on the source and the target (mqadmin updateSubGroup)",
                         ));
                     }
                     Some(_) => {}
@@ -529,6 +535,36 @@ impl TransferTopic {
         Ok(moved)
     }
 
+    fn unread(&self) -> Unread {
+        if self.wish.discard_unread {
+            Unread::Discard
+        } else if self.wish.keeps_source {
+            Unread::Keep
+        } else {
+            Unread::Block
+        }
+    }
+
+    /// Refuses a topic that has messages but no consumer group: no drain would ever deliver them.
+    fn check_unread(&self, source: &Source<'_, '_>, view: View<'_>) -> Verdict<()> {
+        if self.unread() != Unread::Block {
+            return Ok(());
+        }
+        let (mut total, mut counts) = (0, Vec::new());
+        for master in &source.masters {
+            if let Some(unread) = lag::without_consumer(master, source.configuration, view)? {
+                total += unread.count;
+                counts.push(format!("{}: {}", master.name, unread.count));
+            }
+        }
+        if total == 0 {
+            return Ok(());
+        }
+        Err(self.refused(format!("the transfer would delete {total} unread messages that no consumer group has read ({})", some_of(&counts)),
+"start the consumers first, set `afterwards: KeepReadOnly` to keep the messages on the source, or set \
+             `discardUnreadMessages: true` to delete them"))
+    }
+
     /// Refuses groups that consume in ways that the policies refuse.
     fn check_consumers(&self, source: &Source<'_, '_>, view: View<'_>) -> Verdict<()> {
         for master in &source.masters {
@@ -536,6 +572,7 @@ impl TransferTopic {
                 let members = view.consumer_connections(&master.address, group)?;
                 match members {
                     Some(members) => self.check_members(group, members)?,
+                    None if self.wish.discard_unread => {}
                     None => self.check_absent(group, master, view)?,
                 }
             }
@@ -557,7 +594,7 @@ impl TransferTopic {
             return Ok(());
         }
         let why = format!(
-            "it has not got {count} messages of the topic that lie at {}, and no member of it is connected",
+            "it has {count} unread messages of the topic on {}, and no consumer is connected",
             master.name
         );
         Err(NoTransfer::from(Planning::Wait {
@@ -565,8 +602,8 @@ impl TransferTopic {
             otherwise: Problem {
                 object: format!("subscription group {group}"),
                 why,
-                remedy: "start its consumers and run the transfer again; a group that nobody needs any more has to be removed \
-                         with its offsets (mqadmin deleteSubGroup)"
+                remedy: "start its consumers and retry the transfer, delete the group with its offsets (mqadmin \
+                 deleteSubGroup), or set `discardUnreadMessages: true`"
                     .to_owned(),
             },
         }))
@@ -577,14 +614,14 @@ impl TransferTopic {
         let broadcasting = members.message_model.as_deref() == Some(BROADCASTING);
         let (why, remedy) = if broadcasting && policy.broadcasting == Broadcasting::Refuse {
             (
-                "each of its members gets all messages (broadcasting), and nobody but they know how far they are",
-                "stop its members when they have got all messages, or set `consumers.broadcasting: Ignore` to move the topic \
-                 without waiting for them",
+                "it uses broadcasting mode, so the brokers do not know its offsets",
+                "stop its consumers once they have caught up, or set `consumers.broadcasting: Ignore` to transfer the \
+                 topic without waiting for them",
             )
         } else if members.consume_type.as_deref() == Some(POP) && policy.pop == Popping::Refuse {
             (
-                "it consumes by POP",
-                "set `consumers.pop: Wait` to wait for what was handed out",
+                "it uses POP consumption",
+                "set `consumers.pop: Wait` to wait for unacknowledged messages",
             )
         } else {
             return Ok(());
@@ -592,7 +629,7 @@ impl TransferTopic {
         let count = members.clients.len();
         Err(refused(
             format!("subscription group {group}"),
-            format!("{why}; {count} members are connected"),
+            format!("{why}; {count} consumers are connected"),
             remedy,
         ))
     }
@@ -651,10 +688,10 @@ impl TransferTopic {
                     return Err(refused(
                         format!("topic {topic}"),
                         format!(
-                            "{count} messages that the group has given up lie at {}",
+                            "this dead-letter queue has {count} messages on {}",
                             master.name
                         ),
-                        "take them out, or set `messages.deadLetters: Keep` to leave them there",
+                        "export them and delete the topic, or set `messages.deadLetters: Keep` to leave them on the source",
                     ));
                 }
             }
@@ -675,9 +712,9 @@ impl TransferTopic {
             && (entry.is_some() || metadata::is_ordered(configuration))
         {
             return Err(self.refused(
-                "it is an ordered topic: messages of one key that are sent before and after lie in two places for a while"
+                "it is an ordered topic, and messages with the same key could be consumed out of order during the transfer"
                     .to_owned(),
-                "stop its producers until everything is consumed, or accept that, and set `orderedTopics: Move`",
+                "set `orderedTopics: Move`; to preserve the order, first stop its producers until all messages are consumed",
             ));
         }
         Ok(entry.map(|previous| Self::moved(previous, found, configuration)))
@@ -722,16 +759,16 @@ impl TransferTopic {
                 return Planning::Refused(Problem {
                     object: format!("topic {}", self.wish.topic),
                     why: format!(
-                        "the journal knows of no transfer, but name server {server} has a claim of this release"
+                        "the journal has no transfer in progress, but name server {server} holds this release's transfer lock"
                     ),
-                    remedy: "run `helm upgrade` with `action: Transfer`, which goes on by the claim, and then with `TakeBack`"
+                    remedy: "run `helm upgrade` with `action: Transfer` to resume from the lock, then with `action: TakeBack`"
                         .to_owned(),
                 });
             }
         }
         // Also where journal and lease are gone: a release may always be deleted then.
         Planning::Absent {
-            why: "no transfer of this release is under way".to_owned(),
+            why: "this release has no transfer in progress".to_owned(),
         }
     }
 
@@ -839,7 +876,7 @@ fn told(topic: &TopicConfiguration) -> String {
         .map(|(name, value)| format!("{name}={value}"))
         .collect();
     format!(
-        "{} queues to read, {} to write, permission {}, order {}, flag {}, attributes {}",
+        "{} read queues, {} write queues, permission {}, order {}, flag {}, attributes {}",
         topic.read_queues,
         topic.write_queues,
         topic.permission,

@@ -20,6 +20,11 @@ pub(crate) fn of_tag(tag: &str) -> Option<ProductVersion> {
     ProductVersion::of_release(major, minor, patch.parse().ok()?)
 }
 
+/// The version in the tag of an image reference.
+pub(crate) fn of_image(image: &str) -> Option<ProductVersion> {
+    of_tag(image.split('@').next()?.rsplit_once(':')?.1)
+}
+
 /// Whether an image has a tag.
 pub(crate) fn is_tagged(image: &str, tag: &str) -> bool {
     image
@@ -44,26 +49,28 @@ pub(crate) fn check(
     let Some(wanted) = of_tag(tag) else {
         return problem(
             format!(
-                "`{field}` becomes `{tag}`, which does not begin with a version from 4.0.0 to 5.9.9, so that \
-                 nobody can tell whether {running} may be changed to it"
+                "`{field}` is `{tag}`, which does not start with a version from 4.0.0 to 5.9.9, so the upgrade from \
+                 {running} cannot be validated"
             ),
-            "give the image a tag that begins with its version, such as 5.4.0-mine",
+            "use an image tag that starts with the RocketMQ version, such as 5.4.0-custom",
         );
     };
     if wanted < running {
         return problem(
             format!(
-                "it runs RocketMQ {running} and `{field}` says {wanted}: what a newer version has stored, an \
-                 older one may not read"
+                "it runs RocketMQ {running} and `{field}` is {wanted}: a downgrade is not supported, because the older \
+                 version may not read the stored data"
             ),
-            "keep the version or take a newer one; for an older one install a second release and move to it",
+            "run `helm upgrade` with the running version or a later one; to downgrade, install a new release and migrate to it",
         );
     }
     let early = ProductVersion::of_release(4, 9, 0).is_some_and(|first| running < first);
     let five = ProductVersion::of_release(5, 0, 0).is_some_and(|first| wanted >= first);
     if early && five {
         return problem(
-            format!("it runs RocketMQ {running}, and only 4.9 may be changed to {wanted}"),
+            format!(
+                "it runs RocketMQ {running}, and only 4.9 can be upgraded directly to {wanted}"
+            ),
             "upgrade to 4.9.7 first, then to 5.x",
         );
     }
@@ -112,6 +119,6 @@ mod tests {
         assert!(why("5.5.0", "5.4.0").contains("5.5.0") && why("5.5.0", "5.4.0").contains("older"));
         assert!(why("5.0.0", "4.9.7").contains("older"));
         assert!(why("4.5.0", "5.4.0").contains("only 4.9"));
-        assert!(why("5.4.0", "latest").contains("does not begin"));
+        assert!(why("5.4.0", "latest").contains("does not start"));
     }
 }

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_kubernetes as kubernetes;
+use midships_client_kubernetes::inventory::Inventory;
+use midships_client_kubernetes::pinning;
 use midships_client_rocketmq as rocketmq;
 use midships_client_rocketmq::{
     ClusterInfo, ConsumeStatistics, ConsumerConnections, ConsumerOffsets, Election, ProductVersion,
@@ -84,7 +86,8 @@ impl BrokerSettings<'_> {
             None | Some(0) => Ok(()),
             Some(_) => Err(Unanswered {
                 object: format!("broker {}", broker.pod),
-                why: "it is not the master of its group any more; the plan goes on when it is elected again; delete the pod of the present master for that"
+                why: "it is no longer the master of its group; the operation resumes when it is re-elected (delete the \
+                 current master's pod to trigger a failover)"
                     .to_owned(),
             }),
         }
@@ -155,7 +158,7 @@ impl<'a> View<'a> {
             Some(Err(unanswered)) => Err(unanswered.clone()),
             None => Err(Unanswered {
                 object: query.object(),
-                why: "was not asked".to_owned(),
+                why: "was not queried".to_owned(),
             }),
         }
     }
@@ -163,7 +166,7 @@ impl<'a> View<'a> {
     fn kubernetes(self, query: &Query) -> Result<&'a kubernetes::Answer, Unanswered> {
         match self.answer(query)? {
             Answer::Kubernetes(answer) => Ok(answer),
-            Answer::Rocketmq(_) => Err(another_kind(query)),
+            _ => Err(another_kind(query)),
         }
     }
 
@@ -175,7 +178,7 @@ impl<'a> View<'a> {
         let query = Query::rocketmq(address, request);
         match self.answer(&query)? {
             Answer::Rocketmq(answer) => Ok((answer.version, &answer.reply)),
-            Answer::Kubernetes(_) => Err(another_kind(&query)),
+            _ => Err(another_kind(&query)),
         }
     }
 
@@ -235,6 +238,25 @@ impl<'a> View<'a> {
             kubernetes::Answer::Claims(claims) => Ok(claims),
             _ => Err(another_kind(&query)),
         }
+    }
+
+    /// The inventory of a cluster.
+    ///
+    /// # Errors
+    /// Without an answer.
+    pub fn inventory(self, cluster: &str) -> Result<&'a Inventory, Unanswered> {
+        let query = ask_inventory(cluster);
+        match self.answer(&query)? {
+            Answer::Inventory(inventory) => Ok(inventory),
+            _ => Err(another_kind(&query)),
+        }
+    }
+
+    /// Whether a broker does not respond and its pod is missing or not ready.
+    pub(crate) fn is_down(self, broker: &Broker) -> bool {
+        let pods = self.pods(broker.release());
+        self.settings(&broker.address).is_err()
+            && pods.is_ok_and(|pods| !pods.iter().any(|pod| pod.name == broker.pod && pod.ready))
     }
 
     /// A ConfigMap.
@@ -366,7 +388,7 @@ impl<'a> View<'a> {
         }
         Err(Unanswered {
             object: "controllers".to_owned(),
-            why: format!("none of them leads{silent}"),
+            why: format!("no leader is elected{silent}"),
         })
     }
 
@@ -382,7 +404,7 @@ impl<'a> View<'a> {
         let (leader, election) = self.leader(controllers, group)?;
         let election = election.ok_or_else(|| Unanswered {
             object: format!("controller {leader}"),
-            why: format!("it does not know group {group}"),
+            why: format!("group {group} is not registered with it"),
         })?;
         Ok((leader, election))
     }
@@ -405,7 +427,7 @@ impl<'a> View<'a> {
         };
         end.ok_or_else(|| Unanswered {
             object: broker.to_owned(),
-            why: "it does not tell where its commit log ends".to_owned(),
+            why: "it did not report its commit log offset".to_owned(),
         })
     }
 
@@ -571,7 +593,13 @@ impl<'a> View<'a> {
         };
         match pods.iter().find(|pod| pod.name == name) {
             None => format!("pod {name} (does not exist)"),
-            Some(pod) => pod.described(),
+            Some(pod) => match pinning::absent_from(pod) {
+                Some(node) => format!(
+                    "{}, whose HostPath data is on node {node} (if that node is gone for good, add it to `storage.lostNodes`)",
+                    pod.described()
+                ),
+                None => pod.described(),
+            },
         }
     }
 }
@@ -579,7 +607,7 @@ impl<'a> View<'a> {
 fn another_kind(query: &Query) -> Unanswered {
     Unanswered {
         object: query.object(),
-        why: "answered another kind of question".to_owned(),
+        why: "returned an unexpected response type".to_owned(),
     }
 }
 
@@ -589,6 +617,12 @@ pub fn ask_pods(cluster: &str) -> Query {
     Query::Kubernetes(kubernetes::Query::Pods {
         cluster: cluster.to_owned(),
     })
+}
+
+/// The query for the inventory of a cluster.
+#[must_use]
+pub fn ask_inventory(cluster: &str) -> Query {
+    Query::Inventory(cluster.to_owned())
 }
 
 /// The query for the StatefulSets of a cluster.

@@ -2,6 +2,7 @@
 
 use midships_client_kubernetes as kubernetes;
 use midships_client_kubernetes::growth::{ClaimGrowth, Room};
+use midships_client_kubernetes::inventory::{Change, Inventory};
 use midships_client_rocketmq as rocketmq;
 
 use crate::guard::Clearance;
@@ -11,6 +12,8 @@ use crate::guard::Clearance;
 pub enum Query {
     /// Of the Kubernetes API.
     Kubernetes(kubernetes::Query),
+    /// The inventory of the release with this full name.
+    Inventory(String),
     /// Of a broker or a name server.
     Rocketmq {
         /// Its address, `host:port`.
@@ -35,6 +38,7 @@ impl Query {
     pub fn object(&self) -> String {
         match self {
             Self::Kubernetes(query) => format!("Kubernetes API ({query:?})"),
+            Self::Inventory(cluster) => format!("Kubernetes API (objects of {cluster})"),
             Self::Rocketmq { address, .. } => address.clone(),
         }
     }
@@ -45,6 +49,8 @@ impl Query {
 pub enum Answer {
     /// By the Kubernetes API.
     Kubernetes(kubernetes::Answer),
+    /// The inventory of a release.
+    Inventory(Inventory),
     /// By a broker or a name server.
     Rocketmq(rocketmq::Answer),
 }
@@ -58,6 +64,8 @@ pub enum Command {
     GrowClaim(ClaimGrowth),
     /// Delete a StatefulSet and leave its pods running; Helm makes it anew.
     MakeRoom(Room),
+    /// Change a StatefulSet, a pod or a PVC.
+    Change(Box<Change>),
     /// Tell a broker or a name server something.
     Rocketmq {
         /// Its address, `host:port`.
@@ -65,4 +73,10 @@ pub enum Command {
         /// The request, one that writes.
         request: rocketmq::Request,
     },
+}
+
+impl From<Change> for Command {
+    fn from(change: Change) -> Self {
+        Self::Change(Box::new(change))
+    }
 }

@@ -64,7 +64,7 @@ fn mark() -> Request {
 fn groups_with_topics_or_messages_of_their_own_are_left_alone() {
     let wanted = desired(2, 2, 0, true);
     let mut cluster = standing(2).with_topic_at(MASTERS[0], "elsewhere");
-    assert!(nothing(&survey(&wanted, &mut cluster)).contains("of their own"));
+    assert!(nothing(&survey(&wanted, &mut cluster)).contains("needs topics copied"));
     let alone = desired(2, 1, 0, true);
     assert!(nothing(&survey(&alone, &mut standing(1))).contains("no other group"));
 }
@@ -73,7 +73,7 @@ fn groups_with_topics_or_messages_of_their_own_are_left_alone() {
 fn a_group_that_has_only_stored_messages_is_not_new() {
     let wanted = desired(2, 2, 0, true);
     let mut cluster = standing(2).with_nothing_but_messages(MASTERS[1]);
-    assert!(nothing(&survey(&wanted, &mut cluster)).contains("of their own"));
+    assert!(nothing(&survey(&wanted, &mut cluster)).contains("needs topics copied"));
 }
 
 #[test]
@@ -125,7 +125,10 @@ fn a_source_that_does_not_answer_is_named() {
 fn where_nobody_has_made_anything_nothing_is_copied() {
     let wanted = desired(2, 2, 0, true);
     let mut cluster = grown(standing(1).with_nothing(MASTERS[0]), &wanted);
-    assert!(nothing(&survey(&wanted, &mut cluster)).contains("nothing that they could get"));
+    assert!(
+        nothing(&survey(&wanted, &mut cluster))
+            .contains("no topics or subscription groups to copy")
+    );
 }
 
 #[test]

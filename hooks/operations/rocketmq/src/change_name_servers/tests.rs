@@ -126,7 +126,10 @@ fn a_restart_that_would_lose_messages_is_refused() {
 fn an_unknown_version_is_refused() {
     let mut cluster = standing(1, ProductVersion(9_999));
     let planning = plan(&mut cluster, 2, Phase::Before, true);
-    assert!(refusal(&planning).contains("is not known"), "{planning:?}");
+    assert!(
+        refusal(&planning).contains("unknown RocketMQ version"),
+        "{planning:?}"
+    );
 }
 
 #[test]
@@ -188,7 +191,7 @@ fn name_servers_that_have_none_in_common_with_the_old_ones_are_refused() {
         let other = ChangeNameServers::new(elsewhere(&["b"]), Phase::Before);
         let planning = surveyed(&other, &mut cluster);
         assert!(
-            refusal(&planning).contains("none of them is among the desired ones"),
+            refusal(&planning).contains("none of them is in the new list"),
             "{planning:?}"
         );
         let more = ChangeNameServers::new(elsewhere(&["a", "b"]), Phase::Before);
@@ -242,10 +245,7 @@ fn no_broker_is_restarted_while_a_master_is_closed() {
     let mut cluster = standing(1, version("4.9.3")).with_closed(closed);
     let planning = plan(&mut cluster, 2, Phase::Before, true);
     assert!(matches!(planning, Planning::Wait { .. }), "{planning:?}");
-    assert!(
-        refusal(&planning).contains("closed for writing"),
-        "{planning:?}"
-    );
+    assert!(refusal(&planning).contains("read-only"), "{planning:?}");
     assert!(refusal(&planning).contains(closed), "{planning:?}");
     let mut newer = standing(1, version("5.4.0")).with_closed(closed);
     let planning = plan(&mut newer, 2, Phase::Before, true);
@@ -256,7 +256,10 @@ fn no_broker_is_restarted_while_a_master_is_closed() {
 fn a_preview_that_says_the_ordinal_of_a_release_is_refused() {
     let mut cluster = standing(1, version("5.0.0")).with_description("V5_0_0_PREVIEW");
     let planning = plan(&mut cluster, 2, Phase::Before, true);
-    assert!(refusal(&planning).contains("is not known"), "{planning:?}");
+    assert!(
+        refusal(&planning).contains("unknown RocketMQ version"),
+        "{planning:?}"
+    );
 }
 
 /// The plan of the largest release with the longest names must fit into the journal.
@@ -432,7 +435,7 @@ fn a_master_is_closed_only_after_a_second_look() {
     let mut cluster = applied();
     waits_for(
         &judged(&mut cluster, &Memory::new()),
-        "another name server list",
+        "outdated name server list",
     );
     let Verdict::Act { commands, .. } = judged(&mut cluster, &believed()) else {
         panic!("expected commands");
@@ -447,9 +450,9 @@ fn a_master_is_closed_only_after_a_second_look() {
 #[test]
 fn no_master_is_closed_while_another_broker_is_away_closed_or_unknown() {
     let mut away = applied().without_broker("shop-rocketmq-broker-1-replica-1-0");
-    waits_for(&judged(&mut away, &believed()), "another broker is away");
+    waits_for(&judged(&mut away, &believed()), "another broker is down");
     let mut closed = applied().with_closed("shop-rocketmq-broker-1-master-0");
-    waits_for(&judged(&mut closed, &believed()), "is closed for writing");
+    waits_for(&judged(&mut closed, &believed()), "is read-only");
     let mut unknown = applied().unlisted("shop-rocketmq-broker-1-master-0");
     waits_for(&judged(&mut unknown, &believed()), "is not registered");
 }
@@ -474,7 +477,7 @@ fn a_closed_master_is_evicted_when_clients_have_turned_to_others() {
     };
     for (drained, still, counted) in [(19, 19, stored), (30, 4, stored), (79, 79, stored - 1)] {
         let verdict = judged(&mut cluster, &memory(drained, still, counted));
-        waits_for(&verdict, "clients turn from broker");
+        waits_for(&verdict, "producers are switching from broker");
     }
     for (drained, still, counted) in [(20, 5, stored), (80, 0, stored - 1)] {
         match judged(&mut cluster, &memory(drained, still, counted)) {
@@ -541,15 +544,15 @@ fn a_master_whose_topic_is_nowhere_else_is_not_closed_first() {
     let told: Vec<String> = world.reports.iter().map(ToString::to_string).collect();
     let told = told.join("\n");
     assert!(
-        told.contains("can be written nowhere else: only-here"),
+        told.contains("are writable nowhere else: only-here"),
         "{told}"
     );
     assert!(
-        told.contains("clients turn from broker shop-rocketmq-broker-1-master-0"),
+        told.contains("producers are switching from broker shop-rocketmq-broker-1-master-0"),
         "{told}"
     );
     assert!(
-        !told.contains("clients turn from broker shop-rocketmq-broker-0-master-0"),
+        !told.contains("producers are switching from broker shop-rocketmq-broker-0-master-0"),
         "{told}"
     );
     assert_eq!(locked(&ground).violation, None);

@@ -24,6 +24,8 @@ fn survey(wanted: &Desired, cluster: &mut Cluster) -> Planning<RocketmqStep> {
 
 fn standing(groups: u32, replicas: u32) -> Cluster {
     Cluster::standing(&desired(2, groups, replicas, true), version("5.4.0"))
+        .with_consumer(LEAVES, "billing", "orders", 0)
+        .with_consumer(LEAVES, "audit", "payments", 0)
 }
 
 #[test]
@@ -80,7 +82,7 @@ fn a_topic_that_only_a_leaving_group_takes_is_refused() {
 fn a_closed_master_that_stays_is_waited_for() {
     let wanted = desired(2, 1, 0, true);
     let told = refusal(&survey(&wanted, &mut standing(2, 0).with_closed(STAYS)));
-    assert!(told.contains("closed for writing"), "{told}");
+    assert!(told.contains("read-only"), "{told}");
 }
 
 #[test]
@@ -120,7 +122,7 @@ fn an_order_that_names_a_leaving_group_is_refused_unless_it_may_change() {
         "order_configuration_shortened"
     );
     let told = refusal(&survey(&wanted, &mut alone));
-    assert!(told.contains("names no group that stays"), "{told}");
+    assert!(told.contains("lists no remaining group"), "{told}");
 }
 
 #[test]
@@ -128,7 +130,7 @@ fn all_groups_cannot_leave() {
     let mut wanted = desired(2, 1, 0, true);
     wanted.brokers.clear();
     let told = refusal(&survey(&wanted, &mut standing(1, 0)));
-    assert!(told.contains("nobody could take over"), "{told}");
+    assert!(told.contains("no broker could take over"), "{told}");
 }
 
 #[test]

@@ -189,6 +189,9 @@ impl Queues {
                     .broadcast
                     .contains_key(group)
                     .then(|| "BROADCASTING".to_owned());
+                let is_connected =
+                    metadata.offsets.contains_key(group) && !self.stopped.contains(group);
+                let model = model.or(is_connected.then(|| "CLUSTERING".to_owned()));
                 Some(Reply::ConsumerConnections(model.map(|model| {
                     ConsumerConnections {
                         message_model: Some(model),

@@ -81,7 +81,9 @@ pub fn desired(name_servers: u32, groups: u32, replicas: u32, allow_restart: boo
         drain: Drain {
             seconds: 300,
             discard_dead_letters: false,
+            discard_unread: false,
         },
+        host_paths: Vec::new(),
         revision: Some(1),
         digest: format!("{name_servers} {groups} {replicas} {allow_restart}"),
     }

@@ -105,7 +105,7 @@ impl Stage {
             Self::Groups => "subscription groups",
             Self::Topics => "topics",
             Self::Offsets => "offsets",
-            Self::Opening => "topics to open",
+            Self::Opening => "topic permissions",
         }
     }
 }
@@ -173,7 +173,7 @@ pub(super) fn assess(
         AdditionPart::MarksRemoved => marks(addition, part, false, view),
         AdditionPart::OrderConfigurationExtended => match extended_order(addition, view) {
             Ok(Err(problem)) => return Verdict::Fail(problem),
-            Ok(Ok(commands)) => Ok((commands, "entries of the order configuration")),
+            Ok(Ok(commands)) => Ok((commands, "order configuration entries")),
             Err(unanswered) => Err(unanswered),
         },
         _ => copied(addition, part, view),
@@ -183,7 +183,7 @@ pub(super) fn assess(
         Ok((commands, _)) if commands.is_empty() => Verdict::Done,
         Ok((mut commands, unit)) => {
             let differing: usize = commands.iter().map(objects).sum();
-            let why = format!("{differing} {unit} differ from what they shall be");
+            let why = format!("{differing} {unit} need to be updated");
             commands.truncate(BATCH);
             Verdict::Act { commands, why }
         }

@@ -176,7 +176,7 @@ impl Look<'_> {
         let (scene, broker, view) = (self.scene, self.broker, self.view);
         let pods = view.pods(&scene.cluster)?;
         let Some(pod) = pods.iter().find(|pod| pod.name == broker.pod) else {
-            return Ok(wait(format!("pod {} is being made", broker.pod)));
+            return Ok(wait(format!("pod {} is being created", broker.pod)));
         };
         if pod.terminating {
             return Ok(wait(view.describe_pod(&scene.cluster, &broker.pod)));
@@ -193,23 +193,23 @@ impl Look<'_> {
                 return Ok(wait_again(view.describe_pod(&scene.cluster, &broker.pod)));
             }
             let why = format!(
-                "pod {}: it does not serve and its pod is of an older template",
+                "pod {} is not ready and is on an outdated revision",
                 pod.name
             );
             return Ok(evicting(self.clearance(pod), why));
         }
         let settings = view.settings(&broker.address)?;
         if by_template {
-            let why = format!("the pod of broker {} is of an older template", broker.pod);
+            let why = format!("broker {} is on an outdated revision", broker.pod);
             return self.leaving(pod, settings, &why);
         }
         if self.reason == Reason::NameServers && !scene.is_list(settings.name_servers()) {
-            let why = format!("broker {} uses another name server list", broker.pod);
+            let why = format!("broker {} uses an outdated name server list", broker.pod);
             return self.leaving(pod, settings, &why);
         }
         if self.reason == Reason::Leaves {
             let why = format!(
-                "broker {} leaves and is the master of its group",
+                "broker {} is being removed but is still the master of its group",
                 broker.pod
             );
             return self.leaving(pod, settings, &why);
@@ -222,9 +222,7 @@ impl Look<'_> {
         if scene.is_elected()
             && let Some(group) = without_one_master(&scene.brokers.iter())
         {
-            return Err(format!(
-                "group {group} has no master now, or more than one says so"
-            ));
+            return Err(format!("group {group} has no master, or more than one"));
         }
         let mut brokers = scene.brokers.clone();
         brokers.retain(|other| !scene.leaving.contains(&other.pod));
@@ -266,7 +264,7 @@ impl Look<'_> {
                 let closed = master.unwrap_or(broker);
                 return Ok(Verdict::Act {
                     commands: vec![reopen(scene, closed)],
-                    why: format!("broker {} takes messages again, since {why}", closed.pod),
+                    why: format!("making broker {} writable again: {why}", closed.pod),
                 });
             }
         };
@@ -276,10 +274,7 @@ impl Look<'_> {
             }
             return Ok(Verdict::Act {
                 commands: vec![reopen(scene, broker)],
-                why: format!(
-                    "broker {} takes messages again, since {lacking}",
-                    broker.pod
-                ),
+                why: format!("making broker {} writable again: {lacking}", broker.pod),
             });
         }
         let mut why = why.to_owned();
@@ -298,8 +293,7 @@ impl Look<'_> {
                 // A drain would only make the time longer in which these cannot be written.
                 let named: Vec<&str> = topics.iter().take(5).map(String::as_str).collect();
                 why = format!(
-                    "{why}; broker {} is not closed first, because {} topics can be written nowhere \
-                     else: {}",
+                    "{why}; broker {} is not drained first, because {} topics are writable nowhere else: {}",
                     master.pod,
                     topics.len(),
                     named.join(", ")
@@ -349,7 +343,7 @@ impl Look<'_> {
         match self.successor() {
             Ok(Some(_)) => None,
             Ok(None) => Some(format!(
-                "no other broker of group {} is in sync with {}, so that none can take over",
+                "switchover is not possible: no other broker of group {} is in sync with {}",
                 broker.name, broker.pod
             )),
             Err(unanswered) => Some(format!("{}: {}", unanswered.object, unanswered.why)),
@@ -368,7 +362,7 @@ impl Look<'_> {
         let (broker, view, now) = (self.broker, self.view, self.seen.now);
         let Some((leader, successor, id)) = self.successor()? else {
             return Ok(wait_again(format!(
-                "nobody can take over from {}",
+                "no replica can take over from {}",
                 broker.pod
             )));
         };
@@ -384,7 +378,7 @@ impl Look<'_> {
             return Ok(Verdict::Act {
                 commands: vec![update(broker, properties)],
                 why: format!(
-                    "broker {} takes messages, which {} would lack as a master",
+                    "stopping writes to broker {} before the switchover to {}",
                     broker.pod, successor.pod
                 ),
             });
@@ -392,7 +386,7 @@ impl Look<'_> {
         let refused_since = settings.refuses_until() - 1_000 * REFUSAL_SECONDS;
         if now < refused_since + 1_000 * STORING_SECONDS {
             return Ok(Verdict::Wait {
-                why: format!("broker {} stores what it has taken", broker.pod),
+                why: format!("broker {} is finishing in-flight writes", broker.pod),
                 progress: None,
                 memory: self.seen.memory.clone(),
             });
@@ -407,7 +401,7 @@ impl Look<'_> {
                 },
             }],
             why: format!(
-                "broker {} becomes the master of its group before {} goes",
+                "switchover: electing broker {} as master before {} stops",
                 successor.pod, broker.pod
             ),
         })
@@ -417,7 +411,7 @@ impl Look<'_> {
     fn handed_over(&self) -> Result<Verdict<Command>, Unanswered> {
         let (scene, broker) = (self.scene, self.broker);
         if scene.master_of(broker).is_none() {
-            return Ok(wait(format!("group {} elects a master", broker.name)));
+            return Ok(wait(format!("group {} is electing a master", broker.name)));
         }
         // Should it stay after all and be elected, it must not be closed.
         if is_lowered(scene, self.view.settings(&broker.address)?) {
@@ -462,7 +456,7 @@ impl Look<'_> {
         if open {
             return Ok(Some(Verdict::Act {
                 commands: vec![close(self.scene, master)],
-                why: format!("broker {} takes new messages", master.pod),
+                why: format!("making broker {} read-only", master.pod),
             }));
         }
         let stored = self.view.log_end(&master.address)?;
@@ -470,7 +464,10 @@ impl Look<'_> {
         Ok(turning.map(|(progress, mut memory)| {
             memory.insert(OUTDATED.to_owned(), 1);
             Verdict::Wait {
-                why: format!("clients turn from broker {} to others", master.pod),
+                why: format!(
+                    "producers are switching from broker {} to other groups",
+                    master.pod
+                ),
                 progress: Some(progress),
                 memory,
             }
@@ -519,7 +516,7 @@ impl Look<'_> {
             unit: "bytes".to_owned(),
         };
         Ok(Some((
-            format!("broker {} fetches what its master has", replica.pod),
+            format!("broker {} is catching up with its master", replica.pod),
             Some(progress),
             Memory::from([(key, goal)]),
         )))
@@ -533,7 +530,10 @@ impl Look<'_> {
         }
         for server in &scene.name_servers {
             if !broker.is_registered(view.cluster_info(server)?) {
-                return Ok(wait(format!("{server} lacks broker {}", broker.pod)));
+                return Ok(wait(format!(
+                    "{server} does not list broker {}",
+                    broker.pod
+                )));
             }
         }
         if scene.is_elected() {
@@ -567,7 +567,7 @@ impl Look<'_> {
     fn returned_to_others(&self) -> Result<Verdict<Command>, Unanswered> {
         let (scene, broker, view) = (self.scene, self.broker, self.view);
         let Some(master) = scene.master_of(broker) else {
-            return Ok(wait(format!("group {} elects a master", broker.name)));
+            return Ok(wait(format!("group {} is electing a master", broker.name)));
         };
         let (_, election) = view.election(&scene.controllers, &broker.name)?;
         let lacks = scene
@@ -588,7 +588,10 @@ impl Look<'_> {
         let (scene, broker) = (self.scene, self.broker);
         let (passed, started) = since(&self.seen.memory, "serving", self.seen.now);
         (passed < scene.route_refresh_seconds).then(|| Verdict::Wait {
-            why: format!("clients learn that broker {} is back", broker.pod),
+            why: format!(
+                "clients are refreshing their routes to broker {}",
+                broker.pod
+            ),
             progress: Some(Progress {
                 done: passed,
                 total: scene.route_refresh_seconds,
@@ -648,6 +651,6 @@ fn update(
 fn opening(scene: &Scene, broker: &Broker) -> Verdict<Command> {
     Verdict::Act {
         commands: vec![reopen(scene, broker)],
-        why: format!("broker {} is closed for writing", broker.pod),
+        why: format!("broker {} is read-only", broker.pod),
     }
 }

@@ -42,7 +42,7 @@ pub(super) fn assess(gone: &Gone, seen: &Observation) -> Verdict<Command> {
         Ok(Err(problem)) => Verdict::Fail(problem),
         Ok(Ok(commands)) => acting(
             commands.into_iter().flatten().collect(),
-            "groups have brokers that are gone and that controllers remember",
+            "groups have deleted brokers that are still registered with the controllers",
         ),
     }
 }
@@ -64,10 +64,10 @@ fn forgetting(
         return Ok(Err(Problem {
             object: format!("broker {}", alive.address),
             why: format!(
-                "it was gone, and controllers hear of it as broker {} again",
+                "it was deleted, but is sending heartbeats to the controllers again as broker {}",
                 alive.id
             ),
-            remedy: "find out who runs it, then run the upgrade again".to_owned(),
+            remedy: "stop the process at this address, then retry the upgrade".to_owned(),
         }));
     }
     if remembered.is_empty() {

@@ -66,10 +66,10 @@ pub(crate) fn disagreement(
     (second, otherwise): (&str, &str),
 ) -> Problem {
     Problem {
-        object: format!("key {key} of the key-value configuration {namespace}"),
-        why: format!("name server {first} says `{says}`, {second} says `{otherwise}`"),
-        remedy: "set the same value on every name server (mqadmin updateKvConfig, or \
-                 updateOrderConf for the order of a topic), then run the upgrade again"
+        object: format!("key {key} in the key-value namespace {namespace}"),
+        why: format!("name server {first} has `{says}`, but {second} has `{otherwise}`"),
+        remedy: "set the same value on every name server (mqadmin updateKvConfig, or updateOrderConf for ordered topics), \
+         then retry the upgrade"
             .to_owned(),
     }
 }
@@ -91,7 +91,10 @@ pub(super) fn assess(
     if commands.is_empty() {
         Verdict::Done
     } else {
-        let why = format!("{} entries differ among name servers", commands.len());
+        let why = format!(
+            "{} key-value entries differ between name servers",
+            commands.len()
+        );
         Verdict::Act { commands, why }
     }
 }

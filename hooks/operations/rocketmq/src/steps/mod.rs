@@ -2,13 +2,16 @@
 
 pub(crate) mod addition;
 mod broker_restart;
+mod cleanup;
 mod forgetting;
 pub mod key_values;
 mod lists;
 mod name_server_restart;
+mod placement;
 mod pod_renewal;
 pub mod registration;
 mod removal;
+pub(crate) mod reopening;
 mod settings;
 pub mod transfer;
 mod turning;
@@ -18,14 +21,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_kubernetes as kubernetes;
 use midships_client_kubernetes::growth::GrownClaim;
+use midships_client_kubernetes::pinning::Policy;
 use midships_client_rocketmq::Request;
 use midships_engine::step::{
     Direction, Limits, Memory, Moment, Problem, Progress, Seen, Step, Unanswered, Verdict,
 };
 use serde::{Deserialize, Serialize};
 
+pub use crate::losses::Safeguards;
 pub use addition::{Addition, AdditionPart};
 pub use broker_restart::Reason;
+pub use cleanup::Cleanup;
 pub use forgetting::Gone;
 pub use removal::{Removal, RemovalPart, ShortenedEntry};
 pub use settings::SetBroker;
@@ -33,7 +39,7 @@ pub use transfer::{Transfer, TransferPart};
 
 use crate::desired::{Broker, Desired};
 use crate::guard::Clearance;
-use crate::view::{View, ask_claims, list_of, settings_query};
+use crate::view::{View, ask_claims, ask_inventory, ask_pods, list_of, settings_query};
 use crate::vocabulary::{Answer, Command, Query};
 
 /// How long after a client's next look at the routes a producer may still send to where it sent
@@ -276,6 +282,35 @@ pub enum RocketmqStep {
         /// How many mebibytes its claims have at least.
         mebibytes: u64,
     },
+    /// The pods of a StatefulSet are pinned to the nodes that hold their HostPath data.
+    PodsPinned {
+        /// The release's full name.
+        cluster: String,
+        /// The StatefulSet and how it is pinned.
+        policy: Policy,
+    },
+    /// StatefulSets and PVCs that a failed revision left are cleaned up.
+    CleanedUp {
+        /// The release's full name.
+        cluster: String,
+        /// The changes.
+        cleanups: Vec<Cleanup>,
+    },
+    /// A master that was left read-only accepts writes.
+    BrokerReopened {
+        /// The master.
+        broker: Broker,
+    },
+}
+
+impl RocketmqStep {
+    /// The step that makes these changes, if there are any.
+    pub(crate) fn cleaning(desired: &Desired, cleanups: Vec<Cleanup>) -> Option<Self> {
+        (!cleanups.is_empty()).then(|| Self::CleanedUp {
+            cluster: desired.full_name.clone(),
+            cleanups,
+        })
+    }
 }
 
 /// A name server whose pod is renewed.
@@ -368,6 +403,9 @@ impl Step for RocketmqStep {
             Self::TopicTransferred { part, .. } => part.name().to_owned(),
             Self::MastersOpened { .. } => "masters_opened".to_owned(),
             Self::ClaimsGrown { .. } => "claims_grown".to_owned(),
+            Self::PodsPinned { policy, .. } => format!("pods_pinned/{}", policy.set),
+            Self::CleanedUp { .. } => "cleaned_up".to_owned(),
+            Self::BrokerReopened { broker } => format!("broker_reopened/{}", broker.pod),
             Self::RoomMade { stateful_set, .. } => format!("room_made/{stateful_set}"),
         }
     }
@@ -380,7 +418,10 @@ impl Step for RocketmqStep {
             | Self::MastersOpened { .. }
             | Self::SettingsApplied { .. }
             | Self::BrokersForgotten { .. }
+            | Self::PodsPinned { .. }
+            | Self::CleanedUp { .. }
             | Self::RoomMade { .. } => 120,
+            Self::BrokerReopened { .. } => 3 * reopening::REMOVAL_GRACE_SECONDS,
             Self::GroupsRemoved { removal, part } => part.seconds(removal),
             // A file system grows in seconds, a volume of a cloud in minutes. A name server has its
             // stop and its start, and a wait of 10 minutes for others. Thousands of topics are each
@@ -424,6 +465,9 @@ impl Step for RocketmqStep {
             | Self::NameServerRestarted { .. }
             | Self::PodRenewed { .. }
             | Self::ClaimsGrown { .. }
+            | Self::PodsPinned { .. }
+            | Self::CleanedUp { .. }
+            | Self::BrokerReopened { .. }
             | Self::RoomMade { .. } => false,
             Self::GroupsAdded { part, .. } => matches!(part, AdditionPart::GroupsMarked(_)),
             Self::TopicTransferred { part, .. } => part.undoable(),
@@ -448,8 +492,12 @@ impl Step for RocketmqStep {
             Self::BrokersTold { brokers, .. } => brokers
                 .iter()
                 .map(|told| settings_query(&told.broker))
+                .chain(pods_for_undo(
+                    direction,
+                    brokers.first().map(|told| &told.broker),
+                ))
                 .collect(),
-            Self::BrokersReleased { brokers, .. } => brokers.iter().map(settings_query).collect(),
+            Self::BrokersReleased { list, brokers, .. } => lists::released_queries(list, brokers),
             Self::BrokersRegistered { .. } if direction == Direction::Undoing => Vec::new(),
             Self::BrokersRegistered { scene } => {
                 let mut wanted = scene.identities();
@@ -463,8 +511,15 @@ impl Step for RocketmqStep {
                 queries_of_restart(scene, pod, Reason::Leaves, view)
             }
             Self::BrokersForgotten { gone } => forgetting::queries(gone),
-            Self::SettingsApplied { brokers } => settings::queries(brokers),
-            Self::NameServerRestarted { renewal } => name_server_restart::queries(renewal),
+            Self::SettingsApplied { brokers } => {
+                let mut wanted = settings::queries(brokers);
+                wanted.extend(pods_for_undo(
+                    direction,
+                    brokers.first().map(|set| &set.broker),
+                ));
+                wanted
+            }
+            Self::NameServerRestarted { renewal } => name_server_restart::queries(renewal, view),
             Self::PodRenewed { silent } => pod_renewal::queries(silent),
             Self::GroupsAdded { addition, part } => addition::queries(addition, part),
             Self::GroupsRemoved { removal, part } => {
@@ -475,7 +530,10 @@ impl Step for RocketmqStep {
             }
             Self::MastersOpened { masters } => removal::marked_queries(masters),
             Self::ClaimsGrown { cluster, .. } => vec![ask_claims(cluster)],
-            Self::RoomMade { cluster, .. } => volumes::room_queries(cluster),
+            Self::RoomMade { cluster, .. } => volumes::room_queries(cluster, view),
+            Self::PodsPinned { cluster, .. } => vec![ask_inventory(cluster)],
+            Self::CleanedUp { cluster, cleanups } => cleanup::queries(cluster, cleanups),
+            Self::BrokerReopened { broker } => reopening::queries(broker),
         })
     }
 
@@ -494,6 +552,9 @@ impl Step for RocketmqStep {
             | Self::PodRenewed { .. }
             | Self::MastersOpened { .. }
             | Self::ClaimsGrown { .. }
+            | Self::PodsPinned { .. }
+            | Self::CleanedUp { .. }
+            | Self::BrokerReopened { .. }
             | Self::RoomMade { .. }
                 if undoing =>
             {
@@ -508,6 +569,7 @@ impl Step for RocketmqStep {
             Self::BrokersTold { list, brokers } => {
                 let wanted = brokers
                     .iter()
+                    .filter(|told| !(undoing && View::new(seen).is_down(&told.broker)))
                     .map(|told| (&told.broker, if undoing { &told.previous } else { list }));
                 lists::assess_told(wanted, seen)
             }
@@ -541,6 +603,15 @@ impl Step for RocketmqStep {
                 stateful_set,
                 mebibytes,
             } => volumes::assess_room(cluster, stateful_set, *mebibytes, seen),
+            Self::PodsPinned { cluster, policy } => {
+                placement::assess(cluster, policy, View::new(seen))
+            }
+            Self::CleanedUp { cluster, cleanups } => {
+                cleanup::assess(cluster, cleanups, View::new(seen))
+            }
+            Self::BrokerReopened { broker } => {
+                reopening::assess(broker, seen).unwrap_or_else(|unanswered| wait(unanswered.why))
+            }
         }
     }
 
@@ -554,6 +625,7 @@ impl Step for RocketmqStep {
                 })
             }
             Self::GroupsRemoved { removal, .. } => removal::relief(removal, seen),
+            Self::TopicTransferred { transfer, part } => transfer::relief(transfer, *part, seen),
             _ => Vec::new(),
         }
     }
@@ -585,10 +657,17 @@ fn assess_restart(
         Some(broker) => broker_restart::assess(&scene, broker, reason, seen),
         None => Verdict::Fail(Problem {
             object: format!("pod {pod}"),
-            why: "it is not among the brokers that the plan knows".to_owned(),
-            remedy: "this is a bug of midships; report it with the journal".to_owned(),
+            why: "the plan does not contain this broker".to_owned(),
+            remedy: "this is a midships bug; report it and attach the journal".to_owned(),
         }),
     }
+}
+
+/// An undo skips brokers that are down, which it recognizes by their pods: they reread their configuration when they start.
+fn pods_for_undo(direction: Direction, broker: Option<&Broker>) -> Option<Query> {
+    broker
+        .filter(|_| direction == Direction::Undoing)
+        .map(|broker| ask_pods(broker.release()))
 }
 
 /// A command to a broker.

@@ -1,13 +1,15 @@
 //! A name server's pod is renewed, while the others list every broker.
 
+use midships_client_kubernetes::DataVolume;
+use midships_client_kubernetes::pinning::Policy;
 use midships_engine::step::{Memory, Unanswered, Verdict};
 
 use super::{
-    NameServerRenewal, Observation, evicting, is_believed, key_values, set_is_newer, since, wait,
-    wait_again,
+    NameServerRenewal, Observation, evicting, is_believed, key_values, placement, set_is_newer,
+    since, wait, wait_again,
 };
 use crate::guard;
-use crate::view::{View, ask_name_server, ask_pods, ask_stateful_sets};
+use crate::view::{View, ask_inventory, ask_name_server, ask_pods, ask_stateful_sets};
 use crate::vocabulary::{Command, Query};
 
 /// How long brokers may take until they have told a name server all their topics, in seconds: they do so at least once a minute
@@ -15,11 +17,12 @@ use crate::vocabulary::{Command, Query};
 const TOPICS_TOLD_SECONDS: u64 = 70;
 
 /// What has to be known of the name server, of the others and of what they hold.
-pub(super) fn queries(renewal: &NameServerRenewal) -> Vec<Query> {
+pub(super) fn queries(renewal: &NameServerRenewal, view: View<'_>) -> Vec<Query> {
     let mut wanted = vec![
         ask_pods(&renewal.cluster),
         ask_stateful_sets(&renewal.cluster),
     ];
+    wanted.extend(pinning(renewal, view).map(|_| ask_inventory(&renewal.cluster)));
     let servers = renewal.others.iter().chain([&renewal.address]);
     wanted.extend(servers.clone().flat_map(|server| ask_name_server(server)));
     if renewal.ephemeral {
@@ -44,18 +47,21 @@ fn renewed(
 ) -> Result<Verdict<Command>, Unanswered> {
     let view = View::new(seen);
     let cluster = &renewal.cluster;
+    if let Some(policy) = pinning(renewal, view) {
+        match placement::assess(cluster, &policy, view) {
+            Verdict::Done => {}
+            unfinished => return Ok(unfinished),
+        }
+    }
     let pods = view.pods(cluster)?;
     let Some(pod) = pods.iter().find(|pod| pod.name == renewal.pod) else {
-        return Ok(wait(format!("pod {} is being made", renewal.pod)));
+        return Ok(wait(format!("pod {} is being created", renewal.pod)));
     };
     if pod.terminating {
         return Ok(wait(view.describe_pod(cluster, &pod.name)));
     }
     if set_is_newer(pod, &renewal.stateful_set, view.stateful_sets(cluster)?)? {
-        let why = format!(
-            "the pod of name server {} is of an older template",
-            pod.name
-        );
+        let why = format!("name server {} is on an outdated revision", pod.name);
         // The others may have lost with their own pods what would go with this one.
         if renewal.ephemeral && pod.ready {
             let own = [renewal.address.clone()];
@@ -83,7 +89,7 @@ fn renewed(
     for broker in &renewal.brokers {
         if !broker.is_registered(info) {
             return Ok(wait(format!(
-                "{} lacks broker {}",
+                "{} does not list broker {}",
                 renewal.address, broker.pod
             )));
         }
@@ -94,7 +100,10 @@ fn renewed(
         // What no broker has told it by then, none has: others remember topics that were deleted without them.
         if lacking > 0 && passed < TOPICS_TOLD_SECONDS {
             return Ok(Verdict::Wait {
-                why: format!("{} lacks {lacking} topics of {other}", renewal.address),
+                why: format!(
+                    "{} is missing {lacking} topics that {other} lists",
+                    renewal.address
+                ),
                 progress: None,
                 memory: Memory::from([("listed".to_owned(), started)]),
             });
@@ -111,4 +120,15 @@ fn renewed(
         ));
     }
     Ok(Verdict::Done)
+}
+
+/// With HostPath volumes, the new pod may land on another name server's node and must then be moved.
+fn pinning(renewal: &NameServerRenewal, view: View<'_>) -> Option<Policy> {
+    let sets = view.stateful_sets(&renewal.cluster).ok()?;
+    let set = sets.iter().find(|set| set.name == renewal.stateful_set)?;
+    (set.replicas > 1 && matches!(set.data, DataVolume::HostPath { .. })).then(|| Policy {
+        set: set.name.clone(),
+        replicas: set.replicas,
+        ..Policy::default()
+    })
 }

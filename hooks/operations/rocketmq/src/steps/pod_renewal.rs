@@ -32,16 +32,14 @@ fn renewed(silent: &Silent, seen: &Observation) -> Result<Verdict<Command>, Unan
         return Ok(Verdict::Done);
     };
     if pod.terminating {
-        return Ok(wait(view.describe_pod(cluster, &pod.name)));
+        // A pod on an unreachable node never finishes terminating, and must not hold up the other pods.
+        return Ok(Verdict::Done);
     }
     let outdated = set_is_newer(pod, &silent.stateful_set, view.stateful_sets(cluster)?)?;
     let Some(clearance) = guard::clear_silent(silent, pod, seen).filter(|_| outdated) else {
         return Ok(Verdict::Done);
     };
-    let why = format!(
-        "pod {} does not serve and is of an older template",
-        pod.name
-    );
+    let why = format!("pod {} is unhealthy and on an outdated revision", pod.name);
     if !is_believed(seen) {
         return Ok(wait_again(why));
     }

@@ -40,7 +40,7 @@ pub(crate) fn missing(scene: &Scene, view: View<'_>) -> (Vec<String>, usize, usi
                     if broker.is_registered(info) {
                         done += 1;
                     } else {
-                        missing.push(format!("{server} lacks broker {}", broker.pod));
+                        missing.push(format!("{server} does not list broker {}", broker.pod));
                     }
                 }
                 let lacking = topics
@@ -49,7 +49,7 @@ pub(crate) fn missing(scene: &Scene, view: View<'_>) -> (Vec<String>, usize, usi
                     .count();
                 if lacking > 0 {
                     missing.push(format!(
-                        "{server} lacks {lacking} of {} topics",
+                        "{server} is missing {lacking} of {} topics",
                         topics.len()
                     ));
                 }

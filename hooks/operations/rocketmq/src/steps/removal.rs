@@ -14,8 +14,11 @@ use super::{
 };
 use crate::desired::Broker;
 use crate::lag::{self, Lag, Remainder};
+use crate::losses::Safeguards;
 use crate::metadata::{self, DRAINED_MARK, LEAVING_MARK};
-use crate::view::{OPEN, PERMISSION_SETTING, READ_ONLY, View, ask_log_end, settings_query};
+use crate::view::{
+    OPEN, PERMISSION_SETTING, READ_ONLY, View, ask_log_end, ask_pods, settings_query,
+};
 use crate::vocabulary::{Command, Query};
 
 /// How many remainders a wait names.
@@ -56,6 +59,9 @@ pub struct Removal {
     pub route_refresh_seconds: u64,
     /// How long consumers may take for what is left, in seconds.
     pub drain_seconds: u64,
+    /// What is verified again while the groups drain.
+    #[serde(default)]
+    pub safeguards: Safeguards,
 }
 
 /// A part of a removal: a condition that one step establishes.
@@ -114,20 +120,26 @@ pub(super) fn queries(
     view: View<'_>,
 ) -> Vec<Query> {
     let masters = removal.masters.iter();
+    let safeguards = &removal.safeguards;
     match part {
         _ if undoing && !part.lowers() => Vec::new(),
         RemovalPart::OrderConfigurationShortened => order_queries(&removal.name_servers),
         RemovalPart::MastersClosed => {
             let mut wanted = marked_queries(&removal.masters);
             wanted.extend(removal.heirs.iter().map(settings_query));
+            if undoing {
+                wanted.extend(masters.map(|master| ask_pods(master.release())));
+            }
             wanted
         }
         RemovalPart::ClientsTurned => masters
             .flat_map(|master| ask_log_end(master, view))
             .chain(marked_queries(&removal.masters))
+            .chain(safeguards.queries(&removal.masters, view))
             .collect(),
         RemovalPart::GroupsDrained => masters
-            .flat_map(|master| lag::queries(master, view))
+            .flat_map(|master| lag::queries(master, safeguards.discard_unread, view))
+            .chain(safeguards.queries(&removal.masters, view))
             .collect(),
     }
 }
@@ -190,7 +202,7 @@ fn shortened(
     }
     Ok(acting(
         commands,
-        "entries of the order configuration differ from what they shall be",
+        "order configuration entries need to be updated",
     ))
 }
 
@@ -207,7 +219,7 @@ fn with_heirs(removal: &Removal, wanted: bool, view: View<'_>) -> Verdict<Comman
     match closed(&removal.masters, wanted, view) {
         Verdict::Done => acting(
             commands,
-            "brokers could be elected in place of masters that leave",
+            "replicas of the groups being removed need their write permission updated",
         ),
         verdict => verdict,
     }
@@ -232,6 +244,8 @@ pub(super) fn closed(masters: &[Broker], wanted: bool, view: View<'_>) -> Verdic
         });
         let (is_open, is_master, groups) = match found {
             Ok(found) => found,
+            // It starts writable, and the next run removes its marks.
+            Err(_) if !wanted && view.is_down(master) => continue,
             Err(unanswered) => {
                 silent.push(format!("broker {}: {}", master.pod, unanswered.why));
                 continue;
@@ -259,9 +273,9 @@ pub(super) fn closed(masters: &[Broker], wanted: bool, view: View<'_>) -> Verdic
         return wait(silent.join("; "));
     }
     let what = if wanted {
-        "commands close the masters of groups that leave"
+        "commands make the masters being removed read-only"
     } else {
-        "commands open masters that were to leave"
+        "commands make masters writable again after a cancelled scale-in"
     };
     acting(commands, what)
 }
@@ -274,33 +288,33 @@ fn unmarking(master: &Broker, mark: &str) -> Command {
     tell(master, metadata::unmarking(mark))
 }
 
-/// The first master that takes messages although it was closed.
-fn reopened(removal: &Removal, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
+/// Why the removal must not continue: a master takes messages although it was closed, or a safeguard no longer holds.
+fn obstacle(removal: &Removal, view: View<'_>) -> Result<Option<Problem>, Unanswered> {
     for master in &removal.masters {
         let settings = view.settings(&master.address)?;
         if let Err(unanswered) = settings.check_master(master) {
             return Ok(Some(Problem {
                 object: unanswered.object,
                 why: unanswered.why,
-                remedy: "run the upgrade again: it begins with the new master".to_owned(),
+                remedy: "retry the upgrade; it will drain the new master".to_owned(),
             }));
         }
         if settings.is_open() {
             return Ok(Some(Problem {
                 object: format!("broker {}", master.pod),
-                why: "it was closed and takes messages again: it was restarted, or somebody has opened it"
+                why: "it became writable during the drain: it restarted, or its `brokerPermission` was changed"
                     .to_owned(),
-                remedy: "run the upgrade again when nothing else restarts or opens brokers".to_owned(),
+                remedy: "retry the upgrade when nothing else is restarting or reconfiguring brokers".to_owned(),
             }));
         }
     }
-    Ok(None)
+    removal.safeguards.violation(&removal.masters, view)
 }
 
 /// Waits until clients have turned to the groups that stay.
 fn turned(removal: &Removal, seen: &Observation) -> Result<Verdict<Command>, Unanswered> {
     let view = View::new(seen);
-    if let Some(problem) = reopened(removal, view)? {
+    if let Some(problem) = obstacle(removal, view)? {
         return Ok(Verdict::Fail(problem));
     }
     let mut stored = 0;
@@ -310,7 +324,7 @@ fn turned(removal: &Removal, seen: &Observation) -> Result<Verdict<Command>, Una
     let turning = turning(seen, removal.route_refresh_seconds, stored);
     Ok(
         turning.map_or(Verdict::Done, |(progress, memory)| Verdict::Wait {
-            why: "clients turn to the groups that stay".to_owned(),
+            why: "producers are switching to the remaining groups".to_owned(),
             progress: Some(progress),
             memory,
         }),
@@ -320,13 +334,13 @@ fn turned(removal: &Removal, seen: &Observation) -> Result<Verdict<Command>, Una
 /// Waits until nothing is left, with what is left in the log: for whom, how fast it becomes less and how long that takes.
 fn drained(removal: &Removal, seen: &Observation) -> Result<Verdict<Command>, Unanswered> {
     let view = View::new(seen);
-    if let Some(problem) = reopened(removal, view)? {
+    if let Some(problem) = obstacle(removal, view)? {
         return Ok(Verdict::Fail(problem));
     }
     let mut found = Vec::new();
     let mut unmarked = Vec::new();
     for master in &removal.masters {
-        found.push(lag::lag(master, view)?);
+        found.push(lag::lag(master, removal.safeguards.discard_unread, view)?);
         if !view
             .subscription_groups(&master.address)?
             .contains_key(DRAINED_MARK)
@@ -350,7 +364,7 @@ fn drained(removal: &Removal, seen: &Observation) -> Result<Verdict<Command>, Un
     let is_empty = left.is_empty() && noted.is_empty();
     let (empty, since_empty) = since(memory, if is_empty { "empty" } else { "left" }, now);
     if is_empty && empty >= EMPTY_SECONDS && !unmarked.is_empty() {
-        let why = format!("nothing is left in {} groups", found.len());
+        let why = format!("{} groups are drained", found.len());
         return Ok(Verdict::Act {
             commands: unmarked,
             why,
@@ -363,11 +377,11 @@ fn drained(removal: &Removal, seen: &Observation) -> Result<Verdict<Command>, Un
     let (passed, began) = since(memory, "began", now);
     let are_notes = left.is_empty() && found.iter().all(|lag| lag.goes_by);
     let why = if is_empty {
-        "nothing is left; looking once more".to_owned()
+        "no unread messages; confirming".to_owned()
     } else if are_notes {
         format!(
-            "{total} notes about messages that were handed out by POP have stood still for {still} of \
-             {REVIVE_STILL_SECONDS} s, after which they are known to be confirmations"
+            "{total} POP revive log entries have been unchanged for {still} of {REVIVE_STILL_SECONDS} s, after which they \
+             count as acknowledgements"
         )
     } else {
         told_of(&[left, noted].concat(), first, total, passed, &found)
@@ -412,8 +426,9 @@ fn told_of(left: &[&Remainder], first: i64, total: i64, seconds: u64, found: &[L
     };
     let rate = u64::try_from(first - total).unwrap_or_default() / seconds.max(1);
     let pace = match u64::try_from(total).unwrap_or_default().checked_div(rate) {
-        Some(to_go) => format!("{rate} a second, about {to_go} s to go"),
-        None => "none a second".to_owned(),
+        Some(to_go) => format!("{rate} per second, about {to_go} s remaining"),
+        None => "0 per second (start the consumers, or set `brokers.discardUnreadMessages: true` to skip groups that are \
+         not connected)".to_owned(),
     };
     let broadcast: Vec<&str> = found
         .iter()
@@ -424,12 +439,12 @@ fn told_of(left: &[&Remainder], first: i64, total: i64, seconds: u64, found: &[L
         String::new()
     } else {
         format!(
-            "; not waited for, since each member gets all messages: {}",
+            "; not waiting for broadcasting groups: {}",
             broadcast.join(", ")
         )
     };
     format!(
-        "{total} messages are left ({}), {pace}: nobody has got {}{more}{broadcast}",
+        "{total} unread messages ({}), {pace}: {}{more}{broadcast}",
         groups.join(", "),
         named.join("; ")
     )

@@ -58,9 +58,10 @@ pub(super) fn assess(brokers: &[SetBroker], undoing: bool, seen: &Observation) -
                     });
                 }
             }
+            Err(_) if undoing && view.is_down(broker) => {}
             Err(unanswered) => silent.push(format!("broker {}: {}", broker.pod, unanswered.why)),
         }
     }
     let total = (brokers.len(), "brokers");
-    of_many(commands, "have other settings", &silent, "", total)
+    of_many(commands, "need their settings updated", &silent, "", total)
 }

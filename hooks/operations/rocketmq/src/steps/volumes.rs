@@ -1,10 +1,12 @@
 //! Volumes grow, and StatefulSets make room for new ones that ask for as much.
 
 use midships_client_kubernetes::growth::{self, GrownClaim};
+use midships_client_kubernetes::inventory::{Change, Inventory};
 use midships_engine::step::{Unanswered, Verdict};
 
 use super::{Observation, of_many, wait};
-use crate::view::{View, ask_claims, ask_pods, ask_stateful_sets};
+use crate::health;
+use crate::view::{View, ask_claims};
 use crate::vocabulary::{Command, Query};
 
 /// Judges whether every claim has grown.
@@ -23,17 +25,21 @@ pub(super) fn assess_grown(
     };
     let commands = growth.told.into_iter().map(Command::GrowClaim).collect();
     let total = (grown.len(), "volumes");
-    let waits = "volumes grow: ";
-    of_many(commands, "have to grow", &growth.under_way, waits, total)
+    let waits = "expanding volumes: ";
+    of_many(
+        commands,
+        "need to be expanded",
+        &growth.under_way,
+        waits,
+        total,
+    )
 }
 
 /// What has to be known of a StatefulSet that makes room, of its pods and of its claims.
-pub(super) fn room_queries(cluster: &str) -> Vec<Query> {
-    vec![
-        ask_pods(cluster),
-        ask_claims(cluster),
-        ask_stateful_sets(cluster),
-    ]
+pub(super) fn room_queries(cluster: &str, view: View<'_>) -> Vec<Query> {
+    let mut wanted = health::queries(cluster, view);
+    wanted.push(ask_claims(cluster));
+    wanted
 }
 
 /// Judges whether a StatefulSet of another size is gone, its pods left running.
@@ -67,8 +73,34 @@ fn made_room(
     Ok(match growth::clear_room(set, mebibytes, pods, claims) {
         Ok(room) => Verdict::Act {
             commands: vec![Command::MakeRoom(room)],
-            why: format!("StatefulSet {stateful_set} asks for volumes of another size"),
+            why: format!("StatefulSet {stateful_set} must be recreated with the new volume size"),
         },
+        Err(why)
+            if view
+                .inventory(cluster)
+                .is_ok_and(|found| only_lacks_failing_pods(found, stateful_set, mebibytes)) =>
+        {
+            Verdict::Act {
+                commands: vec![Change::OrphanPods(set.clone()).into()],
+                why: format!("recreating StatefulSet {stateful_set} without waiting for: {why}"),
+            }
+        }
         Err(why) => wait(why),
     })
+}
+
+/// Whether every bound PVC is large enough and every pod is either ready or failing. Only the new values can fix a failing pod.
+fn only_lacks_failing_pods(inventory: &Inventory, set: &str, mebibytes: u64) -> bool {
+    let is_fine = |pod: String| {
+        let is_ready = inventory
+            .member(&pod)
+            .is_some_and(|found| found.pod.ready && !found.pod.terminating);
+        let is_grown = inventory.volume(&pod).is_none_or(|found| {
+            found.is_blank || GrownClaim::of(&pod, mebibytes).is_there(&found.claim)
+        });
+        is_grown && (is_ready || inventory.is_failing(&pod))
+    };
+    inventory
+        .workload(set)
+        .is_some_and(|workload| workload.pods().all(is_fine))
 }

@@ -31,7 +31,7 @@ fn a_group_that_differs_between_the_brokers_of_the_source_is_refused() {
     is_refused(
         differing,
         values(),
-        &["subscription group billing", "its settings at old-1 differ"],
+        &["subscription group billing", "its settings on old-1 differ"],
     );
 }
 
@@ -84,7 +84,7 @@ fn sides_must_exist_differ_and_share_their_name_servers() {
         "target: ",
         "cluster nowhere",
         "old-0 of cluster old",
-        "clients have one list",
+        "clients use only one list",
     ];
     is_refused(standing(), unknown, &expected);
     let mut lacking = values();
@@ -93,11 +93,7 @@ fn sides_must_exist_differ_and_share_their_name_servers() {
     let mut same = values();
     "old".clone_into(&mut same.target.cluster);
     same.target.groups = vec!["old-1".to_owned()];
-    is_refused(
-        standing(),
-        same,
-        &["has groups that the source has too: old-1"],
-    );
+    is_refused(standing(), same, &["shares groups with the source: old-1"]);
     let apart = standing().with_unlisted("n1:9876", "new-0");
     let expected = [
         "different name servers",
@@ -119,15 +115,19 @@ fn only_topics_that_somebody_has_made_are_moved() {
         named("unheard"),
         &[
             "topic unheard",
-            "no master of the source (cluster old) has it",
+            "does not exist on any source master (cluster old)",
         ],
     );
-    is_refused(standing(), named("SELF_TEST_TOPIC"), &["the product's own"]);
+    is_refused(
+        standing(),
+        named("SELF_TEST_TOPIC"),
+        &["system, retry or dead-letter topic"],
+    );
     let differing = standing().with_topic("old-1", TopicConfiguration::plain(TOPIC, 8));
     is_refused(
         differing,
         values(),
-        &["its settings at old-1 differ from those at old-0"],
+        &["its settings on old-1 differ from those on old-0"],
     );
     let closed = TopicConfiguration {
         permission: 4,
@@ -136,19 +136,15 @@ fn only_topics_that_somebody_has_made_are_moved() {
     let closed = standing()
         .with_topic("old-0", closed.clone())
         .with_topic("old-1", closed);
-    is_refused(
-        closed,
-        values(),
-        &["its permission is 4", "updateTopicPerm"],
-    );
+    is_refused(closed, values(), &["(permission 4)", "updateTopicPerm"]);
 }
 
 #[test]
 fn what_the_target_has_otherwise_is_refused() {
     let topic = standing().with_topic("new-0", TopicConfiguration::plain(TOPIC, 8));
     let expected = [
-        "broker new-0 of the target has it with other settings: 8 queues",
-        "at the source: 4 queues",
+        "target broker new-0 with different settings: 8 read queues",
+        "on the source: 4 read queues",
     ];
     is_refused(topic, values(), &expected);
     let group = standing().with_group("new-0", "billing", 7);
@@ -157,7 +153,7 @@ fn what_the_target_has_otherwise_is_refused() {
         values(),
         &[
             "subscription group billing",
-            "broker new-0 of the target has it with other settings",
+            "target broker new-0 with different settings",
         ],
     );
     let equal = standing()
@@ -204,7 +200,7 @@ fn policies_refuse_what_they_say() {
         delayed(),
         refusing,
         &[
-            "the delay level 3",
+            "delay level 3",
             "may belong to it",
             "messages.delayed: Wait",
         ],
@@ -231,7 +227,7 @@ fn policies_refuse_what_they_say() {
 fn a_topic_that_somebody_else_moves_is_refused_and_an_own_claim_is_gone_on_with() {
     let claimed = |text: &str| standing().with_key(CLAIMS, TOPIC, text);
     let expected = [
-        "the release shop/other moves it",
+        "release shop/other is already transferring it",
         "helm uninstall",
         "deleteKvConfig",
     ];
@@ -239,7 +235,7 @@ fn a_topic_that_somebody_else_moves_is_refused_and_an_own_claim_is_gone_on_with(
     is_refused(
         claimed("nonsense"),
         values(),
-        &["the release nonsense moves it"],
+        &["release nonsense is already transferring it"],
     );
     let first = steps(planned(standing(), values(), false));
     let RocketmqStep::TopicTransferred { transfer, .. } = &first[0] else {
@@ -272,7 +268,7 @@ fn a_group_that_is_away_is_waited_for_while_messages_are_left_to_it() {
     let away = || standing().with_absent("old-0", "archive", &[TOPIC]);
     let expected = [
         "subscription group archive",
-        "no member of it is connected",
+        "no consumer is connected",
         "deleteSubGroup",
     ];
     is_refused(away(), values(), &expected);

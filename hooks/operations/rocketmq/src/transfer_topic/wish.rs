@@ -29,6 +29,8 @@ pub struct Wish {
     pub action: Action,
     /// Whether the source keeps the topic, closed for writing.
     pub keeps_source: bool,
+    /// Whether messages that no connected consumer is reading may be deleted with the source topic.
+    pub discard_unread: bool,
     /// What is done about an ordered topic.
     pub ordered: Ordered,
     /// What is done about messages of special kinds.
@@ -137,6 +139,9 @@ struct Essence<'a> {
     ordered: Ordered,
     messages: Messages,
     consumers: Consumers,
+    // Left out by default, so that transfers begun before this field existed keep their digest.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    discard_unread: bool,
 }
 
 impl Wish {
@@ -160,6 +165,7 @@ impl Wish {
             ordered: values.ordered_topics,
             messages: values.messages,
             consumers: values.consumers,
+            discard_unread: values.discard_unread_messages,
         };
         // Values that came from JSON can be written as JSON.
         let digest = serde_json::to_vec(&essence).unwrap_or_default();
@@ -176,6 +182,7 @@ impl Wish {
             ordered: values.ordered_topics,
             messages: values.messages,
             consumers: values.consumers,
+            discard_unread: values.discard_unread_messages,
             route_refresh_seconds: u64::from(values.client_route_refresh_seconds),
             drain_seconds: u64::from(values.drain_minutes) * 60,
             digest: hexadecimal(&Sha256::digest(digest)),

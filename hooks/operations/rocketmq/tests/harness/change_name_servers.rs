@@ -117,7 +117,7 @@ fn the_only_master_is_restarted_without_a_drain() {
         .map(ToString::to_string)
         .collect::<String>();
     assert!(steps.iter().all(|step| told.contains(step)), "{told}");
-    assert!(!told.contains("clients turn from"), "{told}");
+    assert!(!told.contains("producers are switching from"), "{told}");
 }
 
 fn carry(ground: &Shared<Cluster>, operation: &ChangeNameServers) -> Outcome {

@@ -82,7 +82,7 @@ fn helm_deletes_a_group_that_has_nothing_left() {
     assert_eq!(outcome, Outcome::Done { changed: false }, "{told:#?}");
     let told = told_of_drain();
     assert!(
-        ["messages are left", "group billing", "a second", "prices"]
+        ["unread messages", "group billing", "per second", "prices"]
             .iter()
             .all(|part| told.contains(part)),
         "{told}"

@@ -80,7 +80,7 @@ fn a_master_waits_for_a_replica_that_is_far_behind() {
     let told: Vec<String> = world.reports.iter().map(ToString::to_string).collect();
     assert!(
         told.iter()
-            .any(|line| line.contains("fetches what its master has")),
+            .any(|line| line.contains("is catching up with its master")),
         "{told:#?}"
     );
     assert_eq!(locked(&ground).violation, None);
@@ -234,7 +234,7 @@ fn servers_get_a_certificate_before_brokers_speak_tls_and_give_it_up_after_them(
     }
     let elected = elected(plain);
     let before = with_encryption(elected.clone(), true);
-    refused(&before, elected, "controllers would give");
+    refused(&before, elected, "TLS cannot be disabled with controllers");
 }
 
 #[test]

@@ -50,12 +50,13 @@ impl Claim {
         Problem {
             object: format!("topic {topic}"),
             why: format!(
-                "the release {} moves it: name server {server} has the key `{topic}` in the namespace {CLAIMS}",
+                "release {} is already transferring it: name server {server} holds the lock `{topic}` in the key-value \
+                 namespace {CLAIMS}",
                 self.owner()
             ),
             remedy: format!(
-                "wait until that transfer has ended, or take it back (helm uninstall). If there is no such release any more, \
-                 look where the topic is and remove the key (mqadmin deleteKvConfig -s {CLAIMS} -k {topic})"
+                "wait for that transfer to finish, or roll it back (helm uninstall). If that release no longer exists, \
+                 check the topic's route and delete the lock (mqadmin deleteKvConfig -s {CLAIMS} -k {topic})"
             ),
         }
     }
@@ -102,11 +103,41 @@ pub(super) fn made(transfer: &Transfer, view: View<'_>) -> Judged {
             commands.push(putting(server, CLAIMS, &transfer.topic, &value));
         }
     }
-    Ok(acting(commands, "name servers do not have the claim"))
+    Ok(acting(
+        commands,
+        "name servers do not have the transfer lock",
+    ))
+}
+
+/// The commands that set or remove the key which records that the source was writable again. No topic name contains a colon.
+pub(super) fn mark_reopened(
+    transfer: &Transfer,
+    wanted: bool,
+    view: View<'_>,
+) -> Result<Vec<Command>, Unanswered> {
+    let key = format!("{}:reopened", transfer.topic);
+    let mut commands = Vec::new();
+    for server in &transfer.name_servers {
+        match (
+            wanted,
+            view.key_values(server, CLAIMS)?.get(&key) == Some(&transfer.owner),
+        ) {
+            (true, false) => commands.push(putting(server, CLAIMS, &key, &transfer.owner)),
+            (false, true) => commands.push(Command::Rocketmq {
+                address: server.clone(),
+                request: Request::DeleteKeyValue {
+                    namespace: CLAIMS.to_owned(),
+                    key: key.clone(),
+                },
+            }),
+            _ => {}
+        }
+    }
+    Ok(commands)
 }
 
 pub(super) fn released(transfer: &Transfer, view: View<'_>) -> Judged {
-    let mut commands = Vec::new();
+    let mut commands = mark_reopened(transfer, false, view)?;
     for server in &transfer.name_servers {
         let claim = held(server, &transfer.topic, view)?;
         if claim.is_some_and(|claim| claim.owner() == transfer.owner) {
@@ -119,5 +150,8 @@ pub(super) fn released(transfer: &Transfer, view: View<'_>) -> Judged {
             });
         }
     }
-    Ok(acting(commands, "name servers still have the claim"))
+    Ok(acting(
+        commands,
+        "name servers still have the transfer lock",
+    ))
 }

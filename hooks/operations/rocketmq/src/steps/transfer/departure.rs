@@ -12,7 +12,9 @@ use midships_client_rocketmq::Request;
 use midships_engine::step::{Memory, Progress, Unanswered, Verdict};
 use midships_model::rocketmq_topic_transfer::Retried;
 
-use super::{Judged, Observation, Transfer, ask_each, confirmed, deletion, retried_by_pop, routes};
+use super::{
+    Judged, Observation, Transfer, Unread, ask_each, confirmed, deletion, retried_by_pop, routes,
+};
 use crate::desired::Broker;
 use crate::lag;
 use crate::metadata::{dead_letter_topic, retry_topic};
@@ -181,19 +183,19 @@ pub(super) fn departed(
         if !making.is_empty() {
             return Ok(acting(
                 making,
-                "brokers make groups by themselves, and would make again those that leave",
+                "brokers need `autoCreateSubscriptionGroup` disabled while groups are deleted",
             ));
         }
         return Ok(confirmed(
             removed,
-            "subscription groups and topics of theirs have to leave",
+            "subscription groups and their retry topics need to be deleted",
             seen,
         ));
     }
     if !listed.is_empty() {
         return Ok(acting(
             listed,
-            "commands have the name servers forget topics of groups that leave",
+            "commands remove the routes of deleted retry topics",
         ));
     }
     if held.is_empty() {
@@ -202,10 +204,13 @@ pub(super) fn departed(
     let (passed, begun) = since(&seen.memory, "gone", seen.now);
     let needed = transfer.leave_seconds();
     if passed >= needed {
-        return Ok(acting(held, "brokers may make groups by themselves again"));
+        return Ok(acting(
+            held,
+            "brokers need `autoCreateSubscriptionGroup` enabled again",
+        ));
     }
     Ok(Verdict::Wait {
-        why: "consumers turn away from brokers that do not have the topic any more".to_owned(),
+        why: "consumers are disconnecting from brokers that no longer have the topic".to_owned(),
         progress: Some(Progress {
             done: passed,
             total: needed,
@@ -236,12 +241,19 @@ fn undelivered(
         let Some(found) = view.topic_configurations(&master.address)?.get(topic) else {
             continue;
         };
+        if transfer.unread == Unread::Discard
+            && view
+                .consumer_connections(&master.address, departure.group)?
+                .is_none()
+        {
+            continue;
+        }
         let version = view.settings(&master.address)?.version;
         let behind = lag::behind(master, found, departure.group, version, view)?;
         let count: i64 = behind.iter().map(|(_, count)| count).sum();
         if count > 0 {
             return Ok(Some(format!(
-                "{count} messages that group {} tries again lie at {}",
+                "{count} retry messages of group {} are unread on {}",
                 departure.group, master.name
             )));
         }

@@ -13,7 +13,7 @@ use midships_engine::step::{Memory, Moment, Progress, Unanswered, Verdict};
 use midships_model::rocketmq_topic_transfer::{Pending, Retried};
 
 use super::departure::is_used_elsewhere;
-use super::{Judged, Observation, Transfer, ask_each, retried_by_pop};
+use super::{Judged, Observation, Transfer, Unread, ask_each, retried_by_pop};
 use crate::desired::Broker;
 use crate::lag::{self, BROADCASTING, Lag, Remainder};
 use crate::metadata::{is_system_group, retry_topic};
@@ -156,10 +156,16 @@ pub(super) fn left(
         };
         let version = view.settings(&master.address)?.version;
         left.written += written(master, &topic.name, view)?;
+        if transfer.unread == Unread::Block {
+            left.remainders
+                .extend(lag::without_consumer(master, topic, view)?);
+        }
         let mut pops_any = false;
         for group in groups(transfer, master, view)? {
             let connections = view.consumer_connections(&master.address, group)?;
-            if is_broadcasting(connections) {
+            if is_broadcasting(connections)
+                || (connections.is_none() && transfer.unread == Unread::Discard)
+            {
                 continue;
             }
             let mut consumed = vec![topic];
@@ -279,7 +285,7 @@ impl Left {
             .collect();
         let more = counts.len().saturating_sub(NAMED);
         let more = if more > 0 {
-            format!(", and some for {more} others")
+            format!(", and more for {more} others")
         } else {
             String::new()
         };
@@ -335,7 +341,7 @@ pub(super) fn drained(transfer: &Transfer, masters: &[&Broker], seen: &Observati
     let named: Vec<&str> = waiting.iter().take(NAMED).map(String::as_str).collect();
     Ok(Verdict::Wait {
         why: format!(
-            "all groups are at the end; of the topic may still be: {}",
+            "all groups have caught up; pending messages that may belong to the topic: {}",
             named.join("; ")
         ),
         progress: None,
@@ -353,11 +359,11 @@ fn consuming_goes_on(left: &Left, memory: &Memory, now: Moment) -> Verdict<Comma
         (None, _) | (_, 0) => String::new(),
         (Some(rate), _) => {
             let time = (number(count) * seconds).div_ceil(gone);
-            format!("; {rate} a second, {time} s more at this rate")
+            format!("; {rate} per second, about {time} s remaining")
         }
     };
     Verdict::Wait {
-        why: format!("nobody has got {}{pace}", left.told()),
+        why: format!("unread: {}{pace}", left.told()),
         progress: Some(Progress {
             done: gone,
             total: number(first),

@@ -8,6 +8,7 @@
 mod claim;
 mod departure;
 mod drain;
+mod fallback;
 mod routes;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,6 +29,7 @@ use super::addition::order_queries;
 use super::key_values::putting;
 use super::{BATCH, Observation, SETTLE_SECONDS, acting, since, tell, wait};
 use crate::desired::Broker;
+use crate::lag;
 use crate::metadata::{self, retry_topic};
 use crate::view::{View, settings_query};
 use crate::vocabulary::{Command, Query};
@@ -78,6 +80,22 @@ pub struct Transfer {
     pub route_refresh_seconds: u64,
     /// How long consumers may take, in seconds.
     pub drain_seconds: u64,
+    /// What happens to messages that no consumer is reading.
+    #[serde(default)]
+    pub unread: Unread,
+}
+
+/// What happens to messages that no consumer is reading.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Unread {
+    /// They block the transfer.
+    #[default]
+    Block,
+    /// They stay readable on the source. Known consumer groups must still catch up.
+    Keep,
+    /// They are deleted. Only connected consumers must catch up.
+    Discard,
 }
 
 /// A subscription group that consumes the topic, as it was found at the source.
@@ -314,6 +332,9 @@ pub(super) fn queries(
     {
         wanted.extend(claim::queries(transfer));
     }
+    if !undoing && fallback::applies(part) {
+        wanted.extend(fallback::queries(transfer));
+    }
     match (part, undoing) {
         (TransferPart::GroupsInTarget, false) => {
             wanted.extend(ask_each(target, &Request::SubscriptionGroups));
@@ -363,6 +384,10 @@ pub(super) fn queries(
             wanted.extend(routes::queries(transfer, &transfer.topic));
         }
         (TransferPart::GroupsDeleted, false) => {
+            wanted.extend(ask_each(
+                source.iter().chain(target),
+                &Request::SubscriptionGroups,
+            ));
             let departures = departures_from_source(transfer);
             wanted.extend(departure::queries(transfer, &departures, view));
         }
@@ -388,6 +413,13 @@ pub(super) fn assess(
     undoing: bool,
     seen: &Observation,
 ) -> Verdict<Command> {
+    // First, so that the source is reopened even if a name server went down together with the target.
+    if !undoing
+        && fallback::applies(part)
+        && let Some(verdict) = fallback::target_outage(transfer, part, seen)
+    {
+        return verdict;
+    }
     let judged = masters_stay(transfer, View::new(seen)).and_then(|()| {
         if undoing {
             undone(transfer, part, seen)
@@ -396,6 +428,18 @@ pub(super) fn assess(
         }
     });
     judged.unwrap_or_else(|unanswered| wait(format!("{}: {}", unanswered.object, unanswered.why)))
+}
+
+/// Makes the source writable if its deletion is given up because the target is unavailable. Earlier steps are undone instead.
+pub(super) fn relief(transfer: &Transfer, part: TransferPart, seen: &Observation) -> Vec<Command> {
+    let view = View::new(seen);
+    if part == TransferPart::TopicDeleted
+        && fallback::unwritable(transfer, &transfer.target, view).is_some()
+    {
+        fallback::reopening(transfer, &transfer.source, view)
+    } else {
+        Vec::new()
+    }
 }
 
 type Judged = Result<Verdict<Command>, Unanswered>;
@@ -421,6 +465,13 @@ fn done(transfer: &Transfer, part: TransferPart, seen: &Observation) -> Judged {
             return Ok(claiming);
         }
     }
+    if matches!(
+        part,
+        TransferPart::SourceDrained | TransferPart::TopicDeleted
+    ) && let Some(verdict) = fallback::reclosing(transfer, seen)?
+    {
+        return Ok(verdict);
+    }
     match part {
         TransferPart::TopicClaimed => Ok(Verdict::Done),
         TransferPart::GroupsInTarget => groups_in_target(transfer, view),
@@ -430,9 +481,10 @@ fn done(transfer: &Transfer, part: TransferPart, seen: &Observation) -> Judged {
             drain::drained(transfer, &transfer.source.iter().collect::<Vec<_>>(), seen)
         }
         TransferPart::TopicDeleted => topic_deleted(transfer, seen),
-        TransferPart::GroupsDeleted => {
-            departure::departed(transfer, &departures_from_source(transfer), seen)
-        }
+        TransferPart::GroupsDeleted => match fallback::missing_group(transfer, view)? {
+            Some(why) => Ok(wait(why)),
+            None => departure::departed(transfer, &departures_from_source(transfer), seen),
+        },
         TransferPart::RetryTopicsInTarget => retry_topics_in_target(transfer, view),
         TransferPart::ClaimReleased => claim::released(transfer, view),
     }
@@ -467,7 +519,7 @@ fn groups_in_target(transfer: &Transfer, view: View<'_>) -> Judged {
     }
     Ok(acting(
         commands,
-        "subscription groups of the target differ from what they shall be",
+        "subscription groups need to be created or updated on the target",
     ))
 }
 
@@ -504,7 +556,7 @@ fn topic_in_target(transfer: &Transfer, view: View<'_>) -> Judged {
     if !commands.is_empty() {
         return Ok(acting(
             commands,
-            "topics, offsets and entries of the target differ from what they shall be",
+            "topics, offsets or order entries need to be updated for the target",
         ));
     }
     Ok(routes::awaited(transfer, &transfer.target, true, view)?.unwrap_or(Verdict::Done))
@@ -548,34 +600,13 @@ fn source_closed(transfer: &Transfer, seen: &Observation) -> Judged {
         tell(master, routes::announcement(topic, permission))
     }));
     if !commands.is_empty() {
-        // Nobody may be left without a place to send to.
-        if let Some(why) = deaf_target(transfer, view)? {
-            return Ok(wait(why));
-        }
-        return Ok(acting(commands, "places are still open for the topic"));
+        return Ok(acting(commands, "commands make the topic read-only"));
     }
     if let Some(waiting) = routes::awaited(transfer, &transfer.source, false, view)? {
         return Ok(waiting);
     }
     let masters: Vec<&Broker> = there.into_iter().map(|(master, _)| master).collect();
     Ok(still(transfer, &masters, seen)?.unwrap_or(Verdict::Done))
-}
-
-/// Why the target does not take messages of the topic, if so.
-fn deaf_target(transfer: &Transfer, view: View<'_>) -> Result<Option<String>, Unanswered> {
-    for master in &transfer.target {
-        let topic = view
-            .topic_configurations(&master.address)?
-            .get(&transfer.topic);
-        let is_open = topic.is_some_and(TopicConfiguration::is_written);
-        if !is_open || !view.settings(&master.address)?.is_open() {
-            let pod = &master.pod;
-            return Ok(Some(format!(
-                "broker {pod} of the target does not take messages of the topic"
-            )));
-        }
-    }
-    Ok(None)
 }
 
 /// Waits until the topic's queues have not grown for so long that no client can be left that sends there.
@@ -601,7 +632,7 @@ fn still(
     }
     Ok(Some(Verdict::Wait {
         why: format!(
-            "no message of the topic may arrive at {} for {needed} s, in which every client looks at the routes twice",
+            "the topic must receive no messages on {} for {needed} s (two client route refreshes)",
             names(masters)
         ),
         progress: Some(Progress {
@@ -641,7 +672,7 @@ fn source_opened(transfer: &Transfer, view: View<'_>) -> Judged {
     }
     commands.extend(entry_commands(transfer, |entry| &entry.both, view)?);
     if !commands.is_empty() {
-        return Ok(acting(commands, "places are still closed for the topic"));
+        return Ok(acting(commands, "commands make the topic writable again"));
     }
     Ok(routes::awaited(transfer, &transfer.source, true, view)?.unwrap_or(Verdict::Done))
 }
@@ -650,6 +681,21 @@ fn topic_out_of_target(transfer: &Transfer, seen: &Observation) -> Judged {
     let view = View::new(seen);
     let masters = transfer.new_masters();
     let there = having(&transfer.topic, masters.iter().copied(), view)?;
+    if !there.is_empty()
+        && let Some(why) = fallback::unwritable(transfer, &transfer.source, view)
+    {
+        return Ok(fallback::after_outage(
+            format!("source {why}"),
+            seen,
+            |why| {
+                let commands = fallback::reopening(transfer, &transfer.target, view);
+                (!commands.is_empty()).then(|| Verdict::Act {
+                    commands,
+                    why: format!("making the target writable again: {why}"),
+                })
+            },
+        ));
+    }
     let mut commands = entry_commands(transfer, |entry| &entry.previous, view)?;
     let open = there.iter().filter(|(_, topic)| topic.is_written());
     commands.extend(open.map(|(master, topic)| {
@@ -657,18 +703,24 @@ fn topic_out_of_target(transfer: &Transfer, seen: &Observation) -> Judged {
         tell(master, routes::announcement(topic, permission))
     }));
     if !commands.is_empty() {
-        return Ok(acting(commands, "places are still open for the topic"));
+        return Ok(acting(commands, "commands make the topic read-only"));
     }
     if there.is_empty() {
         let commands = routes::unlisted(transfer, &transfer.topic, &masters, view)?;
         return Ok(acting(
             commands,
-            "commands have the name servers forget the topic at the target",
+            "commands remove the target from the topic's route",
         ));
     }
     let there: Vec<&Broker> = there.into_iter().map(|(master, _)| master).collect();
     if let Some(waiting) = still(transfer, &there, seen)? {
         return Ok(waiting);
+    }
+    for master in there.iter().filter(|_| transfer.unread != Unread::Discard) {
+        if lag::without_consumer(master, &transfer.configuration, view)?.is_some() {
+            // No consumer will drain them, so the target keeps the topic read-only and the rollback can finish.
+            return Ok(Verdict::Done);
+        }
     }
     match drain::drained(transfer, &there, seen)? {
         Verdict::Done => {}
@@ -691,7 +743,7 @@ fn topic_out_of_target(transfer: &Transfer, seen: &Observation) -> Judged {
         .map(|master| deletion(master, &transfer.topic));
     Ok(confirmed(
         commands.collect(),
-        "brokers of the target still have the topic",
+        "target brokers still have the topic",
         seen,
     ))
 }
@@ -705,7 +757,7 @@ fn confirmed(commands: Vec<Command>, what: &str, seen: &Observation) -> Verdict<
     let mut memory = seen.memory.clone();
     memory.insert(EMPTY.to_owned(), 1);
     Verdict::Wait {
-        why: format!("{what}, and nothing is left there; a second look follows"),
+        why: format!("{what}; confirming that they are drained"),
         progress: None,
         memory,
     }
@@ -729,14 +781,17 @@ fn topic_deleted(transfer: &Transfer, seen: &Observation) -> Judged {
         let commands = routes::unlisted(transfer, &transfer.topic, &source, view)?;
         return Ok(acting(
             commands,
-            "commands have the name servers forget the topic at the source",
+            "commands remove the source from the topic's route",
         ));
+    }
+    if let Some(waiting) = fallback::target_incomplete(transfer, view)? {
+        return Ok(waiting);
     }
     // A client that has not looked at the routes may have sent since the last step.
     let left = drain::left(transfer, &there, view)?;
     if !left.remainders.is_empty() {
         return Ok(wait(format!(
-            "messages have come since the source was drained: {}",
+            "new messages arrived after the source was drained: {}",
             left.told()
         )));
     }
@@ -745,7 +800,7 @@ fn topic_deleted(transfer: &Transfer, seen: &Observation) -> Judged {
         .map(|master| deletion(master, &transfer.topic));
     Ok(confirmed(
         commands.collect(),
-        "brokers of the source still have the topic",
+        "source brokers still have the topic",
         seen,
     ))
 }
@@ -768,10 +823,7 @@ fn retry_topics_in_target(transfer: &Transfer, view: View<'_>) -> Judged {
             tell(master, request)
         }));
     }
-    Ok(acting(
-        commands,
-        "topics of messages that are tried again are missing in the target",
-    ))
+    Ok(acting(commands, "retry topics are missing on the target"))
 }
 
 fn departures_from_source(transfer: &Transfer) -> Vec<Departure<'_>> {

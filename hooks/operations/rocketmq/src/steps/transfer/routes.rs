@@ -61,9 +61,9 @@ pub(super) fn awaited(
             let is_open =
                 listed.is_some_and(|range| range.permission & TopicConfiguration::WRITE != 0);
             if is_open != open {
-                let state = if open { "open" } else { "closed" };
+                let state = if open { "writable" } else { "read-only" };
                 return Ok(Some(wait(format!(
-                    "name server {server} does not say yet that {} is {state} for the topic",
+                    "name server {server} does not yet list {} as {state} for the topic",
                     master.name
                 ))));
             }

@@ -1,0 +1,117 @@
+//! Which members are failing or have never served, so that the pre-upgrade phase does not wait for what only the new values can fix.
+
+use midships_client_kubernetes::DataVolume;
+use midships_client_kubernetes::growth;
+use midships_client_kubernetes::inventory::{CREATED_TOGETHER, Inventory};
+use midships_engine::step::Moment;
+
+use crate::desired::{Broker, Desired};
+use crate::view::{View, ask_inventory, ask_pods, ask_stateful_sets};
+use crate::vocabulary::Query;
+
+/// The queries behind [`Health`]. The inventory is only requested when a pod is not ready.
+pub(crate) fn queries(cluster: &str, view: View<'_>) -> Vec<Query> {
+    let mut wanted = vec![ask_stateful_sets(cluster), ask_pods(cluster)];
+    if let Ok((sets, pods)) = view.sets_and_pods(cluster) {
+        let mut names = sets.iter().flat_map(|set| {
+            (0..set.replicas).map(move |ordinal| format!("{}-{ordinal}", set.name))
+        });
+        if !names.all(|name| pods.iter().any(|pod| pod.name == name && pod.ready)) {
+            wanted.push(ask_inventory(cluster));
+        }
+    }
+    wanted
+}
+
+/// Whether Helm is returning to an earlier revision. Needs the ConfigMap of the post-upgrade Job.
+pub(crate) fn is_rollback(desired: &Desired, view: View<'_>) -> bool {
+    let applied = view.config_map(&desired.after_config_map());
+    growth::is_rollback(desired.revision, applied.ok().flatten())
+}
+
+/// The state of a release's members. Without an inventory, every question is answered with no.
+#[derive(Clone, Copy)]
+pub(crate) struct Health<'a>(Option<&'a Inventory>);
+
+impl<'a> Health<'a> {
+    pub(crate) fn of(cluster: &str, view: View<'a>) -> Self {
+        Self(view.inventory(cluster).ok())
+    }
+
+    /// Whether a pod that should exist is missing, Pending, crash-looping or has not started yet.
+    pub(crate) fn is_failing(self, pod: &str) -> bool {
+        self.0.is_some_and(|found| {
+            found.is_failing(pod)
+                && found
+                    .workloads
+                    .iter()
+                    .any(|workload| workload.pods().any(|name| name == pod))
+        })
+    }
+
+    /// Whether any pod of the release is failing.
+    pub(crate) fn any_failing(self) -> bool {
+        self.0.is_some_and(|found| {
+            found
+                .workloads
+                .iter()
+                .any(|workload| workload.pods().any(|pod| found.is_failing(&pod)))
+        })
+    }
+
+    /// Whether a name server or controller address belongs to a failing pod of this release.
+    pub(crate) fn is_failing_at(self, address: &str) -> bool {
+        address
+            .split('.')
+            .next()
+            .is_some_and(|pod| self.is_failing(pod))
+    }
+
+    /// Whether a pod is failing and has never been ready.
+    pub(crate) fn never_started(self, pod: &str) -> bool {
+        let member = self.0.and_then(|found| found.member(pod));
+        self.is_failing(pod) && member.is_none_or(|member| !member.was_ready)
+    }
+
+    /// Whether no pod of a StatefulSet has ever served.
+    pub(crate) fn never_served(self, set: &str) -> bool {
+        self.0.is_some_and(|found| found.never_served(set))
+    }
+
+    /// Whether a pod's volume outlives it and has been in use.
+    pub(crate) fn has_used_claim(self, set: &str, pod: &str) -> bool {
+        self.0.is_some_and(|found| {
+            found.workload(set).is_some_and(|workload| {
+                workload.set.data != DataVolume::EmptyDir && !found.is_unused(workload, pod)
+            })
+        })
+    }
+
+    /// Whether a master's volume was lost and recreated: it is younger than its StatefulSet, or than the volume of a broker that
+    /// cannot have been added before it.
+    pub(crate) fn lost_volume(self, master: &Broker, desired: &Desired) -> bool {
+        let Some(created) = self.volume_created(master) else {
+            return false;
+        };
+        let later = desired
+            .brokers
+            .iter()
+            .skip_while(|other| other.pod != master.pod);
+        let set = self
+            .0
+            .and_then(|found| found.workload(master.stateful_set()));
+        later
+            .filter_map(|other| self.volume_created(other))
+            .chain(set.map(|set| set.created))
+            .any(|earlier| created > earlier + CREATED_TOGETHER)
+    }
+
+    fn volume_created(self, broker: &Broker) -> Option<Moment> {
+        let found = self.0?;
+        match found.workload(broker.stateful_set())?.set.data {
+            DataVolume::Claim { .. } => Some(found.volume(&broker.pod)?.created),
+            DataVolume::EmptyDir => Some(found.member(&broker.pod)?.created),
+            DataVolume::HostPath { .. } | DataVolume::None => None,
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! `pin_pods`: pods with HostPath volumes stay on the nodes that hold their data.
+
+use midships_client_kubernetes::pinning::{self, Relocation};
+use midships_engine::step::{Unanswered, Verdict};
+
+use super::{Planned, steps_or};
+use crate::desired::{Desired, Phase};
+use crate::steps::RocketmqStep;
+use crate::survey;
+use crate::view::View;
+
+pub(super) fn plan(desired: &Desired, phase: Phase, view: View<'_>) -> Planned {
+    let inventory = view.inventory(&desired.full_name)?;
+    if inventory.workloads.is_empty() && phase == Phase::Before {
+        return Ok(survey::nothing_stands());
+    }
+    let steps = desired.host_paths.iter().cloned().filter_map(|mut policy| {
+        if phase == Phase::Before {
+            policy.relocation = Relocation::Never;
+        }
+        let is_pinned = matches!(pinning::next(&policy, inventory), Verdict::Done);
+        (!is_pinned).then(|| RocketmqStep::PodsPinned {
+            cluster: desired.full_name.clone(),
+            policy,
+        })
+    });
+    Ok(steps_or(
+        steps,
+        "the node of every HostPath volume in use is recorded",
+    ))
+}
+
+pub(super) fn plan_all(desired: &Desired, view: View<'_>) -> Planned {
+    let inventory = view.inventory(&desired.full_name)?;
+    let mut pods = desired.host_paths.iter().flat_map(pinning::Policy::pods);
+    let is_starting = |pod: &String| {
+        inventory
+            .member(pod)
+            .is_none_or(|member| !member.was_ready && pinning::absent_from(&member.pod).is_none())
+    };
+    match pods.find(is_starting) {
+        Some(pod) => Err(Unanswered {
+            object: format!("pod {pod}"),
+            why: "not ready yet".to_owned(),
+        }),
+        None => plan(desired, Phase::After, view),
+    }
+}

@@ -1,0 +1,62 @@
+//! `check_lost_volumes`: a master that came back empty must not hide the messages that its replica still has.
+//!
+//! Without controllers, RocketMQ replicates in one direction only. The master gets no topics until a person has decided, so that the
+//! replica's store can still be copied back without overwriting anything.
+
+use midships_engine::step::{Planning, Problem};
+
+use crate::desired::{Broker, Desired};
+use crate::health::Health;
+use crate::steps::RocketmqStep;
+use crate::view::{View, ask_inventory, ask_log_end};
+use crate::vocabulary::Query;
+
+fn replicas<'a>(master: &'a Broker, desired: &'a Desired) -> impl Iterator<Item = &'a Broker> {
+    desired
+        .brokers
+        .iter()
+        .filter(|other| other.name == master.name && other.pod != master.pod)
+}
+
+pub(crate) fn queries(desired: &Desired, view: View<'_>) -> Vec<Query> {
+    let health = Health::of(&desired.full_name, view);
+    let lost = desired
+        .masters()
+        .filter(|master| health.lost_volume(master, desired));
+    lost.flat_map(|master| replicas(master, desired).chain([master]))
+        .flat_map(|broker| ask_log_end(broker, view))
+        .chain([ask_inventory(&desired.full_name)])
+        .collect()
+}
+
+/// The replica that has, or may have, the only copy of a master's messages, unless the values discard them.
+pub(crate) fn only_copy<'a>(
+    master: &'a Broker,
+    desired: &'a Desired,
+    view: View<'_>,
+) -> Option<&'a Broker> {
+    let is_lost = Health::of(&desired.full_name, view).lost_volume(master, desired)
+        && view.log_end(&master.address) == Ok(0);
+    if !is_lost || desired.is_elected() || desired.drain.discard_unread {
+        return None;
+    }
+    replicas(master, desired).find(|replica| view.log_end(&replica.address) != Ok(0))
+}
+
+pub(super) fn plan(desired: &Desired, view: View<'_>) -> Planning<RocketmqStep> {
+    for master in desired.masters() {
+        if let Some(replica) = only_copy(master, desired, view) {
+            return Planning::Refused(Problem {
+                object: format!("broker {}", master.pod),
+                why: format!("it lost its volume and is empty; replica {} holds the only copy of its messages", replica.pod),
+                remedy: "copy /data/store from the replica's volume to the master's while the master is stopped, or set \
+                         `brokers.discardUnreadMessages: true` to continue without these messages and then delete the \
+                         replica's PVC and pod so that it replicates again"
+                    .to_owned(),
+            });
+        }
+    }
+    Planning::Nothing {
+        why: "no replica holds the only copy of its master's messages".to_owned(),
+    }
+}

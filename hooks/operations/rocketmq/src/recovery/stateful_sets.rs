@@ -1,0 +1,173 @@
+//! `reset_stateful_sets`: clears away what a failed install or upgrade left, so that Helm can apply corrected values.
+
+use midships_client_kubernetes::inventory::{Inventory, Workload};
+use midships_client_kubernetes::{DataVolume, StatefulSet};
+use midships_engine::step::Moment;
+use midships_model::fields::{Bytes, StorageMode};
+
+use super::{Planned, steps_or};
+use crate::desired::Desired;
+use crate::fixed::{self, DataPlace};
+use crate::steps::{Cleanup, RocketmqStep};
+use crate::view::{View, ask_config_map, ask_inventory};
+use crate::vocabulary::Query;
+
+/// How old the unused annotation of a PVC may be before it is renewed, in milliseconds.
+const FRESH: Moment = 30_000;
+
+/// The desired storage of a StatefulSet; none if the new values remove it.
+fn place<'a>(desired: &'a Desired, set: &str) -> Option<&'a DataPlace> {
+    if set == desired.name_server_set() && !desired.own_name_servers.is_empty() {
+        Some(&desired.fixed.name_server_data)
+    } else if set == desired.controller_set() && desired.is_elected() {
+        Some(&desired.fixed.controller_data)
+    } else {
+        desired
+            .has_broker_set(set)
+            .then_some(&desired.fixed.broker_data)
+    }
+}
+
+fn is_resized(set: &StatefulSet, place: &DataPlace) -> bool {
+    matches!(&set.data, DataVolume::Claim { size, .. } if Bytes(size.clone()).mebibytes() != place.mebibytes)
+}
+
+/// Whether a StatefulSet never served and is deleted to give it other storage. A bound PVC is never deleted, so it rules out
+/// another StorageClass.
+pub(crate) fn is_recreated(desired: &Desired, inventory: &Inventory, set: &StatefulSet) -> bool {
+    let (Some(place), Some(workload)) = (place(desired, &set.name), inventory.workload(&set.name))
+    else {
+        return false;
+    };
+    let is_unbound = workload
+        .pods()
+        .all(|pod| inventory.volume(&pod).is_none_or(|volume| volume.is_blank));
+    inventory.never_served(&set.name)
+        && (fixed::moved(set, place, "").is_some() || is_resized(set, place))
+        && (is_unbound || place.mode != StorageMode::StorageClass)
+}
+
+/// The StatefulSets against which create-only fields are validated. Members that never served impose nothing.
+pub(crate) fn binding(desired: &Desired, sets: &[StatefulSet], view: View<'_>) -> Vec<StatefulSet> {
+    let mut sets = sets.to_vec();
+    let Ok(inventory) = view.inventory(&desired.full_name) else {
+        return sets;
+    };
+    sets.retain(|set| {
+        let is_moved =
+            place(desired, &set.name).is_some_and(|place| fixed::moved(set, place, "").is_some());
+        !inventory.never_served(&set.name) || (is_moved && !is_recreated(desired, inventory, set))
+    });
+    if let Some(set) = sets
+        .iter_mut()
+        .find(|set| set.name == desired.controller_set())
+        && let Some(workload) = inventory.workload(&set.name)
+    {
+        let unused: Vec<bool> = workload
+            .pods()
+            .map(|pod| inventory.is_unused(workload, &pod))
+            .collect();
+        let had_quorum = 2 * unused.iter().filter(|unused| !**unused).count() > unused.len();
+        let removed = unused.get(desired.controllers.len()..);
+        // jRaft keeps its member list in its log; DLedger reads it from the configuration.
+        let drops_unused = removed.is_some_and(|removed| !removed.contains(&false))
+            && desired.fixed.consensus == "DLedger";
+        if !had_quorum || drops_unused {
+            set.replicas = i64::try_from(desired.controllers.len()).unwrap_or(set.replicas);
+        }
+    }
+    sets
+}
+
+/// Whether a StatefulSet is recreated around its running pods. Helm 3 patches from the last successful revision, so it would keep a
+/// field that only the failed revision added, such as a node selector.
+fn needs_clean_template(desired: &Desired, inventory: &Inventory, workload: &Workload) -> bool {
+    let set = &workload.set;
+    let has_failing_pod = |other: &Workload| other.pods().any(|pod| inventory.is_failing(&pod));
+    let is_pinned = matches!(set.data, DataVolume::HostPath { .. });
+    if is_pinned && workload.pods().any(|pod| inventory.member(&pod).is_none()) {
+        // The new StatefulSet would create that pod before it is pinned again.
+        false
+    } else if set.name == desired.controller_set() {
+        !is_pinned && has_failing_pod(workload)
+    } else {
+        let wanted = if set.name == desired.name_server_set() {
+            &desired.name_server_template
+        } else {
+            &desired.broker_template
+        };
+        // The failing pod may belong to any component: it stops the upgrade before the other components try their templates.
+        set.template != *wanted && inventory.workloads.iter().any(has_failing_pod)
+    }
+}
+
+pub(super) fn queries(desired: &Desired) -> Vec<Query> {
+    vec![
+        ask_inventory(&desired.full_name),
+        ask_config_map(&desired.after_config_map()),
+    ]
+}
+
+pub(super) fn plan(desired: &Desired, now: Moment, view: View<'_>) -> Planned {
+    let inventory = view.inventory(&desired.full_name)?;
+    let applied = view.config_map(&desired.after_config_map())?;
+    let applied = applied.and_then(|map| map.data.get("revision")?.parse::<u64>().ok());
+    let is_helm_upgrade = applied.is_some() && desired.revision > applied;
+    let mut cleanups = Vec::new();
+    for workload in &inventory.workloads {
+        let (set, uid) = (&workload.set, workload.set.uid.clone());
+        let place = place(desired, &set.name);
+        // The Role only names the objects of components that the new values have.
+        if place.is_none()
+            && (desired.brokers.is_empty()
+                || desired.is_elected_set(&set.name) != Some(desired.is_elected()))
+        {
+            continue;
+        }
+        let is_deleted = is_recreated(desired, inventory, set)
+            || (place.is_none() && inventory.never_served(&set.name));
+        for pod in workload.pods() {
+            let Some(volume) = inventory.volume(&pod) else {
+                continue;
+            };
+            let uid = volume.claim.uid.clone();
+            if volume.is_blank {
+                cleanups.extend(is_deleted.then_some(Cleanup::DeleteBlankClaim { uid }));
+            } else if !inventory.is_unused(workload, &pod) {
+                cleanups.extend(
+                    volume
+                        .unused_at
+                        .map(|_| Cleanup::RecordUnused { uid, at: None }),
+                );
+            } else if volume.unused_at.is_none_or(|at| now > at + FRESH) {
+                // This upgrade may replace the pod, which is the only evidence so far.
+                cleanups.push(Cleanup::RecordUnused { uid, at: Some(now) });
+            }
+        }
+        if is_deleted {
+            cleanups.push(Cleanup::DeleteUnused { uid });
+        } else if is_helm_upgrade
+            // `grow_volumes` recreates a resized one.
+            && place.is_some_and(|place| !is_resized(set, place))
+            && needs_clean_template(desired, inventory, workload)
+        {
+            cleanups.push(Cleanup::OrphanPods { uid });
+        }
+    }
+    let added = desired.brokers.iter().filter(|broker| {
+        inventory.workload(broker.stateful_set()).is_none()
+            && inventory.member(&broker.pod).is_none()
+    });
+    for volume in added.filter_map(|broker| inventory.volume(&broker.pod)) {
+        if volume.unused_at.is_some_and(|at| now > at + FRESH) {
+            cleanups.push(Cleanup::RecordUnused {
+                uid: volume.claim.uid.clone(),
+                at: Some(now),
+            });
+        }
+    }
+    Ok(steps_or(
+        RocketmqStep::cleaning(desired, cleanups),
+        "no StatefulSet or PVC needs to be reset",
+    ))
+}

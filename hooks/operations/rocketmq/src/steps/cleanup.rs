@@ -1,0 +1,132 @@
+//! Deletes and annotates StatefulSets and PVCs. The reason for each deletion is verified again immediately before it.
+
+use midships_client_kubernetes::inventory::{Change, Inventory};
+use midships_engine::step::{Moment, Problem, Verdict};
+use serde::{Deserialize, Serialize};
+
+use super::{acting, wait};
+use crate::desired::Broker;
+use crate::view::{View, ask_inventory, settings_query};
+use crate::vocabulary::{Command, Query};
+
+/// One change to a StatefulSet or a PVC. Objects are identified by UID, so a recreated one is never affected.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Cleanup {
+    /// Records when a PVC was found unused.
+    RecordUnused {
+        /// The PVC.
+        uid: String,
+        /// The time; none removes the record.
+        at: Option<Moment>,
+    },
+    /// Deletes a StatefulSet that never served.
+    DeleteUnused {
+        /// The StatefulSet.
+        uid: String,
+    },
+    /// Deletes the StatefulSet of a removed broker.
+    DeleteLeftover {
+        /// The StatefulSet.
+        uid: String,
+        /// Its broker.
+        broker: Broker,
+    },
+    /// Deletes a StatefulSet and leaves its pods running.
+    OrphanPods {
+        /// The StatefulSet.
+        uid: String,
+    },
+    /// Deletes a PVC that was never bound.
+    DeleteBlankClaim {
+        /// The PVC.
+        uid: String,
+    },
+}
+
+pub(super) fn queries(cluster: &str, cleanups: &[Cleanup]) -> Vec<Query> {
+    let leftovers = cleanups.iter().filter_map(|cleanup| match cleanup {
+        Cleanup::DeleteLeftover { broker, .. } => Some(settings_query(broker)),
+        _ => None,
+    });
+    leftovers.chain([ask_inventory(cluster)]).collect()
+}
+
+/// The change that a cleanup still needs. A PVC that was bound in the meantime is kept.
+fn change(
+    cleanup: &Cleanup,
+    inventory: &Inventory,
+    view: View<'_>,
+) -> Result<Option<Change>, Problem> {
+    let set = |uid: &str| {
+        inventory
+            .workloads
+            .iter()
+            .map(|found| &found.set)
+            .find(|set| set.uid == uid)
+            .cloned()
+    };
+    let volume = |uid: &str| {
+        inventory
+            .volumes
+            .iter()
+            .find(|found| found.claim.uid == uid)
+    };
+    let (found, is_safe) = match cleanup {
+        Cleanup::RecordUnused { uid, at } => {
+            return Ok(volume(uid)
+                .filter(|found| found.unused_at != *at)
+                .map(|found| Change::SetUnused(found.claim.clone(), *at)));
+        }
+        Cleanup::DeleteBlankClaim { uid } => {
+            return Ok(volume(uid)
+                .filter(|found| found.is_blank)
+                .map(|found| Change::DeleteClaim(found.claim.clone())));
+        }
+        Cleanup::OrphanPods { uid } => return Ok(set(uid).map(Change::OrphanPods)),
+        Cleanup::DeleteUnused { uid } => (
+            set(uid),
+            set(uid).is_some_and(|set| inventory.never_served(&set.name)),
+        ),
+        Cleanup::DeleteLeftover { uid, broker } => (
+            set(uid),
+            !view
+                .settings(&broker.address)
+                .is_ok_and(|found| found.id() == Some(0) && found.is_open()),
+        ),
+    };
+    match found {
+        Some(set) if !is_safe => Err(Problem {
+            object: format!("StatefulSet {}", set.name),
+            why: "it started serving just before it would have been deleted".to_owned(),
+            remedy:
+                "run `helm upgrade` with values that keep it, then remove it in a second upgrade"
+                    .to_owned(),
+        }),
+        found => Ok(found.map(Change::DeleteSet)),
+    }
+}
+
+pub(super) fn assess(cluster: &str, cleanups: &[Cleanup], view: View<'_>) -> Verdict<Command> {
+    let inventory = match view.inventory(cluster) {
+        Ok(inventory) => inventory,
+        Err(unanswered) => return wait(unanswered.why),
+    };
+    let changes: Result<Vec<_>, _> = cleanups
+        .iter()
+        .map(|cleanup| change(cleanup, inventory, view))
+        .collect();
+    let mut changes: Vec<Change> = match changes {
+        Ok(changes) => changes.into_iter().flatten().collect(),
+        Err(problem) => return Verdict::Fail(problem),
+    };
+    // PVCs come last: a StatefulSet recreates the PVC of a Pending pod.
+    let deletes_claim = |change: &Change| matches!(change, Change::DeleteClaim(_));
+    if !changes.iter().all(deletes_claim) {
+        changes.retain(|change| !deletes_claim(change));
+    }
+    acting(
+        changes.into_iter().map(Command::from).collect(),
+        "StatefulSets or PVCs left by a failed revision need cleanup",
+    )
+}

@@ -1,0 +1,194 @@
+//! Keeps the source as a fallback until it is deleted: while the target cannot take the topic's traffic, the source is writable.
+
+use midships_client_rocketmq::{Request, TopicConfiguration};
+use midships_engine::step::{Memory, Problem, Unanswered, Verdict};
+
+use super::{
+    Observation, Transfer, TransferPart, ask_each, claim, entry_commands, entry_queries, having,
+    routes, source_closed,
+};
+use crate::desired::Broker;
+use crate::steps::{acting, since, tell, wait};
+use crate::view::View;
+use crate::vocabulary::{Command, Query};
+
+/// How long the target must be unavailable before that counts as an outage, in seconds.
+const OUTAGE_SECONDS: u64 = 5;
+
+/// Whether a part runs while the source is read-only.
+pub(super) fn applies(part: TransferPart) -> bool {
+    matches!(
+        part,
+        TransferPart::SourceClosed | TransferPart::SourceDrained | TransferPart::TopicDeleted
+    )
+}
+
+pub(super) fn queries(transfer: &Transfer) -> Vec<Query> {
+    ask_each(
+        transfer.source.iter().chain(&transfer.target),
+        &Request::TopicConfigurations,
+    )
+    .chain(ask_each(&transfer.target, &Request::SubscriptionGroups))
+    .chain(routes::route_queries(transfer, &transfer.topic))
+    .chain(claim::queries(transfer))
+    .chain(entry_queries(transfer))
+    .collect()
+}
+
+/// Why one of these masters does not accept writes to the topic, if so.
+pub(super) fn unwritable(
+    transfer: &Transfer,
+    masters: &[Broker],
+    view: View<'_>,
+) -> Option<String> {
+    let accepts = |master: &Broker| -> Result<bool, Unanswered> {
+        let settings = view.settings(&master.address)?;
+        settings.check_master(master)?;
+        let topic = view
+            .topic_configurations(&master.address)?
+            .get(&transfer.topic);
+        Ok(settings.is_open() && topic.is_some_and(TopicConfiguration::is_written))
+    };
+    masters.iter().find_map(|master| match accepts(master) {
+        Ok(true) => None,
+        Ok(false) => Some(format!(
+            "broker {} does not accept writes to the topic",
+            master.name
+        )),
+        Err(unanswered) => Some(format!(
+            "broker {} is unavailable: {}",
+            master.name, unanswered.why
+        )),
+    })
+}
+
+/// Why the target cannot serve the subscription groups that the source still has, if so.
+pub(super) fn missing_group(
+    transfer: &Transfer,
+    view: View<'_>,
+) -> Result<Option<String>, Unanswered> {
+    for source in &transfer.source {
+        let needed = view.subscription_groups(&source.address)?;
+        for target in &transfer.target {
+            let present = view.subscription_groups(&target.address)?;
+            let mut names = transfer.groups.iter().map(super::MovedGroup::name);
+            if let Some(group) =
+                names.find(|name| needed.contains_key(*name) && !present.contains_key(*name))
+            {
+                return Ok(Some(format!(
+                    "target broker {} no longer has subscription group {group}; create it with `mqadmin updateSubGroup`",
+                    target.name
+                )));
+            }
+        }
+    }
+    Ok(None)
+}
+
+/// The commands that make the topic writable on those of these masters that respond and still have it.
+pub(super) fn reopening(transfer: &Transfer, masters: &[Broker], view: View<'_>) -> Vec<Command> {
+    let present = masters
+        .iter()
+        .flat_map(|master| having(&transfer.topic, [master], view).unwrap_or_default());
+    let mut commands: Vec<Command> = present
+        .filter(|(_, topic)| !topic.is_written())
+        .map(|(master, topic)| {
+            tell(
+                master,
+                routes::announcement(topic, transfer.configuration.permission),
+            )
+        })
+        .collect();
+    if !commands.is_empty() {
+        commands.extend(entry_commands(transfer, |entry| &entry.both, view).unwrap_or_default());
+    }
+    commands
+}
+
+/// Waits until an outage has lasted long enough to be believed, then returns the reaction.
+pub(super) fn after_outage(
+    why: String,
+    seen: &Observation,
+    react: impl FnOnce(String) -> Option<Verdict<Command>>,
+) -> Verdict<Command> {
+    let (passed, started) = since(&seen.memory, "outage", seen.now);
+    let reaction = (passed >= OUTAGE_SECONDS)
+        .then(|| react(why.clone()))
+        .flatten();
+    reaction.unwrap_or(Verdict::Wait {
+        why,
+        progress: None,
+        memory: Memory::from([("outage".to_owned(), started)]),
+    })
+}
+
+/// The verdict while the target is unavailable and the source may still have the topic.
+pub(super) fn target_outage(
+    transfer: &Transfer,
+    part: TransferPart,
+    seen: &Observation,
+) -> Option<Verdict<Command>> {
+    let view = View::new(seen);
+    let why = format!("target {}", unwritable(transfer, &transfer.target, view)?);
+    if having(&transfer.topic, &transfer.source, view).is_ok_and(|there| there.is_empty()) {
+        return None;
+    }
+    Some(after_outage(why, seen, |why| {
+        let commands = reopening(transfer, &transfer.source, view);
+        if commands.is_empty() {
+            None
+        } else if part.undoable() {
+            Some(Verdict::Act {
+                commands,
+                why: format!("making the source writable again: {why}"),
+            })
+        } else {
+            // Any command of this step would pass the point of no return. A failure rolls the transfer back instead.
+            Some(Verdict::Fail(Problem {
+                object: format!("topic {}", transfer.topic),
+                why,
+                remedy: "restore the target, then run the transfer again; the source keeps the topic until then".to_owned(),
+            }))
+        }
+    }))
+}
+
+/// Repeats `source_closed` in a later step if the source has been writable since. A key on the name servers remembers that
+/// producers still need time to switch, because a step's memory does not survive a command or a crash.
+pub(super) fn reclosing(
+    transfer: &Transfer,
+    seen: &Observation,
+) -> Result<Option<Verdict<Command>>, Unanswered> {
+    let view = View::new(seen);
+    let is_open = having(&transfer.topic, &transfer.source, view)?
+        .iter()
+        .any(|(_, topic)| topic.is_written());
+    let marks = claim::mark_reopened(transfer, is_open, view)?;
+    if !is_open && marks.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some(match source_closed(transfer, seen)? {
+        Verdict::Done => acting(
+            marks,
+            "name servers still record that the source was writable again",
+        ),
+        Verdict::Act { commands, why } if is_open => after_outage(why, seen, |why| {
+            Some(Verdict::Act {
+                commands: [marks, commands].concat(),
+                why,
+            })
+        }),
+        other => other,
+    }))
+}
+
+/// A wait if clients could not find or consume the topic on the target.
+pub(super) fn target_incomplete(
+    transfer: &Transfer,
+    view: View<'_>,
+) -> Result<Option<Verdict<Command>>, Unanswered> {
+    match missing_group(transfer, view)? {
+        Some(why) => Ok(Some(wait(why))),
+        None => routes::awaited(transfer, &transfer.target, true, view),
+    }
+}
