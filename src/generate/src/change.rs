@@ -177,8 +177,7 @@ brokers: {groups: 2, allowRestart: true, image: {tag: 5.5.0}, storage: {size: 40
 
     #[test]
     fn values_that_make_no_sense_are_refused_with_their_side() {
-        let refused =
-            "New: brokers.groups: found 0; allowed: 1 to 32; the nearest is 1; the default is 2";
+        let refused = "New: brokers.groups: found 0; allowed: 1 to 32; the nearest allowed value is 1; the default is 2";
         assert_eq!(told("", "brokers: {groups: 0}"), refused);
         let refused = told("brokers: [", "");
         assert!(

@@ -46,7 +46,7 @@ pub enum Error {
         source: serde_json::Error,
     },
     /// The templates of a chart cannot be held against the model.
-    #[snafu(display("failed to hold the chart `{chart}` against the model: {source}"))]
+    #[snafu(display("failed to lint chart `{chart}`: {source}"))]
     Lint {
         /// The chart.
         chart: String,
@@ -55,7 +55,7 @@ pub enum Error {
     },
     /// The templates of a chart and the model do not name the same fields.
     #[snafu(display(
-        "the chart `{chart}` and the model do not name the same fields:\n  {}",
+        "the templates of chart `{chart}` do not match its model:\n  {}",
         wrong.join("\n  ")
     ))]
     Disagreement {

@@ -12,7 +12,7 @@ use crate::registry::{self, Entry};
 #[derive(Debug, Snafu)]
 pub enum LintError {
     /// There is no chart of that name.
-    #[snafu(display("no chart is named `{name}`; there are: {}", registry::names()))]
+    #[snafu(display("unknown chart `{name}`; available charts: {}", registry::names()))]
     NoChart {
         /// The name of the chart.
         name: String,
@@ -85,9 +85,9 @@ pub(crate) fn between(
         let by_template = read.iter().any(|value| is_within(field, value));
         if by_template == entry.read_by_the_hook.contains(&field.as_str()) {
             wrong.push(if by_template {
-                format!("{field} is listed as read by the hook alone, but a template reads it")
+                format!("{field} is read by a template; remove it from read_by_the_hook")
             } else {
-                format!("{field} is in the model, but nothing reads it")
+                format!("{field} is unused; read it in a template or add it to read_by_the_hook")
             });
         }
     }
@@ -134,7 +134,7 @@ mod tests {
             files,
         };
         let wrong = lint(&chart).unwrap();
-        let first = "brokers.clientRouteRefreshSeconds is in the model, but nothing reads it";
+        let first = "brokers.clientRouteRefreshSeconds is unused; read it in a template or add it to read_by_the_hook";
         assert!(wrong.iter().any(|line| line == first), "{wrong:#?}");
         assert!(
             wrong

@@ -1,40 +1,30 @@
 //! The file `README.md` of a chart: how it is installed, and the table of its fields.
 
+use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use crate::{schema, yaml};
+use midships_model::change::words;
 use midships_model::description::Description;
 use serde_json::Value;
 
 /// Writes the page: what the chart is about, and its fields.
 pub(crate) fn write(about: &str, description: &Description) -> String {
     let fields = description.fields();
-    let is_there = |mutability: &str| {
-        let mut fields = fields.iter();
-        fields.any(|field| field.schema["x-mutability"] == mutability)
-    };
-    let rollout = if is_there("rollout") {
-        ", `rollout` too and\nreplaces the pods"
-    } else {
-        ""
-    };
-    let change = if is_there("restart") {
-        format!(
-            "`online` takes effect with the upgrade{rollout}, `restart` too and\n\
-             restarts pods one at a time, `create-only` cannot be changed, `increase-only` can grow, and a name with underscores is\n\
-             the operation that carries it out. Of two with a slash between them the first is for more, the second for less."
-        )
-    } else {
-        format!(
-            "`online` takes effect with the upgrade{rollout}, and `create-only` cannot be changed."
-        )
-    };
     let mut text = format!(
         "{about}\
-         ## Fields\n\n\
-         The column *change* says what a change of the field takes: {change}\n\n\
-         | field | default | allowed | change | meaning |\n| --- | --- | --- | --- | --- |\n"
+         ## Values\n\n\
+         *On change* is the effect of changing a field in an upgrade. `midships change` reports the downtime and data loss of a\n\
+         specific change.\n\n\
+         | On change | Effect |\n| --- | --- |\n"
     );
+    let kinds = fields
+        .iter()
+        .filter_map(|field| field.schema["x-mutability"].as_str());
+    for kind in kinds.collect::<BTreeSet<_>>() {
+        let _ = writeln!(text, "| {kind} | {} |", words(kind).0);
+    }
+    text += "\n| Field | Default | Allowed | On change | Description |\n| --- | --- | --- | --- | --- |\n";
     for field in fields {
         let unit = field.schema["x-unit"]
             .as_str()

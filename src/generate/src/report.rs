@@ -93,74 +93,74 @@ fn groups<'a>(finding: &'a Finding, text: &'a str, file: &'a str) -> Vec<Group<'
 #[serde(rename_all = "camelCase")]
 #[schemars(title = "Report of midships check")]
 pub struct Report<'a> {
-    /// The version of this format. Readers of a version can read reports that have more fields.
+    /// Format version. New fields can be added without changing it.
     pub version: u32,
-    /// The file that was checked, as it was named; `-` is standard input.
+    /// Path of the checked file; `-` is standard input.
     pub file: &'a str,
     /// The chart that the values are for.
     pub chart: &'a str,
-    /// What was found, by its place in the file; nothing where the values are good.
+    /// Errors, sorted by position in the file. Empty if the values are valid.
     pub findings: Vec<Reported<'a>>,
-    /// What is taken, but is not likely to be what is meant.
+    /// Warnings about values that are probably unintended.
     pub warnings: Vec<Reported<'a>>,
 }
 
-/// A value that is refused, or not likely to be meant.
+/// An error or warning.
 #[derive(Debug, JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Reported<'a> {
-    /// The rule that refuses it.
+    /// The rule ID.
     pub rule: &'a str,
     /// The field's path in the values, such as `brokers.groups`; empty for the file as a whole.
     pub path: &'a str,
-    /// Where it stands; the members are null where it does not stand in the file.
+    /// Position; the members are null if the field is not in the file.
     #[serde(flatten)]
     pub range: Range,
-    /// What was found.
+    /// The offending value.
     pub found: &'a str,
-    /// What is allowed.
+    /// The allowed values.
     pub allowed: &'a str,
-    /// What to do; empty where there is nothing to add.
+    /// How to fix it. Can be empty.
     pub hint: &'a str,
-    /// A text that is likely to be meant; null where none is.
+    /// A suggested replacement, or null.
     pub suggestion: Option<Replacement<'a>>,
-    /// Other fields that have to do with it.
+    /// Related fields.
     pub related: Vec<Other<'a>>,
 }
 
-/// Lines and columns from 1, columns in characters. The end is the first place behind what is meant.
+/// A source range. Lines and columns start at 1, columns count characters, and the end is exclusive.
 #[derive(Debug, JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Range {
-    /// The line in which it begins.
+    /// Start line.
     pub line: Option<usize>,
-    /// The column in which it begins.
+    /// Start column.
     pub column: Option<usize>,
-    /// The line in which it ends.
+    /// End line.
     pub end_line: Option<usize>,
-    /// The column behind it.
+    /// End column, exclusive.
     pub end_column: Option<usize>,
 }
 
-/// A text for a place of the file.
+/// A replacement for a source range.
 #[derive(Debug, JsonSchema, Serialize)]
 pub struct Replacement<'a> {
     /// What is replaced.
     #[serde(flatten)]
     pub range: Range,
-    /// The text that takes its place.
+    /// The replacement text.
     pub text: &'a str,
 }
 
-/// Another field that has to do with a finding.
+/// A field related to a finding.
 #[derive(Debug, JsonSchema, Serialize)]
 pub struct Other<'a> {
     /// Its path in the values.
     pub path: &'a str,
-    /// Where it stands; the members are null where it does not stand in the file.
+    /// Position; the members are null if the field is not in the file.
     #[serde(flatten)]
     pub range: Range,
-    /// What it has to do with the finding.
+    /// How it relates to the finding.
     pub label: &'a str,
 }
 

@@ -173,26 +173,26 @@ pub(crate) fn allowed(schema: &Value) -> String {
 /// A pattern of the model in words; the pattern itself where it has none.
 pub(crate) fn in_words(pattern: &str) -> &str {
     match pattern {
-        "^([1-9][0-9]{0,5}m?)?$" => "cores such as 2, thousandths such as 500m, or empty",
-        "^[1-9][0-9]{0,5}(Mi|Gi|Ti)$" => "a whole number with Mi, Gi or Ti, such as 512Mi",
-        "^[%a-zA-Z0-9_-]+$" => "letters, digits, dashes, underscores and per cent signs",
+        "^([1-9][0-9]{0,5}m?)?$" => "cores such as 2, millicores such as 500m, or empty",
+        "^[1-9][0-9]{0,5}(Mi|Gi|Ti)$" => "an integer with Mi, Gi or Ti, such as 512Mi",
+        "^[%a-zA-Z0-9_-]+$" => "letters, digits, dashes, underscores and percent signs",
         "^[A-Za-z][A-Za-z0-9_.]*$" => {
             "letters, digits, underscores and dots, beginning with a letter"
         }
         KEY_PATTERN => {
-            "a name of at most 63 letters, digits, dashes, underscores and dots, after a domain and a slash if wanted"
+            "a name of at most 63 letters, digits, dashes, underscores and dots, with an optional DNS prefix and slash"
         }
         "^[a-z][A-Za-z0-9]*$" => "letters and digits, beginning with a lower-case letter",
         "^[a-z][a-z0-9-]*$" | "^[a-z]([a-z0-9-]*[a-z0-9])?$" => {
             "lower-case letters, digits and dashes, beginning with a letter"
         }
-        "^[A-Za-z0-9_-][A-Za-z0-9._-]*\\.(svg|png)$" => "the name of a file in SVG or PNG",
+        "^[A-Za-z0-9_-][A-Za-z0-9._-]*\\.(svg|png)$" => "an SVG or PNG file name",
         pattern if pattern.starts_with("^(0|[1-9][0-9]*)") => "a version such as 1.0.0",
         "^[A-Za-z0-9_-]*$" => "letters, digits, dashes and underscores",
         rocketmq_topic_transfer::CLUSTER_PATTERN | redis_sentinel::MASTER_NAME_PATTERN => {
             "letters, digits, dashes, underscores and dots"
         }
-        "^[^\\r\\n]*$" => "text on one line",
+        "^[^\\r\\n]*$" => "a single-line string",
         "^([A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?)?$" => {
             "at most 63 letters, digits, dashes, underscores and dots"
         }
@@ -206,39 +206,33 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         redis::server::REPOSITORY_OR_EMPTY_PATTERN => {
             "a repository such as registry.example:5000/library/redis, or empty"
         }
-        redis::server::TAG_OR_EMPTY_PATTERN => {
-            "a tag, or a tag and @sha256: with 64 digits, or empty"
-        }
+        redis::server::TAG_OR_EMPTY_PATTERN => "a tag with an optional @sha256: digest, or empty",
         redis::authentication::SECRET_KEY_PATTERN => {
             "letters, digits, dashes, underscores and dots"
         }
-        redis::tuning::EVENTS_PATTERN => {
-            "some of the letters K, E, g, $, l, s, h, z, x, e, t and A"
-        }
+        redis::tuning::EVENTS_PATTERN => "any of the flags K, E, g, $, l, s, h, z, x, e, t and A",
         "^[a-z0-9]+([._:/-]+[a-z0-9]+)*$" => {
             "a repository such as registry.example:5000/apache/rocketmq"
         }
         "^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}(@sha256:[0-9a-f]{64})?$" => {
-            "a tag, or a tag and @sha256: with 64 digits"
+            "a tag with an optional @sha256: digest"
         }
         SCHEDULE_PATTERN => {
             "a cron schedule such as \"*/5 * * * *\" (minute 0-59, hour 0-23, day 1-31, month 1-12, weekday 0-6) or a macro such as @hourly"
         }
         IMAGE_REGISTRY_PATTERN => "a registry such as registry.example:5000/mirror, or empty",
-        KEY_OR_EMPTY_PATTERN => "a name, after a domain and a slash if wanted, or empty",
-        HOST_OR_EMPTY_PATTERN => "a host name or an address, or empty",
-        nfs_storage::SERVER_PATTERN => "a host name or an address, without scheme, port and path",
-        midships_console::PREFIX_PATTERN => {
-            "nothing, or parts such as `/console`, each after a slash"
-        }
-        midships_console::HEADER_PATTERN => "the name of a header: letters, digits and -",
-        nfs_storage::EXPORT_PATTERN => "an absolute path, of which no part begins with a dot",
+        KEY_OR_EMPTY_PATTERN => "a name with an optional DNS prefix and slash, or empty",
+        HOST_OR_EMPTY_PATTERN => "a host name or IP address, or empty",
+        nfs_storage::SERVER_PATTERN => "a host name or IP address without scheme, port or path",
+        midships_console::PREFIX_PATTERN => "a URL path such as `/console`, or empty",
+        midships_console::HEADER_PATTERN => "an HTTP header name of letters, digits and dashes",
+        nfs_storage::EXPORT_PATTERN => "an absolute path with no segment that starts with a dot",
         nfs_storage::MOUNT_OPTION_PATTERN => "an option such as hard or nfsvers=4.1",
         nfs_storage::PATH_PATTERN => {
-            "${.PVC.namespace}, one of / _ and ., and ${.PVC.name}, after fixed directories if wanted; or empty"
+            "${.PVC.namespace}, one of / _ and ., and ${.PVC.name}, optionally after fixed directories; or empty"
         }
         pattern if pattern.starts_with("^[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?:(") => {
-            "an address host:port with a port from 1 to 65535"
+            "host:port with a port from 1 to 65535"
         }
         other => other,
     }

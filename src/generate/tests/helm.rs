@@ -851,7 +851,7 @@ const NOTES: [(&str, &str, &str, &str); 16] = [
     (
         "rocketmq",
         "brokers: {enabled: false}",
-        "those that use them afterwards",
+        "before the releases that use its name servers",
         "--timeout 10m",
     ),
     (
@@ -863,7 +863,7 @@ const NOTES: [(&str, &str, &str, &str); 16] = [
     (
         "rocketmq",
         "nameServers: {source: Release, release: {name: base}}",
-        "those of the release base",
+        "the name servers of release base",
         "--set nameServers.release.count=3",
     ),
     (
@@ -875,19 +875,19 @@ const NOTES: [(&str, &str, &str, &str); 16] = [
     (
         "nfs-storage",
         "nfs: {server: nfs.example, path: /exports}",
-        "The storage class orders-nfs-storage makes directories in /exports of nfs.example.",
+        "StorageClass orders-nfs-storage provisions volumes in nfs.example:/exports.",
         "--set brokers.storage.className=orders-nfs-storage",
     ),
     (
         "nfs-storage",
         "nfs: {server: nfs.example, path: /exports}\nstorageClass: {reclaimPolicy: Delete, onDelete: Delete}",
-        "AND ITS DATA ARE DELETED",
-        "but no volume and no data",
+        "permanently deletes its data",
+        "Existing volumes keep their data",
     ),
     (
         "rocketmq-topic-transfer",
         "{topic: orders, source: {release: old}, target: {release: new}}",
-        "The topic orders has moved",
+        "Topic orders was transferred",
         "helm uninstall orders",
     ),
     (
@@ -900,43 +900,43 @@ const NOTES: [(&str, &str, &str, &str); 16] = [
         "redis",
         "{authentication: {source: None}, tls: {secretName: a, enforced: true}}",
         "orders-redis.shop:6380 with TLS",
-        "There is no password",
+        "authentication is disabled",
     ),
     (
         "redis",
         "{persistence: {mode: None, storage: {mode: EmptyDir}}, outside: {type: NodePort}}",
-        "Nothing is kept",
+        "Every restart loses all data",
         "orders-redis-outside",
     ),
     (
         "redis",
         "haproxy: {enabled: true, service: {type: LoadBalancer}}",
-        "Through HAProxy:\n",
+        "HAProxy endpoint:\n",
         "orders-redis-haproxy.shop:6379",
     ),
     (
         "redis-cluster",
         "outside: {loadBalancers: true}",
-        "whose DNS must lead the name of each server",
-        "orders-redis-cluster-shard-0-0-outside.shop.svc.cluster.local is that of the first one",
+        "your DNS must resolve each server's host name",
+        "orders-redis-cluster-shard-0-0-outside.shop.svc.cluster.local is the first host name",
     ),
     (
         "redis-cluster",
         "outside: {nodePorts: true}",
-        "which are sent on to addresses of nodes",
+        "Redirects use node IPs",
         "midships/cluster=orders-redis-cluster | grep -e NAME -e -outside",
     ),
     (
         "redis-cluster",
         "",
-        "a cluster of 3 shards, each of a master and 1 replica\n",
+        "a cluster of 3 shards, each with a master and 1 replica\n",
         "orders-redis-cluster.shop:6379",
     ),
     (
         "redis-cluster",
         "{shards: {replicasPerShard: 0}, persistence: {mode: None}}",
-        "No data are kept",
-        "Without replicas",
+        "persistence is disabled",
+        "shards have no replicas",
     ),
 ];
 

@@ -24,7 +24,7 @@ pub enum ConditionError {
         term: String,
     },
     /// The field that a term looks at does not exist or has too many values.
-    #[snafu(display("`{path}` is not a field with a few possible values"))]
+    #[snafu(display("`{path}` is not a boolean, enum or small integer field"))]
     Field {
         /// The path of the field.
         path: String,
@@ -265,11 +265,11 @@ mod tests {
             ("source == Mine", "`source` cannot be `Mine`"),
             (
                 "mode == Disk",
-                "`mode` is not a field with a few possible values",
+                "`mode` is not a boolean, enum or small integer field",
             ),
             (
                 ".size == 1Gi",
-                "`store.size` is not a field with a few possible values",
+                "`store.size` is not a boolean, enum or small integer field",
             ),
         ] {
             assert_eq!(read(text).unwrap_err().to_string(), message);

@@ -117,7 +117,7 @@ impl Description {
         defaults: Value,
     ) -> Result<Self, DescriptionError> {
         schema["$schema"] = json!(DIALECT);
-        schema["title"] = json!(format!("Values of the chart {chart}"));
+        schema["title"] = json!(format!("Values of the {chart} chart"));
         if let Some(properties) = schema.get_mut("properties").and_then(Value::as_object_mut) {
             properties.retain(|name, _| !OF_PARENTS.contains(&name.as_str()));
         }
@@ -234,14 +234,13 @@ pub fn is_empty(value: &Value) -> bool {
 }
 
 fn add_those_of_parents(properties: &mut Map<String, Value>) {
-    let description =
-        "Values that a parent chart shares with all its charts. Not read by this one.";
+    let description = "Global values of a parent chart. Accepted but not used by this chart.";
     properties.insert(
         "global".to_owned(),
         json!({ "type": "object", "title": "Global", "description": description, "x-hidden": true }),
     );
     let description =
-        "Whether a parent chart has this one, as its condition. Not read by this one.";
+        "Dependency condition for a parent chart. Accepted but not used by this chart.";
     properties.insert(
         "enabled".to_owned(),
         json!({ "type": "boolean", "title": "Enabled", "description": description, "x-hidden": true }),
@@ -436,7 +435,7 @@ mod tests {
         let refused = Description::from_schema("trial", schema, json!({ "a": "" })).unwrap_err();
         assert_eq!(
             refused.to_string(),
-            "a: `b` is not a field with a few possible values"
+            "a: `b` is not a boolean, enum or small integer field"
         );
     }
 }

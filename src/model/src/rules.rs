@@ -212,17 +212,17 @@ impl Finding {
     #[must_use]
     pub fn missing(field: &Field<'_>) -> Self {
         let hint = match field.visible.terms.last() {
-            Some(term) => format!("fill in the field, or change {}", term.path),
-            None => "fill in the field".to_owned(),
+            Some(term) => format!("set the field, or change {}", term.path),
+            None => "set the field".to_owned(),
         };
         Self {
             path: field.path.to_owned(),
             rule: REQUIRED.to_owned(),
-            found: "nothing".to_owned(),
+            found: "no value".to_owned(),
             allowed: if field.visible.is_always() {
                 "a value".to_owned()
             } else {
-                format!("a value, while {}", field.visible)
+                format!("a value when {}", field.visible)
             },
             hint,
             related: field
@@ -273,7 +273,7 @@ pub fn because(path: String) -> Related {
     Related {
         path,
         place: None,
-        label: "because of this".to_owned(),
+        label: "related setting".to_owned(),
     }
 }
 

@@ -10,7 +10,7 @@ use super::{Entry, Facts, reference, requested, sources, version};
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "midships console",
-    about: "Shows releases of midships charts and their operations over HTTP, with the rights of whoever asks.",
+    about: "Web console and HTTP API for midships releases and their operations, using each caller's RBAC permissions.",
     keywords: &["console", "rocketmq", "redis", "operations", "api"],
     icon: include_str!("../templates/midships-console/icon.svg"),
     sources: sources!(
@@ -38,9 +38,9 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     Ok(Facts {
         product: "midships",
         app_version: version(&console.image).to_owned(),
-        what_notes_say: "how the console is reached, and how to ask it something",
+        what_notes_say: "console URL and an example API request",
         what_test_does: None,
-        who_asks: "What all pods ask for",
+        who_asks: "Resource requests of all pods",
         requested_cpu,
         requested_memory,
         credentials: Value::Null,

@@ -10,7 +10,7 @@ use super::{Entry, Facts, reference, requested, sources, version};
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "NFS storage",
-    about: "A storage class over a directory of an NFS server, whose data outlive claims and releases.",
+    about: "A StorageClass that provisions volumes on an existing NFS export and retains their data by default.",
     keywords: &["nfs", "storage", "storage class", "provisioner", "volumes"],
     icon: include_str!("../templates/nfs-storage/icon.svg"),
     sources: sources!(
@@ -42,9 +42,9 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     Ok(Facts {
         product: "nfs-subdir-external-provisioner",
         app_version: version(&provisioner.image).to_owned(),
-        what_notes_say: "how to use the storage class, and how to look at the data",
+        what_notes_say: "how to use the storage class and locate the data",
         what_test_does: None,
-        who_asks: "What the provisioner asks for",
+        who_asks: "Resource requests of the provisioner",
         requested_cpu,
         requested_memory,
         credentials: Value::Null,

@@ -18,7 +18,7 @@ const USER: u32 = 999;
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "Redis",
-    about: "One server of Redis or Valkey, whose data are carried over and repaired at its starts.",
+    about: "Standalone Redis or Valkey server with RDB or AOF persistence, TLS and metrics.",
     keywords: &[
         "redis",
         "valkey",
@@ -70,7 +70,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         servers: 1,
         registry: &values.image_registry,
         others: &[(values.haproxy.count(), &values.haproxy.resources)],
-        who_asks: "What the server and one hook Job ask for",
+        who_asks: "Resource requests of the server and one hook Job",
     };
     Ok(family.facts(json!({
         "isCluster": false,
@@ -121,7 +121,7 @@ impl Family<'_> {
         Facts {
             product: "Redis",
             app_version: version(&image).to_owned(),
-            what_notes_say: "addresses for clients, and how to get at the password",
+            what_notes_say: "client endpoints and how to get the password",
             what_test_does: None,
             who_asks: self.who_asks,
             requested_cpu,

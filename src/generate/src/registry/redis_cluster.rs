@@ -12,7 +12,7 @@ use super::{Entry, Facts, sources};
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "Redis Cluster",
-    about: "A cluster of Redis or Valkey, whose shards grow and shrink under load and find each other again by themselves.",
+    about: "Sharded Redis Cluster or Valkey cluster with online resharding and rolling upgrades, without an operator.",
     keywords: &[
         "redis",
         "valkey",
@@ -68,7 +68,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         servers: values.shards.servers(),
         registry: &values.image_registry,
         others: &[],
-        who_asks: "What the servers and one hook Job ask for",
+        who_asks: "Resource requests of the servers and one hook Job",
     };
     Ok(family.facts(json!({
         "isCluster": true,

@@ -15,7 +15,7 @@ const REPLICA_PRIORITY: u32 = 100;
 pub(super) const ENTRY: Entry = Entry {
     model: Model::of::<Values>(),
     title: "Redis Sentinel",
-    about: "A master of Redis or Valkey with replicas, and Sentinels that put another one in its place when it is gone.",
+    about: "Replicated Redis or Valkey with Sentinel failover and optional HAProxy, without an operator.",
     keywords: &[
         "redis",
         "valkey",
@@ -82,7 +82,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
             (values.sentinels.count, &values.sentinels.resources),
             (values.haproxy.count(), &values.haproxy.resources),
         ],
-        who_asks: "What the servers, the Sentinels and one hook Job ask for",
+        who_asks: "Resource requests of the servers, the Sentinels and one hook Job",
     };
     Ok(family.facts(json!({
         "isCluster": false,

@@ -28,7 +28,7 @@ pub use refusals::CHECKS;
 #[derive(Debug, Snafu)]
 pub enum ValidateError {
     /// There is no chart of that name.
-    #[snafu(display("no chart is named `{name}`; there are: {}", registry::names()))]
+    #[snafu(display("unknown chart `{name}`; available charts: {}", registry::names()))]
     NoChart {
         /// The name that was asked for.
         name: String,
@@ -225,12 +225,13 @@ pub(crate) fn idle(target: &Target<'_>, text: &str) -> Vec<Finding> {
         let unmet = terms.filter(|term| {
             at(&values, &term.path).is_none_or(|value| !term.values.contains(value))
         });
+        let switches: Vec<&str> = unmet.clone().map(|term| term.path.as_str()).collect();
         let finding = Finding {
             path: field.path.to_owned(),
             rule: NO_EFFECT.to_owned(),
             found: "a value that has no effect".to_owned(),
-            allowed: format!("a value while {}", field.visible),
-            hint: "remove it, or change what it depends on".to_owned(),
+            allowed: format!("a value when {}", field.visible),
+            hint: format!("remove the field, or change {}", switches.join(" and ")),
             related: unmet
                 .map(|term| rules::because(term.path.clone()))
                 .collect(),
@@ -272,14 +273,14 @@ pub(crate) fn forbidden(target: &Target<'_>, old: &str, new: &str) -> Vec<Findin
         let mut finding = Finding {
             path: change.path.clone(),
             rule: FORBIDDEN_CHANGE.to_owned(),
-            found: format!("{new}, where the release has {old}"),
+            found: format!("{new}, but the release has {old}"),
             allowed: if can_grow {
                 format!("at least {old}")
             } else {
                 old
             },
             hint: format!(
-                "{} Keep it, or install a release of its own with the new value.",
+                "{} Keep the current value, or install a new release.",
                 change.text
             ),
             ..Finding::default()
@@ -369,12 +370,12 @@ pub fn decode(bytes: &[u8]) -> Result<&str, Box<Finding>> {
         Box::new(Finding {
             rule: "yaml-encoding".to_owned(),
             found: if is_wide {
-                "text in UTF-16".to_owned()
+                "UTF-16 text".to_owned()
             } else {
                 let byte = bytes.get(error.valid_up_to()).copied().unwrap_or_default();
                 format!("the byte 0x{byte:02x}, which is not UTF-8")
             },
-            allowed: "text in UTF-8".to_owned(),
+            allowed: "UTF-8 text".to_owned(),
             hint: "save the file as UTF-8".to_owned(),
             place: Some(Lines::new(&text).character(error.valid_up_to())),
             ..Finding::default()
@@ -405,7 +406,7 @@ fn placed(mut finding: Finding, root: &Node, defaults: &Value) -> Finding {
     };
     let absent = |path: &str| {
         let default = defaults.pointer(&format!("/{}", path.replace('.', "/")))?;
-        Some(format!("is not in the file: its default is {default}"))
+        Some(format!("is not set and defaults to {default}"))
     };
     let mut related = finding.related.clone();
     for other in &mut related {
@@ -639,14 +640,14 @@ brokers:
 replica: 1
 ";
         insta::assert_snapshot!(found(text).join("\n"), @r#"
-        nameServers.count: found -1; allowed: 1 to 9; the nearest is 1; the default is 2
+        nameServers.count: found -1; allowed: 1 to 9; the nearest allowed value is 1; the default is 2
         nameServers.storage.mode: found "Cloud"; allowed: EmptyDir, HostPath, StorageClass; the default is "StorageClass"
         nameServers.adresses: found an unknown field; allowed: source, count, release, addresses, keyValueNamespaces, image, resources, heapMegabytes, storage, pod; did you mean `addresses`?
-        brokers.groups: found 0; allowed: 1 to 32; the nearest is 1; the default is 2
-        brokers.heapMegabytes: found a heap of 9000 MB and 512 MB of direct memory with a limit of 2Gi; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit less 160 MB; raise brokers.resources.limits.memory, or lower brokers.heapMegabytes or brokers.directMemoryMegabytes
-        brokers.image.tag: found 5.4 without quotes, which is the number 5.4 to Helm; allowed: a tag, or a tag and @sha256: with 64 digits; write it in quotes: "5.4"
+        brokers.groups: found 0; allowed: 1 to 32; the nearest allowed value is 1; the default is 2
+        brokers.heapMegabytes: found a heap of 9000 MB and 512 MB of direct memory with a limit of 2Gi; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 160 MB; raise brokers.resources.limits.memory, or lower brokers.heapMegabytes or brokers.directMemoryMegabytes
+        brokers.image.tag: found 5.4 without quotes, which Helm reads as the number 5.4; allowed: a tag with an optional @sha256: digest; write it in quotes: "5.4"
         brokers.configuration.namesrvAddr: found namesrvAddr; allowed: keys that the chart does not set itself; remove the key; what it sets has a field of its own or follows from the release
-        brokers.configuration.brokerName: found {}, a mapping; allowed: text on one line
+        brokers.configuration.brokerName: found {}, a mapping; allowed: a single-line string
         replica: found an unknown field; allowed: imageRegistry, imagePullSecrets, clusterDomain, commonLabels, commonAnnotations, networkPolicy, nameServers, brokers, controllers, proxy, console, outside, accessControl, tls, metrics, hook; remove the field
         "#);
     }
@@ -672,10 +673,10 @@ brokers:
 commonLabels: {a/b/c: d}
 ";
         insta::assert_snapshot!(found(text).join("\n"), @r#"
-        nameServers.addresses[0]: found "names"; allowed: an address host:port with a port from 1 to 65535
-        brokers.resources.limits.cpu: found 0.5, a fraction of a core; allowed: cores such as 2, thousandths such as 500m, or empty; did you mean 500m?
+        nameServers.addresses[0]: found "names"; allowed: host:port with a port from 1 to 65535
+        brokers.resources.limits.cpu: found 0.5, a fraction of a core; allowed: cores such as 2, millicores such as 500m, or empty; did you mean 500m?
         brokers.configuration.file-reserved-time: found the key `file-reserved-time`; allowed: keys of the form: letters, digits, underscores and dots, beginning with a letter; rename the key
-        commonLabels.a/b/c: found the key `a/b/c`; allowed: keys of the form: a name of at most 63 letters, digits, dashes, underscores and dots, after a domain and a slash if wanted; rename the key
+        commonLabels.a/b/c: found the key `a/b/c`; allowed: keys of the form: a name of at most 63 letters, digits, dashes, underscores and dots, with an optional DNS prefix and slash; rename the key
         "#);
     }
 
@@ -723,17 +724,17 @@ provisioner: {replicas: 0, runAsUser: 0}
             lines.join("\n")
         };
         insta::assert_snapshot!(found(text), @r#"
-        nfs.server: found "nfs://nfs.example:2049"; allowed: a host name or an address, without scheme, port and path; the default is ""
-        nfs.path: found "exports/../etc"; allowed: an absolute path, of which no part begins with a dot; the default is ""
+        nfs.server: found "nfs://nfs.example:2049"; allowed: a host name or IP address without scheme, port or path; the default is ""
+        nfs.path: found "exports/../etc"; allowed: an absolute path with no segment that starts with a dot; the default is ""
         nfs.mountOptions[1]: found "nfsvers = 4"; allowed: an option such as hard or nfsvers=4.1
-        storageClass.pathPattern: found "${.PVC.namespace}/../${.PVC.name}"; allowed: ${.PVC.namespace}, one of / _ and ., and ${.PVC.name}, after fixed directories if wanted; or empty; the default is ""
+        storageClass.pathPattern: found "${.PVC.namespace}/../${.PVC.name}"; allowed: ${.PVC.namespace}, one of / _ and ., and ${.PVC.name}, optionally after fixed directories; or empty; the default is ""
         storageClass.reclaimPolicy: found "Recycle"; allowed: Retain, Delete; the default is "Retain"
-        provisioner.replicas: found 0; allowed: 1 to 3; the nearest is 1; the default is 1
-        provisioner.runAsUser: found 0; allowed: 1 to 2147483647; the nearest is 1; the default is 65534
+        provisioner.replicas: found 0; allowed: 1 to 3; the nearest allowed value is 1; the default is 1
+        provisioner.runAsUser: found 0; allowed: 1 to 2147483647; the nearest allowed value is 1; the default is 65534
         "#);
         insta::assert_snapshot!(found(""), @r"
-        nfs.path: found nothing; allowed: a value; fill in the field
-        nfs.server: found nothing; allowed: a value; fill in the field
+        nfs.path: found no value; allowed: a value; set the field
+        nfs.server: found no value; allowed: a value; set the field
         ");
         let base = "nfs: {server: '2001:db8::1', path: /}\nstorageClass: {pathPattern: ";
         for good in [
@@ -775,7 +776,7 @@ provisioner: {replicas: 0, runAsUser: 0}
     #[test]
     fn null_removes_a_field_as_in_helm() {
         assert_eq!(found("commonLabels: {team: null}\n").len(), 1);
-        insta::assert_snapshot!(found("brokers: {groups: null}\n").join("\n"), @"brokers.groups: found nothing; allowed: 1 to 32; leave the field out to keep its default; null removes it");
+        insta::assert_snapshot!(found("brokers: {groups: null}\n").join("\n"), @"brokers.groups: found no value; allowed: 1 to 32; omit the field to keep its default; null removes the default");
     }
 
     #[test]

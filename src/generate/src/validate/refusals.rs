@@ -14,63 +14,57 @@ use crate::yaml::{self, Found, Node, Scalar};
 /// The rules about fields and about YAML by name, beside those of a chart's rule table: what each refuses.
 pub const CHECKS: &[(&str, &str)] = &[
     ("unknown-field", "a field that the chart does not have"),
-    (
-        "dotted-key",
-        "fields in one key with dots, as `--set` takes them",
-    ),
-    (
-        "missing-field",
-        "an entry of a list without a field that it needs",
-    ),
-    (
-        "required",
-        "an empty field that is needed with these values",
-    ),
-    ("wrong-type", "a value of another type"),
-    ("wrong-choice", "a word that is none of the choices"),
+    ("dotted-key", "a dotted path used as a key, as with `--set`"),
+    ("missing-field", "a list entry without a required field"),
+    ("required", "an empty required field"),
+    ("wrong-type", "a value of the wrong type"),
+    ("wrong-choice", "a value that is not one of the choices"),
     (
         "wrong-form",
-        "text of another form, such as a name with a space",
+        "a string in the wrong format, such as a name with a space",
     ),
-    ("wrong-key", "a key of another form"),
+    ("wrong-key", "a key in the wrong format"),
     (
         "wrong-length",
-        "text or a list that is too long or too short",
+        "a string or list that is too long or too short",
     ),
-    ("out-of-range", "a number outside of its bounds"),
-    ("repeated-entry", "an entry that stands in a list twice"),
+    ("out-of-range", "a number out of range"),
+    ("repeated-entry", "a duplicate list entry"),
     (
         "no-effect",
-        "a value of a field that does not matter with the others; a warning",
+        "a value that other settings make ineffective (warning)",
     ),
     (
         "forbidden-change",
-        "a change that a release cannot make, with `--before`",
+        "a change that an upgrade would refuse (with `--before`)",
     ),
-    ("missing-unit", "an amount of memory or disk without a unit"),
     (
-        "wrong-unit",
-        "an amount with a unit that the chart does not take",
+        "missing-unit",
+        "a memory or storage quantity without a unit",
     ),
+    ("wrong-unit", "a quantity with an unsupported unit"),
     (
         "yaml-boolean",
-        "an unquoted word such as `on`, which Helm reads as true or false, where text is wanted",
+        "an unquoted word such as `on`, which Helm reads as a boolean, in a string field",
     ),
     (
         "yaml-number",
-        "an unquoted number where text is wanted, or one that other readers of YAML read otherwise",
+        "an unquoted number in a string field, or a number that YAML parsers read differently",
     ),
-    ("yaml-sexagesimal", "`12:30` where a number is wanted"),
+    (
+        "yaml-sexagesimal",
+        "a value such as `12:30` in a number field",
+    ),
     (
         "yaml-null",
         "a field without a value, which removes its default",
     ),
-    ("yaml-duplicate-key", "a key that stands twice in a mapping"),
+    ("yaml-duplicate-key", "a duplicate key in a mapping"),
     ("yaml-key", "a key that is not a name"),
     ("yaml-documents", "a second document in the file"),
     ("yaml-document", "a file that is not a mapping"),
     ("yaml-tab", "tabs as indentation"),
-    ("yaml-syntax", "text that is not YAML"),
+    ("yaml-syntax", "invalid YAML"),
     ("yaml-encoding", "text that is not UTF-8"),
 ];
 
@@ -104,9 +98,9 @@ impl Refusals<'_> {
             ValidationErrorKind::Type { kind } => self.wrong_type(steps, here, instance, kind),
             ValidationErrorKind::UniqueItems => Finding {
                 rule: "repeated-entry".to_owned(),
-                found: "an entry twice".to_owned(),
+                found: "a duplicate entry".to_owned(),
                 allowed: "each entry once".to_owned(),
-                hint: "remove what stands there twice".to_owned(),
+                hint: "remove the duplicate".to_owned(),
                 ..Finding::default()
             },
             ValidationErrorKind::MaxLength { limit } => {
@@ -179,9 +173,10 @@ impl Refusals<'_> {
                     findings.push(Finding {
                         path: dotted(steps),
                         rule: "yaml-number".to_owned(),
-                        found: format!("{}, which is {} to Helm", scalar.text, scalar.value),
-                        allowed: "numbers that all readers of YAML read alike".to_owned(),
-                        hint: "write what is meant in decimal digits".to_owned(),
+                        found: format!("{}, which Helm reads as {}", scalar.text, scalar.value),
+                        allowed: "plain decimal numbers".to_owned(),
+                        hint: "write the number in decimal, without leading zeros or underscores"
+                            .to_owned(),
                         place: Some(node.place),
                         suggestion: is_unmistakable(scalar).then(|| Suggestion {
                             place: node.place,
@@ -211,7 +206,7 @@ impl Refusals<'_> {
                 if scalar.text == value {
                     value
                 } else {
-                    format!("{}, which is {value} to Helm", scalar.text)
+                    format!("{}, which Helm reads as {value}", scalar.text)
                 }
             }
             _ => shown(instance),
@@ -246,17 +241,17 @@ impl Refusals<'_> {
         if let Some(entry) = entry.filter(|entry| entry.written != entry.key) {
             return Finding {
                 rule: "yaml-boolean".to_owned(),
-                found: format!("the key {}, which is `{name}` to Helm", entry.written),
-                hint: "put the key in quotes if it is meant, or remove the field".to_owned(),
+                found: format!("the key {}, which Helm reads as `{name}`", entry.written),
+                hint: "quote the key, or remove the field".to_owned(),
                 ..finding
             };
         }
         if let Some((last, above)) = self.dotted_field(steps, name) {
             return Finding {
                 rule: "dotted-key".to_owned(),
-                found: "fields in one key with dots".to_owned(),
-                allowed: "a line for each group and, below it, its fields".to_owned(),
-                hint: format!("write `{last}` below `{above}`: only `--set` takes dots"),
+                found: "a dotted key".to_owned(),
+                allowed: "nested keys".to_owned(),
+                hint: format!("nest `{last}` under `{above}`; only `--set` accepts dotted paths"),
                 suggestion: entry.and_then(|entry| self.nested(entry)),
                 ..finding
             };
@@ -275,7 +270,7 @@ impl Refusals<'_> {
             _ if !elsewhere.is_empty() => {
                 let groups: Vec<String> =
                     elsewhere.iter().map(|group| format!("`{group}`")).collect();
-                format!("`{name}` is a field of {}", groups.join(" and of "))
+                format!("`{name}` belongs under {}", groups.join(" or "))
             }
             _ => "remove the field".to_owned(),
         };
@@ -359,7 +354,7 @@ impl Refusals<'_> {
             return Finding {
                 path,
                 rule: "missing-field".to_owned(),
-                found: "nothing".to_owned(),
+                found: "no value".to_owned(),
                 allowed,
                 hint: format!("add `{name}` here"),
                 place,
@@ -401,7 +396,7 @@ impl Refusals<'_> {
                 let number = &scalar.text;
                 rule = "missing-unit";
                 finding.found = format!("{number} without a unit");
-                finding.hint = format!("add the unit that is meant: {number}Mi or {number}Gi");
+                finding.hint = format!("add a unit: {number}Mi or {number}Gi");
             }
             Value::Number(_) if pattern.ends_with(CPU_PATTERN) => {
                 rule = "wrong-unit";
@@ -419,7 +414,7 @@ impl Refusals<'_> {
                     "yaml-number"
                 };
                 finding.found = format!(
-                    "{} without quotes, which is {} to Helm",
+                    "{} without quotes, which Helm reads as {}",
                     scalar.text,
                     named(instance)
                 );
@@ -433,7 +428,7 @@ impl Refusals<'_> {
                 let number = sexagesimal(&scalar.text).unwrap_or_default();
                 rule = "yaml-sexagesimal";
                 finding.found = format!(
-                    "{}, which is text to Helm and {number} to other readers of YAML",
+                    "{}, which Helm reads as a string and other YAML parsers as {number}",
                     scalar.text
                 );
                 if jsonschema::is_valid(here, &Value::from(number)) {
@@ -506,7 +501,7 @@ impl Refusals<'_> {
             hint: match &meant {
                 Some(meant) => format!("did you mean {meant}?"),
                 None if rule == "missing-unit" => {
-                    format!("add the unit that is meant: {text}Mi or {text}Gi")
+                    format!("add a unit: {text}Mi or {text}Gi")
                 }
                 None => default_of(here),
             },
@@ -528,9 +523,9 @@ fn nothing(path: String, allowed: String, place: Option<Place>) -> Finding {
     Finding {
         path,
         rule: "yaml-null".to_owned(),
-        found: "nothing".to_owned(),
+        found: "no value".to_owned(),
         allowed,
-        hint: "leave the field out to keep its default; null removes it".to_owned(),
+        hint: "omit the field to keep its default; null removes the default".to_owned(),
         place,
         ..Finding::default()
     }
@@ -618,8 +613,8 @@ fn nearest_bound(schema: &Value, kind: &ValidationErrorKind) -> String {
         return default_of(schema);
     };
     match default_of(schema) {
-        default if default.is_empty() => format!("the nearest is {bound}"),
-        default => format!("the nearest is {bound}; {default}"),
+        default if default.is_empty() => format!("the nearest allowed value is {bound}"),
+        default => format!("the nearest allowed value is {bound}; {default}"),
     }
 }
 
@@ -645,10 +640,10 @@ fn type_in_words(name: &str) -> String {
     let words = match name {
         "array" => "a list",
         "boolean" => "true or false",
-        "integer" => "a whole number",
+        "integer" => "an integer",
         "number" => "a number",
         "object" => "a mapping",
-        "string" => "text",
+        "string" => "a string",
         other => other,
     };
     words.to_owned()
@@ -659,7 +654,7 @@ fn described(schema: &Value) -> String {
         words if !words.is_empty() => words,
         _ => match &schema["type"] {
             Value::String(kind) => type_in_words(kind),
-            _ => "what the chart's values.yaml says".to_owned(),
+            _ => "see the chart's values.yaml".to_owned(),
         },
     }
 }
@@ -684,10 +679,10 @@ fn named(value: &Value) -> String {
 /// The kind of a value, in words.
 pub(super) fn kind_of(value: &Value) -> &'static str {
     match value {
-        Value::Null => "nothing",
+        Value::Null => "null",
         Value::Bool(_) => "a boolean",
         Value::Number(_) => "a number",
-        Value::String(_) => "text",
+        Value::String(_) => "a string",
         Value::Array(_) => "a list",
         Value::Object(_) => "a mapping",
     }

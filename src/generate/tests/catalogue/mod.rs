@@ -219,7 +219,7 @@ const FIELDS: &[Mistake] = &[
         "dotted-key",
         "A path as `--set` takes it",
         b"brokers.groups: 3\n",
-        ("dotted-key", "brokers.groups", 1, "a line for each group"),
+        ("dotted-key", "brokers.groups", 1, "nested keys"),
     ),
     mistake(
         "field-of-another-chart",
@@ -360,7 +360,7 @@ const UNITS: &[Mistake] = &[
             "wrong-unit",
             "brokers.resources.limits.cpu",
             4,
-            "thousandths such as 500m",
+            "millicores such as 500m",
         ),
     ),
     mistake(
@@ -488,7 +488,7 @@ const BOUNDS: &[Mistake] = &[
             "wrong-key",
             "commonLabels.a/b/c",
             2,
-            "after a domain and a slash",
+            "optional DNS prefix and slash",
         ),
     ),
     mistake(
@@ -557,24 +557,14 @@ const YAML: &[Mistake] = &[
         "leading-zero",
         "A number with a leading zero",
         b"brokers:\n  groups: 010\n",
-        (
-            "yaml-number",
-            "brokers.groups",
-            2,
-            "numbers that all readers of YAML read alike",
-        ),
+        ("yaml-number", "brokers.groups", 2, "plain decimal numbers"),
     )
     .taken_by_helm("Helm takes it for 8, other readers for 10."),
     mistake(
         "octal",
         "An octal number",
         b"brokers:\n  groups: 0o10\n",
-        (
-            "yaml-number",
-            "brokers.groups",
-            2,
-            "numbers that all readers of YAML read alike",
-        ),
+        ("yaml-number", "brokers.groups", 2, "plain decimal numbers"),
     )
     .taken_by_helm("Helm takes it for 8, readers of YAML 1.1 for text."),
     mistake(
@@ -585,7 +575,7 @@ const YAML: &[Mistake] = &[
             "yaml-number",
             "brokers.commitLogFileMegabytes",
             2,
-            "numbers that all readers of YAML read alike",
+            "plain decimal numbers",
         ),
     )
     .taken_by_helm("Helm takes it for 1024, readers of YAML 1.2 for text."),
@@ -727,13 +717,13 @@ const PAIRS: &[Mistake] = &[
         "addresses-without-any",
         "Name servers by their addresses, and no address",
         b"nameServers:\n  source: Addresses\n",
-        ("required", "nameServers.addresses", 2, "a value, while nameServers.source == Addresses"),
+        ("required", "nameServers.addresses", 2, "a value when nameServers.source == Addresses"),
     ),
     mistake(
         "release-without-name",
         "Name servers of another release, which is not named",
         b"nameServers:\n  source: Release\n",
-        ("required", "nameServers.release.name", 2, "a value, while nameServers.source == Release"),
+        ("required", "nameServers.release.name", 2, "a value when nameServers.source == Release"),
     ),
     mistake(
         "address-twice-in-capitals",
@@ -799,7 +789,7 @@ const PAIRS: &[Mistake] = &[
         "owned-proxy-configuration",
         "A key of the proxy's configuration that the chart sets",
         b"proxy:\n  enabled: true\n  configuration:\n    grpcServerPort: 80\n",
-        ("proxy-configuration-is-not-owned", "proxy.configuration.grpcServerPort", 4, "neither sets itself"),
+        ("proxy-configuration-is-not-owned", "proxy.configuration.grpcServerPort", 4, "keys that the chart does not manage"),
     ),
     mistake(
         "proxy-heap-above-limit",
@@ -841,7 +831,7 @@ const PAIRS: &[Mistake] = &[
         "node-port-of-a-broker",
         "A node port of proxies that a broker has",
         b"outside:\n  nodePorts: true\nproxy:\n  enabled: true\n  service:\n    type: NodePort\n    grpcNodePort: 30004\n",
-        ("node-ports-are-not-taken", "proxy.service.grpcNodePort", 7, "outside of those"),
+        ("node-ports-are-not-taken", "proxy.service.grpcNodePort", 7, "outside the broker range"),
     ),
     mistake(
         "metrics-of-version-4",
@@ -853,19 +843,19 @@ const PAIRS: &[Mistake] = &[
         "metrics-set-twice",
         "Metrics by a field and by a key",
         b"metrics:\n  enabled: true\nbrokers:\n  configuration:\n    metricsExporterType: LOG\n",
-        ("metrics-are-set-once", "brokers.configuration.metricsExporterType", 5, "no keys of metrics"),
+        ("metrics-are-set-once", "brokers.configuration.metricsExporterType", 5, "no metrics exporter keys"),
     ),
     mistake(
         "owned-configuration",
         "A key of the broker's configuration that the chart sets",
         b"brokers:\n  configuration:\n    namesrvAddr: a:9876\n",
-        ("configuration-is-not-owned", "brokers.configuration.namesrvAddr", 3, "keys that the chart does not set"),
+        ("configuration-is-not-owned", "brokers.configuration.namesrvAddr", 3, "keys that the chart does not manage"),
     ),
     mistake(
         "access-control",
         "Access control by a key, not by its fields",
         b"brokers:\n  configuration:\n    aclEnable: true\n",
-        ("access-control-is-set-once", "brokers.configuration.aclEnable", 3, "fields of its own"),
+        ("access-control-is-set-once", "brokers.configuration.aclEnable", 3, "other than ACL settings"),
     ),
     mistake(
         "access-control-without-a-secret",
@@ -913,7 +903,7 @@ const PAIRS: &[Mistake] = &[
         "elected-without-offsets",
         "Elected brokers that do not know how far consumers are",
         b"controllers:\n  enabled: true\nbrokers:\n  image:\n    tag: 5.5.0\n",
-        ("elected-brokers-know-how-far-consumers-are", "brokers.image.tag", 5, "another version than 5.5.0"),
+        ("elected-brokers-know-how-far-consumers-are", "brokers.image.tag", 5, "a version other than 5.5.0"),
     ),
     mistake(
         "elected-without-a-volume",
@@ -931,13 +921,13 @@ const PAIRS: &[Mistake] = &[
         "controller-heap",
         "A heap of controllers that their memory does not hold",
         b"controllers:\n  enabled: true\n  heapMegabytes: 500\n",
-        ("controller-memory-fits", "controllers.heapMegabytes", 3, "at most the memory limit less 96 MB"),
+        ("controller-memory-fits", "controllers.heapMegabytes", 3, "at most the memory limit minus 96 MB"),
     ),
     mistake(
         "owned-label",
         "A label that the chart sets",
         b"commonLabels:\n  app.kubernetes.io/name: orders\n",
-        ("labels-are-not-owned", "commonLabels.app.kubernetes.io/name", 2, "keys outside"),
+        ("labels-are-not-owned", "commonLabels.app.kubernetes.io/name", 2, "keys other than app.kubernetes.io/name"),
     ),
     mistake(
         "hook-annotation",
@@ -955,7 +945,7 @@ const PAIRS: &[Mistake] = &[
         "mount-without-volume",
         "A mount of a volume that is not there",
         b"brokers:\n  pod:\n    volumeMounts:\n      - name: extra\n        mountPath: /extra\n",
-        ("mounted-volumes-exist", "brokers.pod.volumeMounts[0]", 4, "one of the pod's additional volumes"),
+        ("mounted-volumes-exist", "brokers.pod.volumeMounts[0]", 4, "a volume in pod.volumes"),
     ),
     mistake(
         "release-that-makes-no-services",

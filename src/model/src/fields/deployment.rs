@@ -13,41 +13,41 @@ use super::{
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct DeploymentPod {
-    /// Labels that the pods get in addition.
-    #[schemars(title = "Labels", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "标签", "x-help-zh" = "Pod 的附加标签。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Additional pod labels.
+    #[schemars(title = "Pod labels", schema_with = "labels_schema")]
+    #[schemars(extend("x-title-zh" = "Pod 标签", "x-help-zh" = "Pod 的附加标签。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub labels: BTreeMap<String, String>,
-    /// Annotations of the pods.
-    #[schemars(title = "Annotations", schema_with = "annotations_schema")]
-    #[schemars(extend("x-title-zh" = "注解", "x-help-zh" = "Pod 的注解。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Additional pod annotations.
+    #[schemars(title = "Pod annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "Pod 注解", "x-help-zh" = "Pod 的注解。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub annotations: BTreeMap<String, String>,
-    /// Labels that a node must have.
+    /// Labels that a node must have to run the pods (`nodeSelector`).
     #[schemars(title = "Node selector", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "节点选择", "x-help-zh" = "节点必须具有的标签。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "节点选择器", "x-help-zh" = "运行 Pod 的节点必须具有的标签（nodeSelector）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub node_selector: BTreeMap<String, String>,
-    /// Taints of nodes that the pods tolerate, as in a Kubernetes pod.
+    /// Pod tolerations, in Kubernetes format (`tolerations`).
     #[schemars(title = "Tolerations")]
-    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍", "x-help-zh" = "Pod 容忍的节点污点，写法同 Kubernetes。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍度", "x-help-zh" = "Pod 容忍的节点污点，写法同 Kubernetes（tolerations）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub tolerations: Vec<Passed>,
-    /// How strictly several pods keep to different nodes.
-    #[schemars(title = "Anti-affinity")]
-    #[schemars(extend("x-title-zh" = "反亲和", "x-help-zh" = "多个 Pod 分布到不同节点的严格程度。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// How strictly pods are scheduled on different nodes (`podAntiAffinity`).
+    #[schemars(title = "Pod anti-affinity")]
+    #[schemars(extend("x-title-zh" = "Pod 反亲和性", "x-help-zh" = "多个 Pod 分布到不同节点的严格程度（podAntiAffinity）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub anti_affinity: AntiAffinity,
-    /// Affinity as in a Kubernetes pod. It takes the place of the one that `antiAffinity` makes.
+    /// Pod affinity, in Kubernetes format. Replaces the rules generated from `antiAffinity`.
     #[schemars(title = "Affinity")]
-    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "亲和", "x-help-zh" = "写法同 Kubernetes，取代 antiAffinity 生成的内容。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "亲和性", "x-help-zh" = "写法同 Kubernetes，取代 antiAffinity 生成的内容。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub affinity: Passed,
-    /// How evenly several pods are spread over parts of the cluster, such as zones.
-    #[schemars(title = "Topology spread")]
-    #[schemars(extend("x-title-zh" = "拓扑分布", "x-help-zh" = "多个 Pod 在可用区等拓扑域之间的均匀程度。", "x-level" = "expert", "x-mutability" = "restart"))]
+    /// Spread pods across zones or other topology domains (`topologySpreadConstraints`).
+    #[schemars(title = "Topology spread constraints")]
+    #[schemars(extend("x-title-zh" = "拓扑分布约束", "x-help-zh" = "多个 Pod 在可用区等拓扑域之间的均匀程度（topologySpreadConstraints）。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub topology_spread: Vec<Spread>,
-    /// Priority class. Empty: the cluster's default one.
+    /// Pod `priorityClassName`. Leave empty for the cluster default.
     #[schemars(
         title = "Priority class",
         regex(pattern = NAME_OR_EMPTY_PATTERN),
         length(max = 253)
     )]
-    #[schemars(extend("x-title-zh" = "优先级类", "x-help-zh" = "空表示集群默认。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "优先级类", "x-help-zh" = "Pod 的 priorityClassName。留空则使用集群默认值。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub priority_class_name: String,
 }
 

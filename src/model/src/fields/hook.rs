@@ -29,16 +29,16 @@ pub enum OutputLogs {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Hook {
-    /// Image of the hook program.
-    #[schemars(title = "Image", extend("x-title-zh" = "镜像", "x-help-zh" = "钩子程序的镜像。"))]
+    /// Container image of the hook Jobs.
+    #[schemars(title = "Image", extend("x-title-zh" = "镜像", "x-help-zh" = "Hook Job 的容器镜像。"))]
     pub image: Image,
-    /// CPU and memory of the hook program.
-    #[schemars(title = "Resources", extend("x-title-zh" = "资源", "x-help-zh" = "钩子程序的 CPU 和内存。"))]
+    /// CPU and memory of each hook Job.
+    #[schemars(title = "Resources", extend("x-title-zh" = "资源", "x-help-zh" = "每个 Hook Job 的 CPU 和内存。"))]
     pub resources: Resources,
-    /// How long a hook Job may run, over all its attempts. It goes on when Helm's own timeout is over. 0: an hour, or ten
-    /// minutes more than the longest estimate that the release's notes print, whichever is longer.
-    #[schemars(title = "Deadline", range(min = 0, max = 604_800))]
-    #[schemars(extend("x-title-zh" = "时限", "x-help-zh" = "钩子任务的总时限，Helm 超时后任务继续运行。0 表示一小时，或发布说明中的估计时间再加十分钟，取较长者。", "x-unit" = "s", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Time limit of a hook Job, including retries and independent of Helm's timeout (`activeDeadlineSeconds`). 0 means one hour,
+    /// or the longest estimate in the release's NOTES plus ten minutes if that is longer.
+    #[schemars(title = "Job deadline", range(min = 0, max = 604_800))]
+    #[schemars(extend("x-title-zh" = "Job 时限", "x-help-zh" = "Hook Job 的总时限，包含重试，与 Helm 超时无关（activeDeadlineSeconds）。0 表示一小时或 NOTES 中的最长估计时间加十分钟，取较长者。", "x-unit" = "s", "x-level" = "advanced", "x-mutability" = "online"))]
     pub deadline_seconds: u32,
     /// When Helm prints hook Job logs (`helm.sh/hook-output-log-policy`). `Auto` omits the annotation if the Flux API is present,
     /// because it crashes helm-controller 1.4 to 1.6.
@@ -46,20 +46,20 @@ pub struct Hook {
     #[schemars(title = "Print Job logs")]
     #[schemars(extend("x-title-zh" = "输出 Job 日志", "x-help-zh" = "Helm 何时输出 Hook Job 的日志（helm.sh/hook-output-log-policy）。该注解会使 helm-controller 1.4 至 1.6 崩溃，因此集群中有 Flux API 时 Auto 不添加它。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub output_logs: OutputLogs,
-    /// Labels that the hook pods get in addition.
-    #[schemars(title = "Labels", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "标签", "x-help-zh" = "钩子 Pod 的附加标签。", "x-level" = "expert", "x-mutability" = "online"))]
+    /// Additional labels for hook pods.
+    #[schemars(title = "Pod labels", schema_with = "labels_schema")]
+    #[schemars(extend("x-title-zh" = "Pod 标签", "x-help-zh" = "Hook Pod 的附加标签。", "x-level" = "expert", "x-mutability" = "online"))]
     pub labels: BTreeMap<String, String>,
-    /// Annotations of the hook pods, such as those that keep a sidecar away.
-    #[schemars(title = "Annotations", schema_with = "annotations_schema")]
-    #[schemars(extend("x-title-zh" = "注解", "x-help-zh" = "钩子 Pod 的注解。", "x-level" = "expert", "x-mutability" = "online"))]
+    /// Annotations for hook pods, for example to disable sidecar injection.
+    #[schemars(title = "Pod annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "Pod 注解", "x-help-zh" = "Hook Pod 的注解，例如用于禁用 sidecar 注入。", "x-level" = "expert", "x-mutability" = "online"))]
     pub annotations: BTreeMap<String, String>,
-    /// Labels that a node must have for the hook pods.
+    /// Labels that a node must have to run hook pods (`nodeSelector`).
     #[schemars(title = "Node selector", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "节点选择", "x-help-zh" = "钩子 Pod 所在节点必须具有的标签。", "x-level" = "expert", "x-mutability" = "online"))]
+    #[schemars(extend("x-title-zh" = "节点选择器", "x-help-zh" = "运行 Hook Pod 的节点必须具有的标签（nodeSelector）。", "x-level" = "expert", "x-mutability" = "online"))]
     pub node_selector: BTreeMap<String, String>,
-    /// Taints of nodes that the hook pods tolerate, as in a Kubernetes pod.
+    /// Tolerations of hook pods, in Kubernetes format.
     #[schemars(title = "Tolerations")]
-    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍", "x-help-zh" = "钩子 Pod 容忍的节点污点。", "x-level" = "expert", "x-mutability" = "online"))]
+    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍度", "x-help-zh" = "Hook Pod 的容忍度，写法同 Kubernetes。", "x-level" = "expert", "x-mutability" = "online"))]
     pub tolerations: Vec<Passed>,
 }

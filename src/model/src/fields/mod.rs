@@ -83,14 +83,14 @@ pub(crate) fn reword(schema: &mut Schema, path: &str, english: &str, chinese: &s
 /// When the kubelet pulls an image.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum PullPolicy {
-    /// At every start of a container.
-    #[schemars(extend("x-help-zh" = "每次启动容器时"))]
+    /// Pull on every container start.
+    #[schemars(extend("x-help-zh" = "每次启动容器时拉取"))]
     Always,
-    /// When the node does not have it.
-    #[schemars(extend("x-help-zh" = "节点上没有时"))]
+    /// Pull if the image is not on the node.
+    #[schemars(extend("x-help-zh" = "节点上没有镜像时拉取"))]
     IfNotPresent,
-    /// Never: the node must have it.
-    #[schemars(extend("x-help-zh" = "从不，节点必须已有镜像"))]
+    /// Never pull; the image must be on the node.
+    #[schemars(extend("x-help-zh" = "从不拉取，节点上必须已有镜像"))]
     Never,
 }
 
@@ -98,24 +98,25 @@ pub enum PullPolicy {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Image {
-    /// Repository. A first part with a dot or a port, or `localhost`, is a registry; else `imageRegistry` goes before it.
+    /// Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or
+    /// `localhost`).
     #[schemars(
         title = "Repository",
         regex(pattern = r"^[a-z0-9]+([._:/-]+[a-z0-9]+)*$"),
         length(max = 255)
     )]
-    #[schemars(extend("x-title-zh" = "镜像仓库", "x-help-zh" = "首段含点、端口或为 localhost 时视为镜像服务器，否则在前面加上 imageRegistry。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "镜像仓库", "x-help-zh" = "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub repository: String,
-    /// Tag, with a digest after it if wanted (`5.4.0@sha256:…`).
+    /// Image tag, optionally followed by a digest (`TAG@sha256:…`).
     #[schemars(
         title = "Tag",
         regex(pattern = r"^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}(@sha256:[0-9a-f]{64})?$")
     )]
     #[schemars(extend("x-title-zh" = "标签", "x-help-zh" = "镜像标签，可在其后附加摘要。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub tag: String,
-    /// When the kubelet pulls the image.
+    /// When the kubelet pulls the image (`imagePullPolicy`).
     #[schemars(title = "Pull policy")]
-    #[schemars(extend("x-title-zh" = "拉取策略", "x-help-zh" = "何时拉取镜像。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "拉取策略", "x-help-zh" = "kubelet 何时拉取镜像（imagePullPolicy）。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub pull_policy: PullPolicy,
 }
 
@@ -225,13 +226,13 @@ impl JsonSchema for Bytes {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Requests {
-    /// CPU that is kept free for the container: cores (`2`) or thousandths (`500m`). Empty: none.
+    /// CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request.
     #[schemars(title = "CPU request")]
-    #[schemars(extend("x-title-zh" = "CPU 请求", "x-help-zh" = "为容器保留的 CPU：核数或千分之一核。空表示不保留。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "CPU 请求", "x-help-zh" = "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub cpu: Cpu,
-    /// Memory that is kept free for the container.
+    /// Memory reserved for the container.
     #[schemars(title = "Memory request")]
-    #[schemars(extend("x-title-zh" = "内存请求", "x-help-zh" = "为容器保留的内存。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "内存请求", "x-help-zh" = "为容器预留的内存。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub memory: Bytes,
 }
 
@@ -239,13 +240,13 @@ pub struct Requests {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Limits {
-    /// CPU that the container may use at most: cores (`2`) or thousandths (`500m`). Empty: no limit.
+    /// Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit.
     #[schemars(title = "CPU limit")]
-    #[schemars(extend("x-title-zh" = "CPU 上限", "x-help-zh" = "容器最多使用的 CPU。空表示不限制。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "CPU 上限", "x-help-zh" = "容器最多使用的 CPU。留空表示不限制。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub cpu: Cpu,
-    /// Memory that the container may use at most. The sizes of a Java heap follow from it unless they are set.
+    /// Maximum memory of the container.
     #[schemars(title = "Memory limit")]
-    #[schemars(extend("x-title-zh" = "内存上限", "x-help-zh" = "容器最多使用的内存。未设置时 Java 堆大小由它得出。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "内存上限", "x-help-zh" = "容器最多使用的内存。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub memory: Bytes,
 }
 
@@ -253,10 +254,10 @@ pub struct Limits {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Resources {
-    /// What the container asks for at least.
-    #[schemars(title = "Requests", extend("x-title-zh" = "请求", "x-help-zh" = "容器至少需要的资源。"))]
+    /// Resources reserved for the container.
+    #[schemars(title = "Requests", extend("x-title-zh" = "请求", "x-help-zh" = "为容器预留的资源。"))]
     pub requests: Requests,
-    /// What the container may use at most.
+    /// Maximum resources of the container.
     #[schemars(title = "Limits", extend("x-title-zh" = "上限", "x-help-zh" = "容器最多使用的资源。"))]
     pub limits: Limits,
 }
@@ -264,27 +265,27 @@ pub struct Resources {
 /// Where a pod's data lie.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum StorageMode {
-    /// In a directory that goes with the pod: for trials only.
-    #[schemars(extend("x-help-zh" = "随 Pod 消失的目录，仅供试用"))]
+    /// Temporary directory; data is lost when the pod is recreated. For testing only.
+    #[schemars(extend("x-help-zh" = "临时目录，Pod 重建时数据丢失，仅供测试"))]
     EmptyDir,
-    /// In a directory of the node. The pod security standards `baseline` and `restricted` forbid it.
+    /// Directory on the node. Forbidden by the `baseline` and `restricted` Pod Security Standards.
     #[schemars(extend("x-help-zh" = "节点目录，baseline 与 restricted 安全标准禁止"))]
     HostPath,
-    /// In a volume that a storage class provides.
-    #[schemars(extend("x-help-zh" = "由存储类提供的卷"))]
+    /// PVC provisioned by a storage class.
+    #[schemars(extend("x-help-zh" = "由存储类供应的 PVC"))]
     StorageClass,
 }
 
 /// Who may mount a volume.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum AccessMode {
-    /// One node.
+    /// Mounted by one node.
     #[schemars(extend("x-help-zh" = "单个节点"))]
     ReadWriteOnce,
-    /// One pod.
+    /// Mounted by one pod.
     #[schemars(extend("x-help-zh" = "单个 Pod"))]
     ReadWriteOncePod,
-    /// Many nodes, as with NFS.
+    /// Mounted by many nodes, as with NFS.
     #[schemars(extend("x-help-zh" = "多个节点，如 NFS"))]
     ReadWriteMany,
 }
@@ -292,11 +293,11 @@ pub enum AccessMode {
 /// What happens to a volume that is no longer used.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Retention {
-    /// It stays, with its data.
-    #[schemars(extend("x-help-zh" = "保留卷及其数据"))]
+    /// Keep the PVC and its data.
+    #[schemars(extend("x-help-zh" = "保留 PVC 及其数据"))]
     Retain,
-    /// It is deleted, with its data.
-    #[schemars(extend("x-help-zh" = "删除卷及其数据"))]
+    /// Delete it, including its data.
+    #[schemars(extend("x-help-zh" = "连同数据一起删除"))]
     Delete,
 }
 
@@ -304,90 +305,89 @@ pub enum Retention {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Storage {
-    /// Where the data lie: in a volume of a storage class (NFS is one too), in a directory of the node, or in a directory
-    /// that goes with the pod.
-    #[schemars(title = "Mode")]
-    #[schemars(extend("x-title-zh" = "存储方式", "x-help-zh" = "数据所在：存储类的卷（NFS 也是存储类）、节点目录或随 Pod 消失的目录。", "x-level" = "basic", "x-mutability" = "create-only"))]
+    /// Type of the data volume: a PVC from a storage class (including NFS), a `hostPath` or an `emptyDir`.
+    #[schemars(title = "Storage type")]
+    #[schemars(extend("x-title-zh" = "存储类型", "x-help-zh" = "数据卷的类型：存储类（包括 NFS）的 PVC、hostPath 或 emptyDir。", "x-level" = "basic", "x-mutability" = "create-only"))]
     pub mode: StorageMode,
-    /// Size of each volume, which can only grow, where the storage class lets it; with `EmptyDir` the most that a pod may store
-    /// before it is evicted. Not used with `HostPath`.
-    #[schemars(title = "Size")]
-    #[schemars(extend("x-visible-if" = ".mode != HostPath", "x-title-zh" = "容量", "x-help-zh" = "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。", "x-level" = "basic", "x-mutability" = "grow_volumes", "x-mutability-while" = { "condition": ".mode == EmptyDir", "mutability": "restart" }))]
+    /// Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`, the `sizeLimit`
+    /// above which the pod is evicted.
+    #[schemars(title = "Volume size")]
+    #[schemars(extend("x-visible-if" = ".mode != HostPath", "x-title-zh" = "卷容量", "x-help-zh" = "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。", "x-level" = "basic", "x-mutability" = "grow_volumes", "x-mutability-while" = { "condition": ".mode == EmptyDir", "mutability": "restart" }))]
     pub size: Bytes,
-    /// Storage class. Empty: the cluster's default one.
+    /// `storageClassName` of the PVCs. Leave empty for the cluster default.
     #[schemars(
         title = "Storage class",
         regex(pattern = NAME_OR_EMPTY_PATTERN),
         length(max = 253)
     )]
-    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-widget" = "storage-class", "x-title-zh" = "存储类", "x-help-zh" = "空表示集群的默认存储类。", "x-level" = "basic", "x-mutability" = "create-only"))]
+    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-widget" = "storage-class", "x-title-zh" = "存储类", "x-help-zh" = "PVC 的 storageClassName。留空则使用集群的默认存储类。", "x-level" = "basic", "x-mutability" = "create-only"))]
     pub class_name: String,
-    /// Who may mount the volume.
+    /// Access mode of the PVCs (`accessModes`).
     #[schemars(title = "Access mode")]
-    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "访问模式", "x-help-zh" = "谁可以挂载该卷。", "x-level" = "expert", "x-mutability" = "create-only"))]
+    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "访问模式", "x-help-zh" = "PVC 的访问模式（accessModes）。", "x-level" = "expert", "x-mutability" = "create-only"))]
     pub access_mode: AccessMode,
-    /// Directory of the node, for `HostPath`. Each pod gets a directory `NAMESPACE/POD` in it.
+    /// Base directory on the node (`hostPath`). Each pod uses the subdirectory `NAMESPACE/POD`.
     #[schemars(
-        title = "Directory of the node",
+        title = "Host path",
         regex(pattern = r"^(/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$"),
         length(max = 1024)
     )]
-    #[schemars(extend("x-visible-if" = ".mode == HostPath", "x-required" = true, "x-title-zh" = "节点目录", "x-help-zh" = "HostPath 使用的节点目录，每个 Pod 使用其中的 NAMESPACE/POD 目录。", "x-level" = "expert", "x-mutability" = "create-only"))]
+    #[schemars(extend("x-visible-if" = ".mode == HostPath", "x-required" = true, "x-title-zh" = "主机路径", "x-help-zh" = "HostPath 使用的节点目录，每个 Pod 使用其中的 NAMESPACE/POD 目录（hostPath）。", "x-level" = "expert", "x-mutability" = "create-only"))]
     pub host_path: String,
     /// Names of nodes that are permanently gone. Pods whose `HostPath` data was on them start empty on another node.
     #[serde(default)]
     #[schemars(title = "Lost nodes", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
     #[schemars(extend("x-visible-if" = ".mode == HostPath", "x-title-zh" = "已丢失的节点", "x-help-zh" = "已永久丢失的节点名称。HostPath 数据位于这些节点上的 Pod 将在其他节点上以空数据启动。", "x-level" = "expert", "x-mutability" = "online"))]
     pub lost_nodes: Vec<String>,
-    /// What happens to the volume of a pod that leaves because there shall be fewer.
-    #[schemars(title = "Volumes on scale-in")]
-    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "缩容后的卷", "x-help-zh" = "缩容时离开的 Pod 的卷如何处理。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Whether to keep the PVC of a pod that scale-in removes (`whenScaled`).
+    #[schemars(title = "PVC retention on scale-in")]
+    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "缩容时的 PVC 保留策略", "x-help-zh" = "是否保留缩容所移除 Pod 的 PVC（whenScaled）。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub on_scale_in: Retention,
-    /// What happens to the volumes when the release is uninstalled.
-    #[schemars(title = "Volumes on uninstall")]
-    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "卸载后的卷", "x-help-zh" = "卸载发布时卷如何处理。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Whether to keep the PVCs when the release is uninstalled (`whenDeleted`).
+    #[schemars(title = "PVC retention on uninstall")]
+    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-title-zh" = "卸载时的 PVC 保留策略", "x-help-zh" = "卸载 Release 时是否保留 PVC（whenDeleted）。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub on_uninstall: Retention,
 }
 
 /// How strictly pods keep to different nodes.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum AntiAffinity {
-    /// Different nodes where possible.
+    /// Prefer different nodes.
     #[schemars(extend("x-help-zh" = "尽可能分布到不同节点"))]
     Soft,
-    /// Different nodes, else the pod is not started.
-    #[schemars(extend("x-help-zh" = "必须分布到不同节点，否则不启动"))]
+    /// Require different nodes; a pod stays Pending otherwise.
+    #[schemars(extend("x-help-zh" = "必须分布到不同节点，否则 Pod 保持 Pending"))]
     Hard,
-    /// Any node.
-    #[schemars(extend("x-help-zh" = "任意节点"))]
+    /// No anti-affinity.
+    #[schemars(extend("x-help-zh" = "不设置反亲和性"))]
     None,
 }
 
 /// What the scheduler does when pods cannot be spread as asked.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Unsatisfiable {
-    /// Does not start the pod.
-    #[schemars(extend("x-help-zh" = "不启动 Pod"))]
+    /// Leave the pod Pending.
+    #[schemars(extend("x-help-zh" = "Pod 保持 Pending"))]
     DoNotSchedule,
-    /// Starts it nevertheless.
-    #[schemars(extend("x-help-zh" = "仍然启动"))]
+    /// Schedule the pod anyway.
+    #[schemars(extend("x-help-zh" = "仍然调度"))]
     ScheduleAnyway,
 }
 
-/// How evenly pods are spread over parts of the cluster.
+/// A topology spread constraint.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Spread {
-    /// Label of nodes whose values are the parts, such as `topology.kubernetes.io/zone`.
+    /// Node label that defines the topology domains, such as `topology.kubernetes.io/zone`.
     #[schemars(length(min = 1, max = 317))]
     #[schemars(title = "Topology key", extend("x-title-zh" = "拓扑域标签", "x-help-zh" = "以其值划分拓扑域的节点标签，如 topology.kubernetes.io/zone。"))]
     pub topology_key: String,
-    /// By how many pods two parts may differ.
+    /// Maximum difference in pod count between two topology domains (`maxSkew`).
     #[schemars(range(min = 1, max = 32))]
-    #[schemars(title = "Greatest difference", extend("x-title-zh" = "最大偏差", "x-help-zh" = "两个拓扑域之间 Pod 数量的最大差值。"))]
+    #[schemars(title = "Max skew", extend("x-title-zh" = "最大偏差", "x-help-zh" = "两个拓扑域之间 Pod 数量的最大差值（maxSkew）。"))]
     pub max_skew: u32,
-    /// What the scheduler does when it cannot be done.
-    #[schemars(title = "When it cannot be done", extend("x-title-zh" = "无法满足时", "x-help-zh" = "无法按要求分布时调度器如何处理。"))]
+    /// Scheduler behavior when the constraint cannot be met (`whenUnsatisfiable`).
+    #[schemars(title = "When unsatisfiable", extend("x-title-zh" = "无法满足时", "x-help-zh" = "无法按要求分布时调度器如何处理（whenUnsatisfiable）。"))]
     pub when_unsatisfiable: Unsatisfiable,
 }
 
@@ -399,19 +399,19 @@ pub struct EnvironmentVariable {
     #[schemars(regex(pattern = r"^[A-Za-z_][A-Za-z0-9_]*$"), length(max = 255))]
     #[schemars(title = "Name", extend("x-title-zh" = "名称", "x-help-zh" = "变量名。"))]
     pub name: String,
-    /// Value.
+    /// Literal value of the variable.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     #[schemars(title = "Value", extend("x-title-zh" = "值", "x-help-zh" = "变量的值。"))]
     pub value: Option<String>,
-    /// Where the value comes from, as in a Kubernetes container.
+    /// Source of the value, in Kubernetes format (`valueFrom`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Passed")]
-    #[schemars(title = "Value from", extend("x-title-zh" = "值的来源", "x-help-zh" = "写法同 Kubernetes 容器。"))]
+    #[schemars(title = "Value from", extend("x-title-zh" = "值的来源", "x-help-zh" = "写法同 Kubernetes 容器（valueFrom）。"))]
     pub value_from: Option<Passed>,
 }
 
-/// A volume or a mount: a name, and the rest as in a Kubernetes pod.
+/// A volume or volume mount, in Kubernetes format.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub struct Named {
     /// Name.
@@ -427,62 +427,61 @@ pub struct Named {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Pod {
-    /// Labels that pods get in addition.
-    #[schemars(title = "Labels", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "标签", "x-help-zh" = "Pod 的附加标签。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Additional pod labels.
+    #[schemars(title = "Pod labels", schema_with = "labels_schema")]
+    #[schemars(extend("x-title-zh" = "Pod 标签", "x-help-zh" = "Pod 的附加标签。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub labels: BTreeMap<String, String>,
-    /// Annotations of pods.
-    #[schemars(title = "Annotations", schema_with = "annotations_schema")]
-    #[schemars(extend("x-title-zh" = "注解", "x-help-zh" = "Pod 的注解。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Additional pod annotations.
+    #[schemars(title = "Pod annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "Pod 注解", "x-help-zh" = "Pod 的注解。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub annotations: BTreeMap<String, String>,
-    /// Environment variables of the container.
-    #[schemars(title = "Environment")]
-    #[schemars(extend("x-title-zh" = "环境变量", "x-help-zh" = "容器的环境变量。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Additional environment variables of the container (`env`).
+    #[schemars(title = "Environment variables")]
+    #[schemars(extend("x-title-zh" = "环境变量", "x-help-zh" = "容器的环境变量（env）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub env: Vec<EnvironmentVariable>,
-    /// Volumes in addition, as in a Kubernetes pod.
-    #[schemars(title = "Volumes")]
-    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "附加卷", "x-help-zh" = "附加的卷，写法同 Kubernetes。", "x-level" = "expert", "x-mutability" = "restart"))]
+    /// Additional pod volumes, in Kubernetes format (`volumes`).
+    #[schemars(title = "Extra volumes")]
+    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "附加卷", "x-help-zh" = "附加的卷，写法同 Kubernetes（volumes）。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub volumes: Vec<Named>,
-    /// Mounts of those volumes, as in a Kubernetes container.
-    #[schemars(title = "Volume mounts")]
-    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "卷挂载", "x-help-zh" = "附加卷的挂载，写法同 Kubernetes。", "x-level" = "expert", "x-mutability" = "restart"))]
+    /// Mounts of the extra volumes, in Kubernetes format (`volumeMounts`).
+    #[schemars(title = "Extra volume mounts")]
+    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "附加卷挂载", "x-help-zh" = "附加卷的挂载，写法同 Kubernetes（volumeMounts）。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub volume_mounts: Vec<Named>,
-    /// Labels that a node must have.
+    /// Labels that a node must have to run the pods (`nodeSelector`).
     #[schemars(title = "Node selector", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "节点选择", "x-help-zh" = "节点必须具有的标签。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "节点选择器", "x-help-zh" = "运行 Pod 的节点必须具有的标签（nodeSelector）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub node_selector: BTreeMap<String, String>,
-    /// Taints of nodes that the pods tolerate, as in a Kubernetes pod.
+    /// Pod tolerations, in Kubernetes format (`tolerations`).
     #[schemars(title = "Tolerations")]
-    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍", "x-help-zh" = "Pod 容忍的节点污点，写法同 Kubernetes。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍度", "x-help-zh" = "Pod 容忍的节点污点，写法同 Kubernetes（tolerations）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub tolerations: Vec<Passed>,
-    /// How strictly pods keep to different nodes. For brokers `Hard` holds within a group, so that a group never loses
-    /// two brokers with one node.
-    #[schemars(title = "Anti-affinity")]
-    #[schemars(extend("x-title-zh" = "反亲和", "x-help-zh" = "Pod 分布到不同节点的严格程度。对 Broker 而言 Hard 作用于同一组内。", "x-level" = "basic", "x-mutability" = "restart"))]
+    /// How strictly pods are scheduled on different nodes. For brokers, `Hard` applies within each broker group.
+    #[schemars(title = "Pod anti-affinity")]
+    #[schemars(extend("x-title-zh" = "Pod 反亲和性", "x-help-zh" = "Pod 分布到不同节点的严格程度。对 Broker 而言 Hard 作用于同一组内。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub anti_affinity: AntiAffinity,
-    /// Affinity as in a Kubernetes pod. It takes the place of the one that `antiAffinity` makes.
+    /// Pod affinity, in Kubernetes format. Replaces the rules generated from `antiAffinity`.
     #[schemars(title = "Affinity")]
-    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "亲和", "x-help-zh" = "写法同 Kubernetes，取代 antiAffinity 生成的内容。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "亲和性", "x-help-zh" = "写法同 Kubernetes，取代 antiAffinity 生成的内容。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub affinity: Passed,
-    /// How evenly pods are spread over parts of the cluster, such as zones.
-    #[schemars(title = "Topology spread")]
-    #[schemars(extend("x-title-zh" = "拓扑分布", "x-help-zh" = "Pod 在可用区等拓扑域之间的均匀程度。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Spread pods across zones or other topology domains (`topologySpreadConstraints`).
+    #[schemars(title = "Topology spread constraints")]
+    #[schemars(extend("x-title-zh" = "拓扑分布约束", "x-help-zh" = "Pod 在可用区等拓扑域之间的均匀程度（topologySpreadConstraints）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub topology_spread: Vec<Spread>,
-    /// Priority class. Empty: the cluster's default one.
+    /// Pod `priorityClassName`. Leave empty for the cluster default.
     #[schemars(
         title = "Priority class",
         regex(pattern = NAME_OR_EMPTY_PATTERN),
         length(max = 253)
     )]
-    #[schemars(extend("x-title-zh" = "优先级类", "x-help-zh" = "空表示集群默认。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "优先级类", "x-help-zh" = "Pod 的 priorityClassName。留空则使用集群默认值。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub priority_class_name: String,
-    /// How long a pod may take to stop. 0: as long as its drain and its shutdown need.
-    #[schemars(title = "Grace period", range(min = 0, max = 86400))]
-    #[schemars(extend("x-title-zh" = "终止宽限期", "x-help-zh" = "Pod 停止允许的时间。0 表示按排空和关闭所需推算。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "restart"))]
+    /// Time allowed for a pod to stop (`terminationGracePeriodSeconds`). 0 derives it from the drain and shutdown times.
+    #[schemars(title = "Termination grace period", range(min = 0, max = 86400))]
+    #[schemars(extend("x-title-zh" = "终止宽限期", "x-help-zh" = "Pod 停止允许的时间（terminationGracePeriodSeconds）。0 表示按排空和关闭所需推算。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "restart"))]
     pub termination_grace_period_seconds: u32,
-    /// How long a server may take to start before it is killed and started again.
-    #[schemars(title = "Time to start", range(min = 60, max = 86400))]
-    #[schemars(extend("x-title-zh" = "启动时限", "x-help-zh" = "服务器启动允许的时间，超过后重新启动。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "restart"))]
+    /// Time allowed for startup before the startup probe restarts the container.
+    #[schemars(title = "Startup timeout", range(min = 60, max = 86400))]
+    #[schemars(extend("x-title-zh" = "启动超时", "x-help-zh" = "允许的启动时间，超时后启动探针会重启容器。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "restart"))]
     pub startup_seconds: u32,
 }
 

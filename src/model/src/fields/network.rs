@@ -22,13 +22,13 @@ pub const LAST_NODE_PORT: u16 = 32767;
 /// From where a Service is reached.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum ServiceType {
-    /// From inside the cluster.
+    /// In-cluster access only.
     #[schemars(extend("x-help-zh" = "仅集群内"))]
     ClusterIP,
-    /// Also from outside, by a port of every node.
+    /// External access through a port on every node.
     #[schemars(extend("x-help-zh" = "集群外也可经由每个节点的端口访问"))]
     NodePort,
-    /// Also from outside, by an address that the cluster's load balancer gives.
+    /// External access through a load balancer.
     #[schemars(extend("x-help-zh" = "集群外也可经由负载均衡器的地址访问"))]
     LoadBalancer,
 }
@@ -37,15 +37,15 @@ pub enum ServiceType {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct NetworkClient {
-    /// Labels of the namespaces. Absent or empty: with `pods` the release's own namespace.
+    /// Labels of the client namespaces (`namespaceSelector`). If empty, `pods` selects in the release namespace.
     #[serde(default)]
     #[schemars(schema_with = "labels_schema")]
-    #[schemars(title = "Labels of namespaces", extend("x-title-zh" = "命名空间标签", "x-help-zh" = "缺省或为空：填写了 pods 时为本发布的命名空间。"))]
+    #[schemars(title = "Namespace selector", extend("x-title-zh" = "命名空间选择器", "x-help-zh" = "客户端命名空间的标签（namespaceSelector）。留空时，pods 在本 Release 的命名空间中选择。"))]
     pub namespaces: BTreeMap<String, String>,
-    /// Labels of the pods. Absent or empty: all pods of those namespaces.
+    /// Labels of the client pods (`podSelector`). If empty, all pods in the selected namespaces match.
     #[serde(default)]
     #[schemars(schema_with = "labels_schema")]
-    #[schemars(title = "Labels of pods", extend("x-title-zh" = "Pod 标签", "x-help-zh" = "缺省或为空：这些命名空间中的所有 Pod。"))]
+    #[schemars(title = "Pod selector", extend("x-title-zh" = "Pod 选择器", "x-help-zh" = "客户端 Pod 的标签（podSelector）。留空则匹配所选命名空间中的所有 Pod。"))]
     pub pods: BTreeMap<String, String>,
 }
 
@@ -53,13 +53,13 @@ pub struct NetworkClient {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct NetworkPolicy {
-    /// Whether the chart makes network policies. With them nothing outside the cluster's pods connects, except to servers that are
-    /// reached from outside, and only the release's own pods reach the port for replication.
-    #[schemars(title = "Network policy")]
-    #[schemars(extend("x-title-zh" = "启用", "x-help-zh" = "是否创建网络策略。启用后只有集群内的 Pod 可以连接（对外开放的服务器除外），复制端口仅限本发布的 Pod。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Allow connections only from pods in the cluster, except to servers with external access. Only pods of this release can reach
+    /// the replication port.
+    #[schemars(title = "Enable network policies")]
+    #[schemars(extend("x-title-zh" = "启用网络策略", "x-help-zh" = "是否创建网络策略。启用后只有集群内的 Pod 可以连接（对外开放的服务器除外），复制端口仅限本 Release 的 Pod。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub enabled: bool,
-    /// Pods that may connect, by labels of their namespaces and by their own. Empty: all pods of the cluster.
-    #[schemars(title = "Clients")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "客户端", "x-help-zh" = "可以连接的 Pod，按命名空间标签和 Pod 标签选择。空表示集群内所有 Pod。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Pods that may connect, selected by namespace and pod labels. Leave empty to allow all pods in the cluster.
+    #[schemars(title = "Allowed clients")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "允许的客户端", "x-help-zh" = "可以连接的 Pod，按命名空间标签和 Pod 标签选择。留空表示集群内所有 Pod。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub clients: Vec<NetworkClient>,
 }

@@ -74,7 +74,7 @@ pub const RULES: &[Rule<Values>] = &[
     Rule {
         id: "names-fit",
         allowed: "a full name of at most 63 characters",
-        hint: "choose a shorter release name; one that contains midships-console gets no suffix",
+        hint: "choose a shorter release name; the suffix -midships-console is omitted if the name already contains midships-console",
         check: |subject| {
             let Some(release) = subject.release else {
                 return Vec::new();

@@ -34,7 +34,7 @@ pub const RULES: &[Rule<Values>] = &[
     Rule {
         id: "mount-options-are-distinct",
         allowed: "each option once",
-        hint: "remove the option that is named again",
+        hint: "remove the duplicate option",
         check: |subject| {
             let mut seen = BTreeMap::new();
             let options = subject.values.nfs.mount_options.iter().enumerate();
@@ -69,8 +69,8 @@ nfs.mountOptions[{{ $index }}]|{{ $option }}
     },
     Rule {
         id: "nested-directories-are-not-deleted",
-        allowed: "a pattern without slashes, while storageClass.onDelete is Delete",
-        hint: "use a pattern without slashes, or set storageClass.onDelete to Retain: the provisioner looks for a directory right below the export, by the last part of its path, and would delete another one",
+        allowed: "a pattern without slashes while storageClass.onDelete is Delete",
+        hint: "remove the slashes from storageClass.pathPattern, or set storageClass.onDelete to Retain; with a nested path the provisioner deletes the wrong directory",
         check: |subject| {
             let class = &subject.values.storage_class;
             let wrong = class.reclaim_policy == ReclaimPolicy::Delete
@@ -106,8 +106,8 @@ storageClass.pathPattern|{{ $class.pathPattern }}
     },
     Rule {
         id: "archives-have-names-of-their-own",
-        allowed: "no pattern, while storageClass.onDelete is Archive",
-        hint: "remove the pattern, or set storageClass.onDelete to Retain: the archive of a claim that is made and deleted again would have the name of the first one, and the provisioner would fail",
+        allowed: "an empty pattern while storageClass.onDelete is Archive",
+        hint: "clear storageClass.pathPattern, or set storageClass.onDelete to Retain; archiving a recreated PVC would collide with its earlier archive",
         check: |subject| {
             let class = &subject.values.storage_class;
             let wrong = class.reclaim_policy == ReclaimPolicy::Delete
@@ -200,7 +200,7 @@ storageClass.pathPattern|{{ $class.pathPattern }}
     Rule {
         id: "names-fit",
         allowed: "a full name of at most 63 characters",
-        hint: "choose a shorter release name; one that contains nfs-storage gets no suffix",
+        hint: "choose a shorter release name; the suffix -nfs-storage is omitted if the name already contains nfs-storage",
         check: |subject| {
             let Some(release) = subject.release else {
                 return Vec::new();

@@ -20,29 +20,29 @@ pub const STOP_SECONDS: u32 = 40;
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Haproxy<Service> {
-    /// Whether the release has it. Clients that do not use it go on as before.
-    #[schemars(title = "HAProxy")]
-    #[schemars(extend("x-title-zh" = "启用", "x-help-zh" = "是否部署 HAProxy。不使用它的客户端不受影响。", "x-level" = "basic", "x-mutability" = "online"))]
+    /// Deploy HAProxy in front of Redis. Clients that connect directly are unaffected.
+    #[schemars(title = "Enable HAProxy")]
+    #[schemars(extend("x-title-zh" = "启用 HAProxy", "x-help-zh" = "是否部署 HAProxy。不使用它的客户端不受影响。", "x-level" = "basic", "x-mutability" = "online"))]
     pub enabled: bool,
-    /// How many of it there are.
-    #[schemars(title = "Number", range(min = 1, max = 32))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "数量", "x-help-zh" = "HAProxy 的数量。", "x-level" = "basic", "x-mutability" = "online"))]
+    /// Number of HAProxy pods.
+    #[schemars(title = "Replicas", range(min = 1, max = 32))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "副本数", "x-help-zh" = "HAProxy 的数量。", "x-level" = "basic", "x-mutability" = "online"))]
     pub replicas: u32,
-    /// How many connections each of them passes on at most; further ones wait.
-    #[schemars(title = "Connections", range(min = 10, max = 1_000_000))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "连接数", "x-help-zh" = "每个 HAProxy 最多转发的连接数，超出的连接等待。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Maximum concurrent connections per HAProxy pod (`maxconn`). Further connections wait.
+    #[schemars(title = "Max connections", range(min = 10, max = 1_000_000))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "最大连接数", "x-help-zh" = "每个 HAProxy 最多转发的连接数，超出的连接等待（maxconn）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub max_connections: u32,
-    /// How clients reach it.
-    #[schemars(title = "Service", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "服务", "x-help-zh" = "客户端如何访问 HAProxy。"))]
+    /// Service that exposes HAProxy.
+    #[schemars(title = "Service", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Service", "x-help-zh" = "客户端如何访问 HAProxy。"))]
     pub service: Service,
-    /// Its image.
+    /// Container image of HAProxy.
     #[schemars(title = "Image", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "镜像", "x-help-zh" = "HAProxy 的镜像。"))]
     pub image: Image,
-    /// CPU and memory of each of them.
+    /// CPU and memory of each HAProxy pod.
     #[schemars(title = "Resources", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "资源", "x-help-zh" = "每个 HAProxy 的 CPU 和内存。"))]
     pub resources: Resources,
-    /// The usual places to extend its pods.
-    #[schemars(title = "Pods", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod", "x-help-zh" = "扩展 Pod 的常用位置。"))]
+    /// Scheduling, metadata and other pod settings.
+    #[schemars(title = "Pod settings", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
     pub pod: SentinelPod,
 }
 

@@ -13,9 +13,9 @@ pub const METRICS_PORT: u16 = 9121;
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Metrics {
-    /// Whether an exporter runs beside the server and serves metrics in the format of Prometheus, at port 9121.
-    #[schemars(title = "Metrics")]
-    #[schemars(extend("x-title-zh" = "启用", "x-help-zh" = "是否在服务器旁运行 exporter，在端口 9121 以 Prometheus 格式提供指标。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Run a `redis_exporter` sidecar that serves Prometheus metrics on port 9121.
+    #[schemars(title = "Enable metrics")]
+    #[schemars(extend("x-title-zh" = "启用指标", "x-help-zh" = "是否在服务器旁运行 exporter，在端口 9121 以 Prometheus 格式提供指标。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub enabled: bool,
     /// Image of the exporter.
     #[schemars(title = "Image", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "镜像", "x-help-zh" = "exporter 的镜像。"))]
@@ -23,7 +23,7 @@ pub struct Metrics {
     /// CPU and memory of the exporter.
     #[schemars(title = "Resources", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "资源", "x-help-zh" = "exporter 的 CPU 和内存。"))]
     pub resources: Resources,
-    /// How an operator of Prometheus finds the metrics.
-    #[schemars(title = "Service monitor", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "ServiceMonitor", "x-help-zh" = "Prometheus Operator 如何找到指标。"))]
+    /// Scrape configuration for the Prometheus Operator.
+    #[schemars(title = "ServiceMonitor", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "ServiceMonitor", "x-help-zh" = "Prometheus Operator 的抓取配置。"))]
     pub service_monitor: ServiceMonitor,
 }

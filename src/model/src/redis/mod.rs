@@ -60,128 +60,106 @@ pub const LEAST_DEADLINE_SECONDS: u32 = 3600;
 /// Seconds that a hook Job may run longer than the estimate, unless a field says otherwise.
 pub const DEADLINE_MARGIN_SECONDS: u32 = 600;
 
-/// Every value of the chart `redis`.
+/// Values of the `redis` chart.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(transform = reworded)]
 pub struct Values {
-    /// The product and its version.
+    /// Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused.
     #[schemars(title = "Version")]
-    #[schemars(extend("x-title-zh" = "版本", "x-help-zh" = "产品及其版本。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "版本", "x-help-zh" = "Redis 或 Valkey 的版本。不能改为无法读取当前 RDB 和 AOF 格式的版本。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub version: Version,
-    /// Registry that goes before each image's repository. Empty: the repositories stand as they are.
+    /// Registry prepended to each image repository. Leave empty to use the repositories unchanged.
     #[schemars(
         title = "Image registry",
         regex(pattern = IMAGE_REGISTRY_PATTERN),
         length(max = 255)
     )]
-    #[schemars(extend("x-title-zh" = "镜像服务器", "x-help-zh" = "加在每个镜像仓库之前的服务器地址。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "镜像仓库地址", "x-help-zh" = "添加在每个镜像仓库名之前的 Registry 地址。留空则不添加。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub image_registry: String,
-    /// Names of the Secrets with which images are pulled.
-    #[schemars(title = "Pull secrets", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
-    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "拉取密钥", "x-help-zh" = "拉取镜像所用 Secret 的名称。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Names of the Secrets used to pull images (`imagePullSecrets`).
+    #[schemars(title = "Image pull Secrets", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "镜像拉取 Secret", "x-help-zh" = "拉取镜像所用 Secret 的名称（imagePullSecrets）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub image_pull_secrets: Vec<String>,
-    /// Labels that all objects get in addition, but not pods and volumes.
-    #[schemars(title = "Labels of objects", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "对象标签", "x-help-zh" = "所有对象（不含 Pod 与卷）的附加标签。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Additional labels for all objects except pods and PVCs.
+    #[schemars(title = "Common labels", schema_with = "labels_schema")]
+    #[schemars(extend("x-title-zh" = "通用标签", "x-help-zh" = "所有对象（不含 Pod 与卷）的附加标签。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub common_labels: BTreeMap<String, String>,
-    /// Annotations of all objects, but not of pods and volumes.
-    #[schemars(title = "Annotations of objects", schema_with = "annotations_schema")]
-    #[schemars(extend("x-title-zh" = "对象注解", "x-help-zh" = "所有对象（不含 Pod 与卷）的注解。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Annotations for all objects except pods and PVCs.
+    #[schemars(title = "Common annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "通用注解", "x-help-zh" = "所有对象（不含 Pod 与卷）的注解。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub common_annotations: BTreeMap<String, String>,
-    /// The server: its container and its pod.
-    #[schemars(title = "Server", extend("x-title-zh" = "服务器", "x-help-zh" = "服务器的容器和 Pod。"))]
+    /// Image, resources and pod settings of the Redis server.
+    #[schemars(title = "Server", extend("x-title-zh" = "服务器", "x-help-zh" = "Redis 服务器的镜像、资源和 Pod 设置。"))]
     pub server: Server,
-    /// How much of the memory is for data, and what happens when that is full.
-    #[schemars(title = "Memory", extend("x-title-zh" = "内存", "x-help-zh" = "多少内存用于数据，以及用满时如何处理。"))]
+    /// Memory available for data, and the eviction policy.
+    #[schemars(title = "Memory", extend("x-title-zh" = "内存", "x-help-zh" = "数据可用的内存及淘汰策略。"))]
     pub memory: Memory,
-    /// Whether and how the data outlive a restart.
-    #[schemars(title = "Persistence", extend("x-title-zh" = "持久化", "x-help-zh" = "数据是否以及如何在重启后保留。"))]
+    /// RDB snapshots, AOF and data volumes.
+    #[schemars(title = "Persistence", extend("x-title-zh" = "持久化", "x-help-zh" = "RDB 快照、AOF 和数据卷。"))]
     pub persistence: Persistence,
-    /// What people change in the server's configuration.
-    #[schemars(title = "Tuning", extend("x-title-zh" = "调优", "x-help-zh" = "服务器配置中常更改的项。"))]
+    /// Common `redis.conf` settings.
+    #[schemars(title = "Tuning", extend("x-title-zh" = "调优", "x-help-zh" = "常用的 redis.conf 配置项。"))]
     pub tuning: Tuning,
-    /// The password that clients show.
-    #[schemars(title = "Authentication", extend("x-title-zh" = "身份验证", "x-help-zh" = "客户端出示的密码。"))]
+    /// Password authentication for clients.
+    #[schemars(title = "Authentication", extend("x-title-zh" = "身份验证", "x-help-zh" = "客户端的密码认证。"))]
     pub authentication: Authentication,
-    /// How the server and its clients keep what they say to themselves. Since version 6.0.
-    #[schemars(title = "TLS", extend("x-title-zh" = "TLS", "x-help-zh" = "服务器与客户端之间的加密。自 6.0 起。"))]
+    /// Encryption in transit. Requires version 6.0 or later.
+    #[schemars(title = "TLS", extend("x-title-zh" = "TLS", "x-help-zh" = "传输加密。需要 6.0 或更高版本。"))]
     pub tls: Tls,
-    /// Who may connect to the server.
-    #[schemars(title = "Network policy", extend("x-title-zh" = "网络策略", "x-help-zh" = "谁可以连接服务器。"))]
+    /// Restrict which pods can connect.
+    #[schemars(title = "Network policy", extend("x-title-zh" = "网络策略", "x-help-zh" = "限制可以连接的 Pod。"))]
     pub network_policy: NetworkPolicy,
-    /// How clients outside the cluster reach the server. Those inside go on with the Service that they have.
-    #[schemars(title = "Outside", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外的客户端如何访问服务器；集群内的客户端继续使用原来的 Service。"))]
+    /// Access from outside the Kubernetes cluster. In-cluster clients keep using the existing Service.
+    #[schemars(title = "External access", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外的客户端如何访问服务器；集群内的客户端继续使用原来的 Service。"))]
     pub outside: Outside,
-    /// HAProxy before the server, for clients that shall not reach it themselves.
+    /// Optional proxy for clients that should not connect to Redis directly.
     #[schemars(title = "HAProxy", extend("x-title-zh" = "HAProxy", "x-help-zh" = "服务器之前的 HAProxy，供不应直接访问服务器的客户端使用。"))]
     pub haproxy: Haproxy<Outside>,
-    /// What Prometheus is told of the server.
+    /// Prometheus metrics.
     #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "向 Prometheus 提供的服务器指标。"))]
     pub metrics: Metrics,
     /// Scheduled repairs that need no Helm command.
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
     pub self_healing: SelfHealing,
-    /// The program that carries out operations before and after an upgrade.
-    #[schemars(title = "Hook program", extend("x-title-zh" = "钩子程序", "x-help-zh" = "升级前后执行操作的程序。"))]
+    /// Helm hook Jobs that run operations before and after an upgrade.
+    #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
     pub hook: Hook,
 }
 
 /// What is said otherwise in fields that charts share: there is one server here, and nothing of it runs on Java.
 fn reworded(schema: &mut Schema) {
-    let memory = (
-        "Memory that the container may use at most.",
-        "容器最多使用的内存。",
-    );
     let texts = [
         (
             "server.resources.limits.memory",
-            "Memory that the server may use at most. How much of it is for data follows from it.",
-            "服务器最多使用的内存，数据可用的内存由它得出。",
+            "Maximum memory of the Redis container. `maxmemory` is derived from it and `memory.percent`.",
+            "Redis 容器的内存上限。maxmemory 由它和 memory.percent 得出。",
         ),
         (
             "haproxy.service.type",
-            "From where clients reach HAProxy. Clients inside the cluster use the same name whatever it is.",
-            "客户端从何处访问 HAProxy。集群内的客户端始终使用同一名称。",
-        ),
-        (
-            "haproxy.service.annotations",
-            "Annotations of the Service, by which load balancers are set up.",
-            "Service 的注解，负载均衡器由此设置。",
-        ),
-        ("haproxy.resources.limits.memory", memory.0, memory.1),
-        (
-            "haproxy.image.tag",
-            "Tag, with a digest after it if wanted (`3.0-alpine@sha256:…`).",
-            "镜像标签，可在其后附加摘要。",
+            "Type of the HAProxy Service. Its in-cluster name is the same for every type.",
+            "HAProxy Service 的类型。各类型的集群内名称相同。",
         ),
         (
             "haproxy.pod.antiAffinity",
-            "How strictly pods of HAProxy keep to different nodes.",
+            "How strictly HAProxy pods are scheduled on different nodes (`podAntiAffinity`).",
             "HAProxy 的 Pod 分布到不同节点的严格程度。",
         ),
         (
             "haproxy.pod.topologySpread",
-            "How evenly pods of HAProxy are spread over parts of the cluster, such as zones.",
+            "Spread HAProxy pods across zones or other topology domains (`topologySpreadConstraints`).",
             "HAProxy 的 Pod 在可用区等拓扑域之间的均匀程度。",
-        ),
-        ("metrics.resources.limits.memory", memory.0, memory.1),
-        ("hook.resources.limits.memory", memory.0, memory.1),
-        (
-            "metrics.image.tag",
-            "Tag, with a digest after it if wanted (`v1.67.0@sha256:…`).",
-            "镜像标签，可在其后附加摘要。",
         ),
         (
             "networkPolicy.enabled",
-            "Whether the chart makes network policies. With them nothing outside the cluster's pods connects, unless the server is reached from outside.",
+            "Allow connections only from pods in the cluster, except to Services with external access.",
             "是否创建网络策略。启用后只有集群内的 Pod 可以连接，服务器对外开放时除外。",
         ),
         (
             "persistence.storage.onScaleIn",
-            "What happens to the volume when somebody scales the StatefulSet to nothing.",
-            "有人将 StatefulSet 缩容为零时如何处理卷。",
+            "Whether to keep the PVC if the StatefulSet is scaled to zero (`whenScaled`).",
+            "StatefulSet 缩容到零时是否保留 PVC（whenScaled）。",
         ),
     ];
     for (path, english, chinese) in texts {

@@ -8,17 +8,17 @@ use crate::fields::Storage;
 /// What a server keeps on its disk.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum PersistenceMode {
-    /// Nothing: a cache.
-    #[schemars(extend("x-help-zh" = "不保留，仅作缓存"))]
+    /// No persistence; a restarted server starts empty.
+    #[schemars(extend("x-help-zh" = "不持久化，服务器重启后为空"))]
     None,
-    /// A snapshot now and then, and at a stop. A server that is killed loses what came after the last one.
+    /// RDB snapshots, periodically and on shutdown. A crash loses writes since the last snapshot.
     #[schemars(extend("x-help-zh" = "定期以及停止时写快照；进程被杀则丢失上次快照之后的写入"))]
     Snapshots,
-    /// Each write, in the append-only file.
+    /// Log every write to the append-only file (AOF).
     #[schemars(extend("x-help-zh" = "每次写入都记入 AOF 文件"))]
     AppendOnly,
-    /// Both; at a start the append-only file counts.
-    #[schemars(extend("x-help-zh" = "两者；启动时以 AOF 文件为准"))]
+    /// RDB and AOF; the AOF is loaded at startup.
+    #[schemars(extend("x-help-zh" = "同时使用 RDB 和 AOF，启动时加载 AOF"))]
     Both,
 }
 
@@ -36,7 +36,7 @@ impl PersistenceMode {
     }
 }
 
-/// When a snapshot is due: after so many changes, but not before so much time has passed.
+/// An RDB save point: both the time and the number of changes must be reached.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct SavePoint {
@@ -44,7 +44,7 @@ pub struct SavePoint {
     #[schemars(range(min = 1, max = 604_800))]
     #[schemars(title = "Seconds", extend("x-title-zh" = "秒数", "x-help-zh" = "距上次快照的秒数。"))]
     pub seconds: u32,
-    /// Changes since the last snapshot, at least.
+    /// Minimum number of changes since the last snapshot.
     #[schemars(range(min = 1, max = 2_147_483_647))]
     #[schemars(title = "Changes", extend("x-title-zh" = "更改数", "x-help-zh" = "距上次快照的最少更改数。"))]
     pub changes: u32,
@@ -53,13 +53,13 @@ pub struct SavePoint {
 /// When what stands in the append-only file is brought to the disk.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Flush {
-    /// Before a write is acknowledged.
+    /// Before each write is acknowledged (`always`).
     #[schemars(extend("x-help-zh" = "确认写入之前"))]
     Always,
-    /// Each second. A server that is killed, or a node that loses its power, may lose the last second or two.
+    /// Once a second (`everysec`). A crash or power failure can lose the last one or two seconds of writes.
     #[schemars(extend("x-help-zh" = "每秒一次；进程被杀或节点断电可能丢失最后一两秒的写入"))]
     EverySecond,
-    /// When the node does it by itself, which may take half a minute.
+    /// Left to the operating system (`no`), which can take 30 seconds.
     #[schemars(extend("x-help-zh" = "由节点操作系统决定，可能需要半分钟"))]
     Never,
 }
@@ -80,27 +80,28 @@ impl Flush {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Persistence {
-    /// What the server keeps on its disk. A change carries the data over at the restart.
-    #[schemars(title = "Kept")]
-    #[schemars(extend("x-title-zh" = "持久化方式", "x-help-zh" = "服务器在磁盘上保留什么。更改时，数据在重启时转换。", "x-level" = "basic", "x-mutability" = "restart"))]
+    /// How data is stored on disk (`save`, `appendonly`). Switching between RDB and AOF converts the data at restart; `None` stops
+    /// preserving it.
+    #[schemars(title = "Persistence mode")]
+    #[schemars(extend("x-title-zh" = "持久化方式", "x-help-zh" = "数据的落盘方式（save、appendonly）。在 RDB 与 AOF 之间切换时，数据在重启时转换；None 则不再保留数据。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub mode: PersistenceMode,
-    /// When snapshots are due (`save`): as soon as one of these holds.
-    #[schemars(title = "Snapshots", length(max = 16))]
-    #[schemars(extend("x-visible-if" = ".mode in [Snapshots, Both]", "x-required" = true, "x-title-zh" = "快照时机", "x-help-zh" = "何时写快照（save）：满足任一条即写。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// A snapshot is written when any of these conditions is met (`save`).
+    #[schemars(title = "RDB save points", length(max = 16))]
+    #[schemars(extend("x-visible-if" = ".mode in [Snapshots, Both]", "x-required" = true, "x-title-zh" = "RDB 保存条件", "x-help-zh" = "何时写快照（save）：满足任一条即写。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub save_points: Vec<SavePoint>,
-    /// When what stands in the append-only file is brought to the disk (`appendfsync`).
-    #[schemars(title = "Flush")]
-    #[schemars(extend("x-visible-if" = ".mode in [AppendOnly, Both]", "x-title-zh" = "刷盘方式", "x-help-zh" = "AOF 文件的内容何时落盘（appendfsync）。", "x-level" = "basic", "x-mutability" = "online"))]
+    /// When the AOF is flushed to disk (`appendfsync`).
+    #[schemars(title = "AOF fsync policy")]
+    #[schemars(extend("x-visible-if" = ".mode in [AppendOnly, Both]", "x-title-zh" = "AOF 刷盘策略", "x-help-zh" = "AOF 文件的内容何时落盘（appendfsync）。", "x-level" = "basic", "x-mutability" = "online"))]
     pub flush: Flush,
-    /// By how much the append-only file may grow before it is written anew (`auto-aof-rewrite-percentage`). 0: it is never.
-    #[schemars(title = "Growth before a rewrite", range(min = 0, max = 10_000))]
-    #[schemars(extend("x-visible-if" = ".mode in [AppendOnly, Both]", "x-title-zh" = "重写前的增长", "x-help-zh" = "AOF 文件增长多少后重写（auto-aof-rewrite-percentage）。0 表示从不重写。", "x-unit" = "%", "x-level" = "expert", "x-mutability" = "online"))]
+    /// AOF growth that triggers a rewrite (`auto-aof-rewrite-percentage`). 0 disables automatic rewrites.
+    #[schemars(title = "AOF rewrite percentage", range(min = 0, max = 10_000))]
+    #[schemars(extend("x-visible-if" = ".mode in [AppendOnly, Both]", "x-title-zh" = "AOF 重写百分比", "x-help-zh" = "AOF 文件增长多少后重写（auto-aof-rewrite-percentage）。0 表示从不重写。", "x-unit" = "%", "x-level" = "expert", "x-mutability" = "online"))]
     pub rewrite_percent: u32,
-    /// The size below which the append-only file is not written anew (`auto-aof-rewrite-min-size`).
-    #[schemars(title = "Least size of a rewrite", range(min = 1, max = 1_048_576))]
-    #[schemars(extend("x-visible-if" = ".mode in [AppendOnly, Both]", "x-title-zh" = "重写的最小大小", "x-help-zh" = "小于该大小的 AOF 文件不重写（auto-aof-rewrite-min-size）。", "x-unit" = "MB", "x-level" = "expert", "x-mutability" = "online"))]
+    /// Minimum AOF size for an automatic rewrite (`auto-aof-rewrite-min-size`).
+    #[schemars(title = "AOF rewrite minimum size", range(min = 1, max = 1_048_576))]
+    #[schemars(extend("x-visible-if" = ".mode in [AppendOnly, Both]", "x-title-zh" = "AOF 重写最小大小", "x-help-zh" = "小于该大小的 AOF 文件不重写（auto-aof-rewrite-min-size）。", "x-unit" = "MB", "x-level" = "expert", "x-mutability" = "online"))]
     pub rewrite_least_megabytes: u32,
-    /// Where the data lie.
-    #[schemars(title = "Storage", extend("x-title-zh" = "存储", "x-help-zh" = "数据所在的位置。"))]
+    /// Data volume of each server.
+    #[schemars(title = "Storage", extend("x-title-zh" = "存储", "x-help-zh" = "每台服务器的数据卷。"))]
     pub storage: Storage,
 }

@@ -43,8 +43,8 @@ pub const RULES: &[Rule<Values>] = &[
     rules_of_servers::memory_fits(),
     Rule {
         id: "nothing-kept-needs-no-volume",
-        allowed: "EmptyDir, while nothing is kept",
-        hint: "set persistence.storage.mode to EmptyDir, or choose with persistence.mode what is kept",
+        allowed: "EmptyDir while persistence.mode is None",
+        hint: "set persistence.storage.mode to EmptyDir, or set persistence.mode to Snapshots, AppendOnly or Both",
         check: |subject| {
             let persistence = &subject.values.persistence;
             let wrong = persistence.mode == PersistenceMode::None
@@ -85,7 +85,7 @@ persistence.storage.mode|{{ .Values.persistence.storage.mode }}
     Rule {
         id: "node-ports-are-ports-of-nodes",
         allowed: "0, or a port from 30000 to 32767",
-        hint: "set it to 0: the cluster then chooses one",
+        hint: "set the port to 0 to let Kubernetes assign one",
         check: |subject| {
             let ports = node_ports(subject.values).into_iter();
             let wrong = |port| port != 0 && port < FIRST_NODE_PORT;
@@ -121,8 +121,8 @@ persistence.storage.mode|{{ .Values.persistence.storage.mode }}
     },
     Rule {
         id: "node-ports-differ",
-        allowed: "0, or a port that no other field names",
-        hint: "choose another port, or set one of them to 0",
+        allowed: "0, or a port that no other NodePort field uses",
+        hint: "choose another port, or set it to 0 to let Kubernetes assign one",
         check: |subject| {
             let ports = node_ports(subject.values);
             let taken = |place: usize, port: u16| {
@@ -181,8 +181,8 @@ persistence.storage.mode|{{ .Values.persistence.storage.mode }}
     ]),
     Rule {
         id: "names-fit",
-        allowed: "StatefulSets with names of at most 52 characters",
-        hint: "choose a shorter release name; one that contains redis gets no suffix",
+        allowed: "StatefulSet names of at most 52 characters",
+        hint: "choose a shorter release name; the suffix -redis is omitted if the name already contains redis",
         check: |subject| {
             let Some(release) = subject.release else {
                 return Vec::new();

@@ -124,7 +124,7 @@ const COPIES_OF_APPEND_ONLY_FILES: u64 = 3;
 pub const fn memory_fits<V: Servers>() -> Rule<V> {
     Rule {
         id: "memory-fits",
-        allowed: "at least 16 MB for data, and at most the memory limit less 24 MB",
+        allowed: "a maxmemory of at least 16 MB and at most the memory limit minus 24 MB",
         hint: "raise server.resources.limits.memory or change memory.percent",
         check: |subject| {
             let values = subject.values.groups();
@@ -138,7 +138,7 @@ pub const fn memory_fits<V: Servers>() -> Rule<V> {
                 _ => "memory.percent",
             };
             let wrong = data < LEAST_DATA || data + MEMORY_BESIDE_DATA > most;
-            let found = format!("{data} MB for data with a limit of {}", limit.0);
+            let found = format!("{data} MB of maxmemory with a limit of {}", limit.0);
             because(
                 one_if(wrong, path, found),
                 &["memory.percent", "server.resources.limits.memory"],
@@ -147,7 +147,7 @@ pub const fn memory_fits<V: Servers>() -> Rule<V> {
         template: r#"{{- $limit := .Values.server.resources.limits.memory }}
 {{- $data := include "<< chart >>.dataMegabytes" . | int }}
 {{- if or (lt $data 16) (gt (add $data 24 | int) (include "<< chart >>.mebibytes" $limit | int)) }}
-{{ ternary "memory.percent" "server.resources.limits.memory" (gt (int .Values.memory.percent) 0) }}|{{ $data }} MB for data with a limit of {{ $limit }}
+{{ ternary "memory.percent" "server.resources.limits.memory" (gt (int .Values.memory.percent) 0) }}|{{ $data }} MB of maxmemory with a limit of {{ $limit }}
 {{- end }}"#,
         sections: &[""],
         examples: const {
@@ -173,7 +173,7 @@ pub const fn memory_fits<V: Servers>() -> Rule<V> {
 pub const fn volume_holds_data<V: Servers>() -> Rule<V> {
     Rule {
         id: "volume-holds-data",
-        allowed: "twice the memory for data with snapshots, three times with an append-only file, which is there twice while it is written anew",
+        allowed: "at least 2 times maxmemory with RDB snapshots, or 3 times with AOF, to leave room for rewrites",
         hint: "raise persistence.storage.size or lower memory.percent",
         check: |subject| {
             let values = subject.values.groups();
@@ -189,7 +189,7 @@ pub const fn volume_holds_data<V: Servers>() -> Rule<V> {
                 return Vec::new();
             };
             let wrong = data * copies > most;
-            let found = format!("{} with {data} MB of memory for data", size.0);
+            let found = format!("{} with {data} MB of maxmemory", size.0);
             because(
                 one_if(wrong, "persistence.storage.size", found),
                 &[
@@ -203,7 +203,7 @@ pub const fn volume_holds_data<V: Servers>() -> Rule<V> {
 {{- $data := include "<< chart >>.dataMegabytes" . | int }}
 {{- $copies := get (dict "None" 0 "Snapshots" 2 "AppendOnly" 3 "Both" 3) .Values.persistence.mode }}
 {{- if gt (mul $data $copies | int) (include "<< chart >>.mebibytes" $size | int) }}
-persistence.storage.size|{{ $size }} with {{ $data }} MB of memory for data
+persistence.storage.size|{{ $size }} with {{ $data }} MB of maxmemory
 {{- end }}"#,
         sections: &[""],
         examples: const {
@@ -231,8 +231,8 @@ persistence.storage.size|{{ $size }} with {{ $data }} MB of memory for data
 pub const fn grace_period_covers_stop<V: Servers>() -> Rule<V> {
     Rule {
         id: "grace-period-covers-stop",
-        allowed: "0, or at least a minute and a second for each 32 MB of the memory limit",
-        hint: "set server.pod.terminationGracePeriodSeconds to 0: it is then derived. Who is killed while it writes loses data",
+        allowed: "0, or at least 60 seconds plus 1 second per 32 MB of the memory limit",
+        hint: "set server.pod.terminationGracePeriodSeconds to 0 to derive it automatically; a server that is killed while saving loses data",
         check: |subject| {
             let set = subject
                 .values
@@ -241,7 +241,7 @@ pub const fn grace_period_covers_stop<V: Servers>() -> Rule<V> {
                 .pod
                 .termination_grace_period_seconds;
             let needed = subject.values.stop_seconds();
-            let found = format!("{set} s of {needed} s");
+            let found = format!("{set} s where {needed} s are needed");
             because(
                 one_if(
                     set != 0 && set < needed,
@@ -254,7 +254,7 @@ pub const fn grace_period_covers_stop<V: Servers>() -> Rule<V> {
         template: r#"{{- $set := int .Values.server.pod.terminationGracePeriodSeconds }}
 {{- $needed := include "<< chart >>.stopSeconds" . | int }}
 {{- if and (ne $set 0) (lt $set $needed) }}
-server.pod.terminationGracePeriodSeconds|{{ $set }} s of {{ $needed }} s
+server.pod.terminationGracePeriodSeconds|{{ $set }} s where {{ $needed }} s are needed
 {{- end }}"#,
         sections: &[""],
         examples: const {
@@ -274,8 +274,8 @@ server.pod.terminationGracePeriodSeconds|{{ $set }} s of {{ $needed }} s
 pub const fn deadline_covers_estimate<V: Servers>(examples: &'static [Example]) -> Rule<V> {
     Rule {
         id: "deadline-covers-estimate",
-        allowed: "0, or at least as long as a change takes by the estimate of the release's notes",
-        hint: "set hook.deadlineSeconds to 0: it is then derived",
+        allowed: "0, or at least the estimated duration of the longest operation",
+        hint: "set hook.deadlineSeconds to 0 to derive it automatically",
         check: |subject| {
             let set = subject.values.groups().hook.deadline_seconds;
             let estimate = subject.values.estimate_seconds();
@@ -303,8 +303,8 @@ hook.deadlineSeconds|{{ $set }} s with an estimate of {{ $estimate }} s
 pub const fn threads_are_of_version_6<V: Servers>() -> Rule<V> {
     Rule {
         id: "threads-are-of-version-6",
-        allowed: "1, or version 6.0 or newer",
-        hint: "set tuning.threads to 1",
+        allowed: "1 on versions before 6.0",
+        hint: "set tuning.threads to 1, or set version to Redis 6.0 or newer",
         check: |subject| {
             let values = subject.values.groups();
             let wrong = values.tuning.threads > 1 && !values.version.has_threads();
@@ -334,8 +334,8 @@ tuning.threads|{{ $threads }} with {{ .Values.version }}
 pub const fn tls_is_of_version_6<V: Servers>() -> Rule<V> {
     Rule {
         id: "tls-is-of-version-6",
-        allowed: "no Secret, or version 6.0 or newer",
-        hint: "choose a newer version, or leave tls.secretName empty",
+        allowed: "TLS only on version 6.0 or newer",
+        hint: "set version to Redis 6.0 or newer, or clear tls.secretName",
         check: |subject| {
             let values = subject.values.groups();
             let wrong = !values.tls.secret_name.is_empty() && !values.version.has_tls();
@@ -380,8 +380,8 @@ pub const fn tls_has_certificates<V: Servers>() -> Rule<V> {
 pub const fn configuration_is_not_owned<V: Servers>() -> Rule<V> {
     Rule {
         id: "configuration-is-not-owned",
-        allowed: "keys that the chart does not set itself",
-        hint: "remove the key; what it sets has a field of its own or follows from the release",
+        allowed: "keys that the chart does not manage",
+        hint: "remove the key; the chart does not support overriding it",
         check: |subject| {
             refused_keys(
                 "tuning",
@@ -497,7 +497,7 @@ pub const fn labels_are_not_owned<V: Servers>() -> Rule<V> {
 pub const fn environment_is_distinct<V: Servers>() -> Rule<V> {
     environment_is_distinct!(
         |subject| repeated_variables("server", &subject.values.groups().server.pod.env, |_| false),
-        "each name once, none that begins with MIDSHIPS_, and not both value and valueFrom",
+        "each name once, no MIDSHIPS_ prefix, and only one of value and valueFrom",
         "",
         &["server"],
         const {

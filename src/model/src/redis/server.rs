@@ -30,22 +30,23 @@ pub const LEAST_DATA: u64 = 16;
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ServerImage {
-    /// Repository. A first part with a dot or a port, or `localhost`, is a registry; else `imageRegistry` goes before it. Empty: that
-    /// of the official image, `library/redis` or `valkey/valkey`.
+    /// Image repository; leave empty for the official `library/redis` or `valkey/valkey`. `imageRegistry` is prepended unless it
+    /// starts with a registry host.
     #[schemars(
         title = "Repository",
         regex(pattern = REPOSITORY_OR_EMPTY_PATTERN),
         length(max = 255)
     )]
-    #[schemars(extend("x-title-zh" = "镜像仓库", "x-help-zh" = "首段含点、端口或为 localhost 时视为镜像服务器，否则在前面加上 imageRegistry。空表示官方镜像：library/redis 或 valkey/valkey。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "镜像仓库", "x-help-zh" = "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。留空表示官方镜像：library/redis 或 valkey/valkey。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub repository: String,
-    /// Tag, with a digest after it if wanted. Empty: that of `version`. Another one must be of the same minor version.
+    /// Image tag, optionally followed by a digest; leave empty to derive it from `version`. Its major and minor version must match
+    /// `version`.
     #[schemars(title = "Tag", regex(pattern = TAG_OR_EMPTY_PATTERN))]
-    #[schemars(extend("x-title-zh" = "标签", "x-help-zh" = "镜像标签，可在其后附加摘要。空表示由 version 得出；否则须为相同的次版本。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "标签", "x-help-zh" = "镜像标签，可附加摘要；留空则由 version 得出。其主版本号和次版本号须与 version 一致。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub tag: String,
-    /// When the kubelet pulls the image.
+    /// When the kubelet pulls the image (`imagePullPolicy`).
     #[schemars(title = "Pull policy")]
-    #[schemars(extend("x-title-zh" = "拉取策略", "x-help-zh" = "何时拉取镜像。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "拉取策略", "x-help-zh" = "kubelet 何时拉取镜像（imagePullPolicy）。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub pull_policy: PullPolicy,
 }
 
@@ -53,54 +54,54 @@ pub struct ServerImage {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ServerPod {
-    /// Labels that the pod gets in addition.
-    #[schemars(title = "Labels", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "标签", "x-help-zh" = "Pod 的附加标签。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Additional pod labels.
+    #[schemars(title = "Pod labels", schema_with = "labels_schema")]
+    #[schemars(extend("x-title-zh" = "Pod 标签", "x-help-zh" = "Pod 的附加标签。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub labels: BTreeMap<String, String>,
-    /// Annotations of the pod.
-    #[schemars(title = "Annotations", schema_with = "annotations_schema")]
-    #[schemars(extend("x-title-zh" = "注解", "x-help-zh" = "Pod 的注解。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Additional pod annotations.
+    #[schemars(title = "Pod annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "Pod 注解", "x-help-zh" = "Pod 的注解。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub annotations: BTreeMap<String, String>,
-    /// Environment variables of the server's container.
-    #[schemars(title = "Environment")]
-    #[schemars(extend("x-title-zh" = "环境变量", "x-help-zh" = "服务器容器的环境变量。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Additional environment variables of the Redis container (`env`).
+    #[schemars(title = "Environment variables")]
+    #[schemars(extend("x-title-zh" = "环境变量", "x-help-zh" = "服务器容器的环境变量（env）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub env: Vec<EnvironmentVariable>,
-    /// Volumes in addition, as in a Kubernetes pod.
-    #[schemars(title = "Volumes")]
-    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "附加卷", "x-help-zh" = "附加的卷，写法同 Kubernetes。", "x-level" = "expert", "x-mutability" = "restart"))]
+    /// Additional pod volumes, in Kubernetes format (`volumes`).
+    #[schemars(title = "Extra volumes")]
+    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "附加卷", "x-help-zh" = "附加的卷，写法同 Kubernetes（volumes）。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub volumes: Vec<Named>,
-    /// Mounts of those volumes in the server's container, as in a Kubernetes container.
-    #[schemars(title = "Volume mounts")]
-    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "卷挂载", "x-help-zh" = "附加卷在服务器容器中的挂载，写法同 Kubernetes。", "x-level" = "expert", "x-mutability" = "restart"))]
+    /// Mounts of the extra volumes, in Kubernetes format (`volumeMounts`).
+    #[schemars(title = "Extra volume mounts")]
+    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "附加卷挂载", "x-help-zh" = "附加卷在服务器容器中的挂载，写法同 Kubernetes（volumeMounts）。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub volume_mounts: Vec<Named>,
-    /// Labels that the node must have.
+    /// Labels that a node must have to run the pods (`nodeSelector`).
     #[schemars(title = "Node selector", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "节点选择", "x-help-zh" = "节点必须具有的标签。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "节点选择器", "x-help-zh" = "运行 Pod 的节点必须具有的标签（nodeSelector）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub node_selector: BTreeMap<String, String>,
-    /// Taints of nodes that the pod tolerates, as in a Kubernetes pod.
+    /// Pod tolerations, in Kubernetes format (`tolerations`).
     #[schemars(title = "Tolerations")]
-    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍", "x-help-zh" = "Pod 容忍的节点污点，写法同 Kubernetes。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍度", "x-help-zh" = "Pod 容忍的节点污点，写法同 Kubernetes（tolerations）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub tolerations: Vec<Passed>,
-    /// Affinity as in a Kubernetes pod, such as to a zone.
+    /// Pod affinity in Kubernetes format, for example to select a zone.
     #[schemars(title = "Affinity")]
-    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "亲和", "x-help-zh" = "写法同 Kubernetes，例如限定可用区。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "亲和性", "x-help-zh" = "写法同 Kubernetes，例如限定可用区。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub affinity: Passed,
-    /// Priority class. Empty: the cluster's default one.
+    /// Pod `priorityClassName`. Leave empty for the cluster default.
     #[schemars(
         title = "Priority class",
         regex(pattern = NAME_OR_EMPTY_PATTERN),
         length(max = 253)
     )]
-    #[schemars(extend("x-title-zh" = "优先级类", "x-help-zh" = "空表示集群默认。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "优先级类", "x-help-zh" = "Pod 的 priorityClassName。留空则使用集群默认值。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub priority_class_name: String,
-    /// How long the server may take to stop, in which it writes its data. 0: a minute, and a second for each 32 MB of the memory limit.
-    #[schemars(title = "Grace period", range(min = 0, max = 86400))]
-    #[schemars(extend("x-title-zh" = "终止宽限期", "x-help-zh" = "服务器停止（包括写入数据）允许的时间。0 表示一分钟，再按内存上限每 32 MB 加一秒。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "restart"))]
+    /// Time allowed to save data and stop (`terminationGracePeriodSeconds`). 0 means 60 seconds plus one second per 32 MB of the
+    /// memory limit.
+    #[schemars(title = "Termination grace period", range(min = 0, max = 86400))]
+    #[schemars(extend("x-title-zh" = "终止宽限期", "x-help-zh" = "服务器停止（包括写入数据）允许的时间（terminationGracePeriodSeconds）。0 表示一分钟，再按内存上限每 32 MB 加一秒。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "restart"))]
     pub termination_grace_period_seconds: u32,
-    /// How long the server may take until it answers. It answers while it loads its data, so that this is the time for a repair and
-    /// for a change of how data are kept, which go before.
-    #[schemars(title = "Time to start", range(min = 60, max = 86400))]
-    #[schemars(extend("x-title-zh" = "启动时限", "x-help-zh" = "服务器开始应答之前允许的时间。加载数据期间服务器已能应答，因此该时限只用于之前的修复和持久化方式的转换。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "restart"))]
+    /// Time allowed until the server first responds. It must cover AOF repair and persistence conversion, but not data loading.
+    #[schemars(title = "Startup timeout", range(min = 60, max = 86400))]
+    #[schemars(extend("x-title-zh" = "启动超时", "x-help-zh" = "服务器开始应答之前允许的时间。加载数据期间服务器已能应答，因此该时限只用于之前的修复和持久化方式的转换。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "restart"))]
     pub startup_seconds: u32,
 }
 
@@ -126,14 +127,14 @@ impl Default for ServerPod {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Server {
-    /// Image of the server.
+    /// Container image of the server.
     #[schemars(title = "Image", extend("x-title-zh" = "镜像", "x-help-zh" = "服务器的镜像。"))]
     pub image: ServerImage,
     /// CPU and memory of the server.
     #[schemars(title = "Resources", extend("x-title-zh" = "资源", "x-help-zh" = "服务器的 CPU 和内存。"))]
     pub resources: Resources,
-    /// The usual places to extend the pod.
-    #[schemars(title = "Pod", extend("x-title-zh" = "Pod", "x-help-zh" = "扩展 Pod 的常用位置。"))]
+    /// Scheduling, metadata and other pod settings.
+    #[schemars(title = "Pod settings", extend("x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
     pub pod: ServerPod,
 }
 
@@ -141,30 +142,30 @@ pub struct Server {
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Eviction {
-    /// It refuses writes and keeps all.
+    /// Reject writes and evict nothing.
     #[serde(rename = "noeviction")]
-    #[schemars(extend("x-help-zh" = "拒绝写入，保留全部数据"))]
+    #[schemars(extend("x-help-zh" = "拒绝写入，不淘汰任何键"))]
     Nothing,
-    /// Keys that have not been used for the longest time go.
-    #[schemars(extend("x-help-zh" = "移除最久未使用的键"))]
+    /// Evict the least recently used keys.
+    #[schemars(extend("x-help-zh" = "淘汰最久未使用的键"))]
     AllkeysLru,
-    /// Keys that are used least often go.
-    #[schemars(extend("x-help-zh" = "移除使用频率最低的键"))]
+    /// Evict the least frequently used keys.
+    #[schemars(extend("x-help-zh" = "淘汰使用频率最低的键"))]
     AllkeysLfu,
-    /// Any keys go.
-    #[schemars(extend("x-help-zh" = "移除任意键"))]
+    /// Evict random keys.
+    #[schemars(extend("x-help-zh" = "随机淘汰键"))]
     AllkeysRandom,
-    /// Of keys that expire, those that have not been used for the longest time go.
-    #[schemars(extend("x-help-zh" = "在会过期的键中移除最久未使用的"))]
+    /// Evict the least recently used keys that have a TTL.
+    #[schemars(extend("x-help-zh" = "在设有 TTL 的键中淘汰最久未使用的"))]
     VolatileLru,
-    /// Of keys that expire, those that are used least often go.
-    #[schemars(extend("x-help-zh" = "在会过期的键中移除使用频率最低的"))]
+    /// Evict the least frequently used keys that have a TTL.
+    #[schemars(extend("x-help-zh" = "在设有 TTL 的键中淘汰使用频率最低的"))]
     VolatileLfu,
-    /// Any keys that expire go.
-    #[schemars(extend("x-help-zh" = "在会过期的键中移除任意的"))]
+    /// Evict random keys that have a TTL.
+    #[schemars(extend("x-help-zh" = "在设有 TTL 的键中随机淘汰"))]
     VolatileRandom,
-    /// Of keys that expire, those that expire soonest go.
-    #[schemars(extend("x-help-zh" = "在会过期的键中移除最先过期的"))]
+    /// Evict the keys with the shortest remaining TTL.
+    #[schemars(extend("x-help-zh" = "淘汰剩余 TTL 最短的键"))]
     VolatileTtl,
 }
 
@@ -172,13 +173,13 @@ pub enum Eviction {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Memory {
-    /// Percent of the memory limit that are for data (`maxmemory`). 0: 75 where nothing is kept, else 60, because what changes while
-    /// data are written to the disk is there twice.
-    #[schemars(title = "Share for data", range(min = 0, max = 90))]
-    #[schemars(extend("x-title-zh" = "数据占比", "x-help-zh" = "内存上限中用于数据的百分比（maxmemory）。0 表示：不持久化时 75，否则 60，因为写盘期间被更改的数据在内存中存在两份。", "x-unit" = "%", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// `maxmemory` as a percentage of the container memory limit. 0 means 75 without persistence and 60 with it, leaving room for
+    /// copy-on-write during saves.
+    #[schemars(title = "Max memory", range(min = 0, max = 90))]
+    #[schemars(extend("x-title-zh" = "最大内存", "x-help-zh" = "内存上限中用于数据的百分比（maxmemory）。0 表示：不持久化时 75，否则 60，因为写盘期间被更改的数据在内存中存在两份。", "x-unit" = "%", "x-level" = "advanced", "x-mutability" = "online"))]
     pub percent: u32,
-    /// What happens when the memory for data is full (`maxmemory-policy`).
-    #[schemars(title = "When it is full")]
-    #[schemars(extend("x-title-zh" = "内存用满时", "x-help-zh" = "数据内存用满时的处理方式（maxmemory-policy）。", "x-level" = "basic", "x-mutability" = "online"))]
+    /// Which keys to evict when `maxmemory` is reached (`maxmemory-policy`).
+    #[schemars(title = "Eviction policy")]
+    #[schemars(extend("x-title-zh" = "淘汰策略", "x-help-zh" = "数据内存用满时的处理方式（maxmemory-policy）。", "x-level" = "basic", "x-mutability" = "online"))]
     pub policy: Eviction,
 }

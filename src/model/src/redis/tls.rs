@@ -9,18 +9,17 @@ use crate::fields::NAME_OR_EMPTY_PATTERN;
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Tls {
-    /// Name of the Secret with the keys `tls.crt` and `tls.key`, which the server presents at port 6380, and `ca.crt`, the authorities
-    /// that are trusted. Since version 6.0. Empty: the server speaks no TLS.
+    /// Secret with `tls.crt`, `tls.key` and the trusted CAs in `ca.crt`; enables TLS on port 6380 (version 6.0 or later). Leave
+    /// empty to disable TLS.
     #[schemars(
-        title = "Secret",
+        title = "TLS Secret",
         regex(pattern = NAME_OR_EMPTY_PATTERN),
         length(max = 253)
     )]
-    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "密钥", "x-help-zh" = "Secret 的名称，其键 tls.crt 和 tls.key 为服务器在端口 6380 出示的证书，ca.crt 为所信任的颁发机构。自 6.0 起。空表示不使用 TLS。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "TLS Secret", "x-help-zh" = "Secret 的名称，其键 tls.crt 和 tls.key 为服务器在端口 6380 出示的证书，ca.crt 为所信任的 CA。自 6.0 起。留空表示不使用 TLS。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub secret_name: String,
-    /// Whether plain text is refused: port 6379 is closed then. To turn it on where clients go on, set the Secret first, and let
-    /// clients use port 6380.
-    #[schemars(title = "Enforced")]
-    #[schemars(extend("x-title-zh" = "强制执行", "x-help-zh" = "是否拒绝明文，即关闭端口 6379。要在客户端不中断时开启，先指定 Secret，并让客户端使用端口 6380。", "x-level" = "basic", "x-mutability" = "restart"))]
+    /// Close the plaintext port 6379. On a running release, first set `tls.secretName` and move clients to port 6380.
+    #[schemars(title = "Require TLS")]
+    #[schemars(extend("x-title-zh" = "强制 TLS", "x-help-zh" = "关闭明文端口 6379。对运行中的 Release，请先设置 tls.secretName 并将客户端迁到端口 6380。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub enforced: bool,
 }

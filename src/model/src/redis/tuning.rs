@@ -20,76 +20,75 @@ fn configuration_schema(_: &mut SchemaGenerator) -> Schema {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Tuning {
-    /// How long a client may say nothing before its connection is closed (`timeout`). 0: for ever.
-    #[schemars(title = "Idle clients", range(min = 0, max = 604_800))]
+    /// Close client connections that are idle for this long (`timeout`). 0 disables the timeout.
+    #[schemars(title = "Idle timeout", range(min = 0, max = 604_800))]
     #[schemars(extend("x-title-zh" = "空闲超时", "x-help-zh" = "客户端空闲多久后关闭连接（timeout）。0 表示从不关闭。", "x-unit" = "s", "x-level" = "advanced", "x-mutability" = "online"))]
     pub timeout_seconds: u32,
-    /// How often a silent connection is looked at, so that one whose other end is gone is closed (`tcp-keepalive`). 0: never.
-    #[schemars(title = "Keepalive", range(min = 0, max = 86400))]
+    /// Interval of the keepalive probes that detect dead peers (`tcp-keepalive`). 0 disables them.
+    #[schemars(title = "TCP keepalive", range(min = 0, max = 86400))]
     #[schemars(extend("x-title-zh" = "TCP 保活", "x-help-zh" = "多久探测一次无数据的连接，以关闭对端已消失的连接（tcp-keepalive）。0 表示不探测。", "x-unit" = "s", "x-level" = "expert", "x-mutability" = "online"))]
     pub tcp_keepalive_seconds: u32,
-    /// The most connections of clients (`maxclients`). The node's limit of open files may allow fewer.
-    #[schemars(title = "Connections", range(min = 10, max = 1_000_000))]
+    /// Maximum number of client connections (`maxclients`). The node's open file limit can lower it.
+    #[schemars(title = "Max clients", range(min = 10, max = 1_000_000))]
     #[schemars(extend("x-title-zh" = "最大连接数", "x-help-zh" = "客户端连接的最大数量（maxclients），节点的打开文件数上限可能更小。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub max_clients: u32,
-    /// How many databases there are (`databases`).
+    /// Number of logical databases (`databases`). Before lowering it, move or delete all keys in the databases to be removed.
     #[schemars(title = "Databases", range(min = 1, max = 16_384))]
-    #[schemars(extend("x-title-zh" = "数据库数量", "x-help-zh" = "数据库的数量（databases）。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "数据库数量", "x-help-zh" = "逻辑数据库的数量（databases）。调低之前，请迁移或删除将被移除的数据库中的所有键。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub databases: u32,
-    /// How many threads read from and write to clients (`io-threads`). Since version 6.0. More than the CPU limit are of no use.
-    #[schemars(title = "Threads", range(min = 1, max = 64))]
+    /// Number of client I/O threads (`io-threads`; version 6.0 or later). Threads beyond the CPU limit bring no benefit.
+    #[schemars(title = "I/O threads", range(min = 1, max = 64))]
     #[schemars(extend("x-title-zh" = "IO 线程数", "x-help-zh" = "读写客户端数据的线程数（io-threads）。自 6.0 起。多于 CPU 上限没有用处。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub threads: u32,
-    /// Commands that take longer than this are written down (`slowlog-log-slower-than`). 0: all of them; -1: none.
-    #[schemars(title = "Slow commands", range(min = -1, max = 60_000_000))]
-    #[schemars(extend("x-title-zh" = "慢命令阈值", "x-help-zh" = "执行时间超过该值的命令会被记录（slowlog-log-slower-than）。0 表示全部，-1 表示不记录。", "x-unit" = "µs", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Log commands slower than this (`slowlog-log-slower-than`). 0 logs every command and -1 disables the log.
+    #[schemars(title = "Slow log threshold", range(min = -1, max = 60_000_000))]
+    #[schemars(extend("x-title-zh" = "慢日志阈值", "x-help-zh" = "执行时间超过该值的命令会被记录（slowlog-log-slower-than）。0 表示全部，-1 表示不记录。", "x-unit" = "µs", "x-level" = "advanced", "x-mutability" = "online"))]
     pub slow_microseconds: i32,
-    /// How many slow commands are remembered (`slowlog-max-len`).
-    #[schemars(title = "Slow commands remembered", range(min = 0, max = 100_000))]
-    #[schemars(extend("x-title-zh" = "慢命令条数", "x-help-zh" = "保留的慢命令条数（slowlog-max-len）。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Maximum number of slow log entries (`slowlog-max-len`).
+    #[schemars(title = "Slow log length", range(min = 0, max = 100_000))]
+    #[schemars(extend("x-title-zh" = "慢日志条数", "x-help-zh" = "保留的慢命令条数（slowlog-max-len）。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub slow_remembered: u32,
-    /// What takes longer than this inside the server is remembered for `LATENCY` (`latency-monitor-threshold`). 0: nothing.
-    #[schemars(title = "Latency monitor", range(min = 0, max = 60_000))]
+    /// Record events slower than this for the `LATENCY` command (`latency-monitor-threshold`). 0 disables the monitor.
+    #[schemars(title = "Latency monitor threshold", range(min = 0, max = 60_000))]
     #[schemars(extend("x-title-zh" = "延迟监控阈值", "x-help-zh" = "服务器内部耗时超过该值的事件会被记录，供 LATENCY 查看（latency-monitor-threshold）。0 表示不记录。", "x-unit" = "ms", "x-level" = "expert", "x-mutability" = "online"))]
     pub latency_milliseconds: u32,
-    /// Which events about keys clients can subscribe to (`notify-keyspace-events`), such as `Ex` for keys that expire. Empty: none.
-    #[schemars(title = "Events about keys", regex(pattern = EVENTS_PATTERN), length(max = 16))]
-    #[schemars(extend("x-title-zh" = "键空间通知", "x-help-zh" = "客户端可订阅的键事件（notify-keyspace-events），如 Ex 表示键过期。空表示没有。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Event classes to publish (`notify-keyspace-events`), such as `Ex` for expired keys. Leave empty to disable.
+    #[schemars(title = "Keyspace notifications", regex(pattern = EVENTS_PATTERN), length(max = 16))]
+    #[schemars(extend("x-title-zh" = "键空间通知", "x-help-zh" = "客户端可订阅的键事件（notify-keyspace-events），如 Ex 表示键过期。留空表示没有。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub keyspace_events: String,
-    /// Whether the memory of keys that go is freed in the background (`lazyfree-*`), so that large ones keep no client waiting.
-    #[schemars(title = "Free in the background")]
-    #[schemars(extend("x-title-zh" = "后台释放", "x-help-zh" = "键移除后是否在后台释放内存（lazyfree-*），大键不会让客户端等待。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Free the memory of deleted keys in the background, so that large keys do not block clients (`lazyfree-*`).
+    #[schemars(title = "Lazy freeing")]
+    #[schemars(extend("x-title-zh" = "惰性释放", "x-help-zh" = "键移除后是否在后台释放内存（lazyfree-*），大键不会让客户端等待。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub lazy_freeing: bool,
-    /// Whether the server moves data together while it serves, so that memory which is free in many small parts is of use
-    /// (`activedefrag`). It needs an image whose server has jemalloc, as the official ones have.
-    #[schemars(title = "Defragmentation")]
+    /// Defragment memory while serving (`activedefrag`). Requires an image built with jemalloc, such as the official ones.
+    #[schemars(title = "Active defragmentation")]
     #[schemars(extend("x-title-zh" = "在线碎片整理", "x-help-zh" = "服务器是否在运行中整理内存碎片（activedefrag）。需要带有 jemalloc 的镜像，官方镜像即是。", "x-level" = "expert", "x-mutability" = "online"))]
     pub active_defragmentation: bool,
-    /// The most fields of a hash that is kept in the compact form (`hash-max-ziplist-entries`).
-    #[schemars(title = "Fields of compact hashes", range(min = 0, max = 1_000_000))]
+    /// Maximum number of fields in a compactly encoded hash (`hash-max-ziplist-entries`).
+    #[schemars(title = "Hash max ziplist entries", range(min = 0, max = 1_000_000))]
     #[schemars(extend("x-title-zh" = "紧凑哈希的字段数", "x-help-zh" = "以紧凑形式保存的哈希的最大字段数（hash-max-ziplist-entries）。", "x-level" = "expert", "x-mutability" = "online"))]
     pub compact_hash_fields: u32,
-    /// The longest field or value of such a hash (`hash-max-ziplist-value`).
-    #[schemars(title = "Values of compact hashes", range(min = 0, max = 1_000_000))]
-    #[schemars(extend("x-title-zh" = "紧凑哈希的值长度", "x-help-zh" = "此类哈希的字段或值的最大长度（hash-max-ziplist-value）。", "x-unit" = "B", "x-level" = "expert", "x-mutability" = "online"))]
+    /// Maximum field or value length in a compactly encoded hash (`hash-max-ziplist-value`).
+    #[schemars(title = "Hash max ziplist value", range(min = 0, max = 1_000_000))]
+    #[schemars(extend("x-title-zh" = "紧凑哈希的值长度", "x-help-zh" = "紧凑编码哈希的字段或值的最大长度（hash-max-ziplist-value）。", "x-unit" = "B", "x-level" = "expert", "x-mutability" = "online"))]
     pub compact_hash_bytes: u32,
-    /// The most members of a sorted set that is kept in the compact form (`zset-max-ziplist-entries`).
+    /// Maximum number of members in a compactly encoded sorted set (`zset-max-ziplist-entries`).
     #[schemars(
-        title = "Members of compact sorted sets",
+        title = "Sorted set max ziplist entries",
         range(min = 0, max = 1_000_000)
     )]
     #[schemars(extend("x-title-zh" = "紧凑有序集合的成员数", "x-help-zh" = "以紧凑形式保存的有序集合的最大成员数（zset-max-ziplist-entries）。", "x-level" = "expert", "x-mutability" = "online"))]
     pub compact_sorted_set_members: u32,
-    /// The longest member of such a sorted set (`zset-max-ziplist-value`).
+    /// Maximum member length in a compactly encoded sorted set (`zset-max-ziplist-value`).
     #[schemars(
-        title = "Values of compact sorted sets",
+        title = "Sorted set max ziplist value",
         range(min = 0, max = 1_000_000)
     )]
-    #[schemars(extend("x-title-zh" = "紧凑有序集合的成员长度", "x-help-zh" = "此类有序集合的成员的最大长度（zset-max-ziplist-value）。", "x-unit" = "B", "x-level" = "expert", "x-mutability" = "online"))]
+    #[schemars(extend("x-title-zh" = "紧凑有序集合的成员长度", "x-help-zh" = "紧凑编码有序集合的成员的最大长度（zset-max-ziplist-value）。", "x-unit" = "B", "x-level" = "expert", "x-mutability" = "online"))]
     pub compact_sorted_set_bytes: u32,
-    /// Keys of the server's configuration file in addition, such as `maxmemory-samples: 10`; `true` and `false` become `yes` and `no`.
-    /// Keys that the chart sets itself are refused. What a running server takes, such as `lfu-decay-time`, restarts nothing.
-    #[schemars(title = "Configuration", schema_with = "configuration_schema")]
+    /// Additional `redis.conf` directives, such as `maxmemory-samples: 10`; booleans become `yes` and `no`, and directives managed
+    /// by the chart are rejected. Common runtime settings, such as `lfu-decay-time`, apply without a restart.
+    #[schemars(title = "Extra configuration", schema_with = "configuration_schema")]
     #[schemars(extend("x-title-zh" = "附加配置", "x-help-zh" = "redis.conf 的附加配置项，true 和 false 写作 yes 和 no；由 chart 设置的项会被拒绝。运行中的服务器可接受的项（如 lfu-decay-time）不引起重启。", "x-level" = "advanced", "x-mutability" = "restart", "x-online-keys" = settings::ONLINE.map(|(key, _)| key)))]
     pub configuration: BTreeMap<String, ConfigurationValue>,
 }

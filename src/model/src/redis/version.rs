@@ -13,9 +13,9 @@ const FIRST_OF_REDIS: u32 = 12;
 /// A version of Redis or Valkey.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Version {
-    /// Redis 5.0.6, which has no users and no TLS.
+    /// Redis 5.0.6, without ACL or TLS support.
     #[serde(rename = "Redis 5.0.6")]
-    #[schemars(extend("x-help-zh" = "Redis 5.0.6，没有用户和 TLS"))]
+    #[schemars(extend("x-help-zh" = "Redis 5.0.6，不支持 ACL 和 TLS"))]
     Redis5_0,
     /// Redis 6.0.
     #[serde(rename = "Redis 6.0")]

@@ -39,136 +39,125 @@ pub const DATABASES: u32 = 1;
 /// Memory in MB whose keys another shard has got within a second, at least: small keys on a busy machine.
 pub const MEGABYTES_MOVED_A_SECOND: u64 = 4;
 
-/// Every value of the chart `redis-cluster`.
+/// Values of the `redis-cluster` chart.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(transform = reworded)]
 pub struct Values {
-    /// The product and its version.
+    /// Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused.
     #[schemars(title = "Version")]
-    #[schemars(extend("x-title-zh" = "版本", "x-help-zh" = "产品及其版本。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "版本", "x-help-zh" = "Redis 或 Valkey 的版本。不能改为无法读取当前 RDB 和 AOF 格式的版本。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub version: Version,
-    /// Registry that goes before each image's repository. Empty: the repositories stand as they are.
+    /// Registry prepended to each image repository. Leave empty to use the repositories unchanged.
     #[schemars(
         title = "Image registry",
         regex(pattern = IMAGE_REGISTRY_PATTERN),
         length(max = 255)
     )]
-    #[schemars(extend("x-title-zh" = "镜像服务器", "x-help-zh" = "加在每个镜像仓库之前的服务器地址。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "镜像仓库地址", "x-help-zh" = "添加在每个镜像仓库名之前的 Registry 地址。留空则不添加。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub image_registry: String,
-    /// Names of the Secrets with which images are pulled.
-    #[schemars(title = "Pull secrets", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
-    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "拉取密钥", "x-help-zh" = "拉取镜像所用 Secret 的名称。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Names of the Secrets used to pull images (`imagePullSecrets`).
+    #[schemars(title = "Image pull Secrets", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "镜像拉取 Secret", "x-help-zh" = "拉取镜像所用 Secret 的名称（imagePullSecrets）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub image_pull_secrets: Vec<String>,
-    /// The domain of the cluster's DNS names.
+    /// DNS domain of the Kubernetes cluster.
     #[schemars(
         title = "Cluster domain",
         regex(pattern = r"^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$"),
         length(max = 60)
     )]
-    #[schemars(extend("x-title-zh" = "集群域名", "x-help-zh" = "集群 DNS 的域名。", "x-level" = "expert", "x-mutability" = "create-only"))]
+    #[schemars(extend("x-title-zh" = "集群域名", "x-help-zh" = "Kubernetes 集群的 DNS 域名。", "x-level" = "expert", "x-mutability" = "create-only"))]
     pub cluster_domain: String,
-    /// Labels that all objects get in addition, but not pods and volumes.
-    #[schemars(title = "Labels of objects", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "对象标签", "x-help-zh" = "所有对象（不含 Pod 与卷）的附加标签。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Additional labels for all objects except pods and PVCs.
+    #[schemars(title = "Common labels", schema_with = "labels_schema")]
+    #[schemars(extend("x-title-zh" = "通用标签", "x-help-zh" = "所有对象（不含 Pod 与卷）的附加标签。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub common_labels: BTreeMap<String, String>,
-    /// Annotations of all objects, but not of pods and volumes.
-    #[schemars(title = "Annotations of objects", schema_with = "annotations_schema")]
-    #[schemars(extend("x-title-zh" = "对象注解", "x-help-zh" = "所有对象（不含 Pod 与卷）的注解。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Annotations for all objects except pods and PVCs.
+    #[schemars(title = "Common annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "通用注解", "x-help-zh" = "所有对象（不含 Pod 与卷）的注解。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub common_annotations: BTreeMap<String, String>,
-    /// How many servers there are, how they share the keys, and where they may be.
-    #[schemars(title = "Shards", extend("x-title-zh" = "分片", "x-help-zh" = "服务器的数量、键的分担方式以及所在位置。"))]
+    /// Cluster topology, failover and pod placement.
+    #[schemars(title = "Shards", extend("x-title-zh" = "分片", "x-help-zh" = "集群拓扑、故障转移和 Pod 调度。"))]
     pub shards: Shards,
-    /// A server: its container and its pod.
-    #[schemars(title = "Server", extend("x-title-zh" = "服务器", "x-help-zh" = "每台服务器的容器和 Pod。"))]
+    /// Image, resources and pod settings of each Redis server.
+    #[schemars(title = "Server", extend("x-title-zh" = "服务器", "x-help-zh" = "每台 Redis 服务器的镜像、资源和 Pod 设置。"))]
     pub server: Server,
-    /// How much of a server's memory is for data, and what happens when that is full.
-    #[schemars(title = "Memory", extend("x-title-zh" = "内存", "x-help-zh" = "多少内存用于数据，以及用满时如何处理。"))]
+    /// Memory available for data, and the eviction policy.
+    #[schemars(title = "Memory", extend("x-title-zh" = "内存", "x-help-zh" = "数据可用的内存及淘汰策略。"))]
     pub memory: Memory,
-    /// Whether and how the data outlive a restart.
-    #[schemars(title = "Persistence", extend("x-title-zh" = "持久化", "x-help-zh" = "数据是否以及如何在重启后保留。"))]
+    /// RDB snapshots, AOF and data volumes.
+    #[schemars(title = "Persistence", extend("x-title-zh" = "持久化", "x-help-zh" = "RDB 快照、AOF 和数据卷。"))]
     pub persistence: Persistence,
-    /// What people change in the servers' configuration.
-    #[schemars(title = "Tuning", extend("x-title-zh" = "调优", "x-help-zh" = "服务器配置中常更改的项。"))]
+    /// Common `redis.conf` settings.
+    #[schemars(title = "Tuning", extend("x-title-zh" = "调优", "x-help-zh" = "常用的 redis.conf 配置项。"))]
     pub tuning: Tuning,
-    /// The password that clients show.
-    #[schemars(title = "Authentication", extend("x-title-zh" = "身份验证", "x-help-zh" = "客户端出示的密码。"))]
+    /// Password authentication for clients.
+    #[schemars(title = "Authentication", extend("x-title-zh" = "身份验证", "x-help-zh" = "客户端的密码认证。"))]
     pub authentication: Authentication,
-    /// How servers and clients keep what they say to themselves. Since version 6.0.
-    #[schemars(title = "TLS", extend("x-title-zh" = "TLS", "x-help-zh" = "服务器与客户端之间的加密。自 6.0 起。"))]
+    /// Encryption in transit. Requires version 6.0 or later.
+    #[schemars(title = "TLS", extend("x-title-zh" = "TLS", "x-help-zh" = "传输加密。需要 6.0 或更高版本。"))]
     pub tls: Tls,
-    /// Who may connect to the servers.
-    #[schemars(title = "Network policy", extend("x-title-zh" = "网络策略", "x-help-zh" = "谁可以连接服务器。"))]
+    /// Restrict which pods can connect.
+    #[schemars(title = "Network policy", extend("x-title-zh" = "网络策略", "x-help-zh" = "限制可以连接的 Pod。"))]
     pub network_policy: NetworkPolicy,
-    /// How clients outside the pods' network reach each server.
-    #[schemars(title = "Outside", extend("x-title-zh" = "集群外访问", "x-help-zh" = "Pod 网络之外的客户端如何访问每台服务器。"))]
+    /// Access to each server from outside the pod network.
+    #[schemars(title = "External access", extend("x-title-zh" = "集群外访问", "x-help-zh" = "Pod 网络之外的客户端如何访问每台服务器。"))]
     pub outside: Outside,
-    /// What Prometheus is told of the servers.
+    /// Prometheus metrics.
     #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "向 Prometheus 提供的服务器指标。"))]
     pub metrics: Metrics,
     /// Scheduled repairs that need no Helm command.
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
     pub self_healing: SelfHealing,
-    /// The program that carries out operations before and after an upgrade.
-    #[schemars(title = "Hook program", extend("x-title-zh" = "钩子程序", "x-help-zh" = "升级前后执行操作的程序。"))]
+    /// Helm hook Jobs that run operations before and after an upgrade.
+    #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
     pub hook: Hook,
 }
 
 /// What is said otherwise in fields that charts share: there are several servers here, which are one cluster, and nothing of them runs
 /// on Java.
 fn reworded(schema: &mut Schema) {
-    let memory = (
-        "Memory that the container may use at most.",
-        "容器最多使用的内存。",
-    );
     let texts = [
         (
             "server.resources.limits.memory",
-            "Memory that each server may use at most. How much of it is for data follows from it.",
-            "每台服务器最多使用的内存，数据可用的内存由它得出。",
+            "Maximum memory of the Redis container. `maxmemory` is derived from it and `memory.percent`.",
+            "Redis 容器的内存上限。maxmemory 由它和 memory.percent 得出。",
         ),
         (
             "server.pod.affinity",
-            "Affinity as in a Kubernetes pod. It takes the place of the one that `shards.antiAffinity` makes.",
+            "Pod affinity, in Kubernetes format. Replaces the rules generated from `shards.antiAffinity`.",
             "写法同 Kubernetes，取代 shards.antiAffinity 生成的内容。",
-        ),
-        ("metrics.resources.limits.memory", memory.0, memory.1),
-        ("hook.resources.limits.memory", memory.0, memory.1),
-        (
-            "metrics.image.tag",
-            "Tag, with a digest after it if wanted (`v1.67.0@sha256:…`).",
-            "镜像标签，可在其后附加摘要。",
         ),
         (
             "networkPolicy.enabled",
-            "Whether the chart makes network policies. With them nothing outside the cluster's pods connects, and only servers of the release reach the port at which they speak to each other, unless servers are reached from outside.",
-            "是否创建网络策略。启用后只有集群内的 Pod 可以连接，服务器之间通信的端口只对本发布的服务器开放；服务器对外开放时除外。",
+            "Allow client connections only from pods in the cluster, and cluster bus connections only from this release. External access lifts the restriction on the ports that it exposes.",
+            "是否创建网络策略。启用后只有集群内的 Pod 可以连接，服务器之间通信的端口只对本 Release 的服务器开放；服务器对外开放时除外。",
         ),
         (
             "persistence.mode",
-            "What a server keeps on its disk beside the file by which it knows the others. A change carries the data over at the restart. With `None`, a master that is back before a replica has taken over is empty, and its replicas become so too: all keys of the shard are gone.",
-            "除记录其他服务器的文件之外，服务器在磁盘上保留什么。更改时，数据在重启时转换。选 None 时，主节点若在副本接替之前重启完成则没有数据，其副本也随之清空，该分片的键全部丢失。",
+            "How data is stored on disk (`save`, `appendonly`); switching between RDB and AOF converts it at restart. With `None`, a master that restarts before failover comes back empty and wipes its replicas, losing the shard's keys.",
+            "数据的落盘方式（save、appendonly），在 RDB 与 AOF 之间切换时数据在重启时转换。选 None 时，在故障转移前重启的主节点为空并会清空其副本，该分片的键全部丢失。",
         ),
         (
             "persistence.storage.mode",
-            "Where the data lie. `EmptyDir` is refused: who a server is and which others it knows must outlive its pod, also where no data are kept.",
-            "数据所在的位置。不允许 EmptyDir：即使不保留数据，服务器的身份及其所知的其他服务器也必须比 Pod 存活更久。",
+            "Type of the data volume. `EmptyDir` is rejected even without persistence, because `nodes.conf` must survive pod recreation.",
+            "数据卷的类型。即使不持久化也不允许 EmptyDir，因为 nodes.conf 必须在 Pod 重建后保留。",
         ),
         (
             "persistence.storage.onScaleIn",
-            "What happens to the volumes of shards and replicas that leave. A rule keeps it and `onUninstall` alike.",
-            "离开的分片和副本的卷如何处理。须与 onUninstall 相同。",
+            "Whether to keep the PVCs of removed shards and replicas. Must equal `onUninstall`.",
+            "是否保留被移除的分片和副本的 PVC。须与 onUninstall 相同。",
         ),
         (
             "tuning.databases",
-            "How many databases there are (`databases`): 1, since a cluster has one.",
+            "Number of logical databases (`databases`). Must be 1 in Redis Cluster.",
             "数据库的数量（databases）：集群只有 1 个。",
         ),
         (
             "tls.secretName",
-            "Name of the Secret with the keys `tls.crt` and `tls.key`, which servers present to clients at port 6380 and to each other, and `ca.crt`, the authorities that are trusted. The certificate must be good for clients too. Since version 6.0, and there before 7.0 clients that speak plain text are sent to port 6380 too. Empty: servers speak no TLS. Servers with and without it do not understand each other, so that it is chosen at the installation.",
-            "Secret 的名称，其键 tls.crt 和 tls.key 为服务器在端口 6380 向客户端以及彼此出示的证书（须同时可用作客户端证书），ca.crt 为所信任的颁发机构。自 6.0 起；7.0 之前，明文客户端也会被重定向到端口 6380。空表示不使用 TLS。使用与不使用 TLS 的服务器无法互通，因此须在安装时选定。",
+            "Secret with `tls.crt` (valid for server and client authentication), `tls.key` and `ca.crt`; enables TLS on port 6380 and between servers (version 6.0 or later). Before 7.0, plaintext clients are also redirected to port 6380.",
+            "包含 tls.crt（须同时可用于服务端和客户端认证）、tls.key 和 ca.crt 的 Secret，用于在端口 6380 及服务器之间启用 TLS（6.0 或更高版本）。7.0 之前，明文客户端也会被重定向到端口 6380。",
         ),
     ];
     for (path, english, chinese) in texts {

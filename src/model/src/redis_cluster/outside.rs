@@ -19,44 +19,45 @@ const APART: u16 = 400;
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Outside {
-    /// Whether each server has an address of the cluster's load balancer. Clients are sent to servers by names then, which your DNS must
-    /// lead to these addresses outside. Since version 7.0.
-    #[schemars(title = "Load balancers")]
-    #[schemars(extend("x-title-zh" = "负载均衡器", "x-help-zh" = "每台服务器是否拥有负载均衡器的地址。此时客户端按名称被引导到服务器，集群外须由您的 DNS 将这些名称解析到这些地址。自 7.0 起。", "x-level" = "basic", "x-mutability" = "online"))]
+    /// Create a `LoadBalancer` Service per server (version 7.0 or later). Redirects then use host names, which your external DNS
+    /// must resolve to the load balancers.
+    #[schemars(title = "Enable load balancers")]
+    #[schemars(extend("x-title-zh" = "启用负载均衡器", "x-help-zh" = "每台服务器是否拥有负载均衡器的地址。此时客户端按名称被引导到服务器，集群外须由您的 DNS 将这些名称解析到这些地址。自 7.0 起。", "x-level" = "basic", "x-mutability" = "online"))]
     pub load_balancers: bool,
-    /// The class of the load balancers. Empty: the cluster's own. It cannot be changed as long as there are any.
+    /// `loadBalancerClass` of the Services; leave empty for the cluster default. Immutable while load balancers are enabled.
     #[schemars(title = "Load balancer class", regex(pattern = KEY_OR_EMPTY_PATTERN), length(max = 317))]
-    #[schemars(extend("x-visible-if" = ".loadBalancers == true", "x-title-zh" = "负载均衡器类", "x-help-zh" = "空表示集群默认。有负载均衡器期间不可更改。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": ".loadBalancers == true", "mutability": "create-only" }))]
+    #[schemars(extend("x-visible-if" = ".loadBalancers == true", "x-title-zh" = "负载均衡器类", "x-help-zh" = "留空表示集群默认。有负载均衡器期间不可更改。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": ".loadBalancers == true", "mutability": "create-only" }))]
     pub load_balancer_class: String,
-    /// From where the load balancers let clients in, such as `192.0.2.0/24`. Empty: from everywhere.
-    #[schemars(title = "Source ranges", inner(regex(pattern = RANGE_PATTERN), length(max = 49)), length(max = 64), extend("uniqueItems" = true))]
-    #[schemars(extend("x-visible-if" = ".loadBalancers == true", "x-title-zh" = "来源网段", "x-help-zh" = "负载均衡器允许的客户端网段，如 192.0.2.0/24。空表示不限。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Client CIDRs allowed by the load balancer, such as `192.0.2.0/24` (`loadBalancerSourceRanges`). Leave empty to allow all.
+    #[schemars(title = "Allowed source ranges", inner(regex(pattern = RANGE_PATTERN), length(max = 49)), length(max = 64), extend("uniqueItems" = true))]
+    #[schemars(extend("x-visible-if" = ".loadBalancers == true", "x-title-zh" = "允许的来源网段", "x-help-zh" = "负载均衡器允许的客户端网段，如 192.0.2.0/24（loadBalancerSourceRanges）。留空表示不限。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub source_ranges: Vec<String>,
-    /// Whether each of these Services tells `ExternalDNS`, by its annotation, the name that clients are given.
-    #[schemars(title = "External DNS")]
-    #[schemars(extend("x-visible-if" = ".loadBalancers == true", "x-title-zh" = "ExternalDNS", "x-help-zh" = "这些 Service 是否通过注解把客户端使用的名称告知 ExternalDNS。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Annotate each external Service with its advertised host name for `ExternalDNS`.
+    #[schemars(title = "ExternalDNS annotations")]
+    #[schemars(extend("x-visible-if" = ".loadBalancers == true", "x-title-zh" = "ExternalDNS 注解", "x-help-zh" = "这些 Service 是否通过注解把客户端使用的名称告知 ExternalDNS。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub external_dns: bool,
-    /// Whether each server has ports of every node, which it announces with the address of its own. Servers reach each other there too.
-    /// Before version 7.0 it cannot be taken away from a release that has it.
-    #[schemars(title = "Node ports")]
-    #[schemars(extend("x-title-zh" = "节点端口", "x-help-zh" = "每台服务器是否拥有每个节点上的端口，并以所在节点的地址公布。服务器之间也经由这些端口互通。7.0 之前启用后不可取消。", "x-level" = "basic", "x-mutability" = "online", "x-mutability-while" = { "condition": "version in [Redis 5.0.6, Redis 6.0, Redis 6.2]", "mutability": "restart" }))]
+    /// Create a `NodePort` Service per server and advertise its node's IP to clients and the cluster bus (`cluster-announce-ip`).
+    /// Before version 7.0, this cannot be disabled again.
+    #[schemars(title = "Enable NodePorts")]
+    #[schemars(extend("x-title-zh" = "启用 NodePort", "x-help-zh" = "每台服务器是否拥有每个节点上的端口，并以所在节点的地址公布（cluster-announce-ip）。服务器之间也经由这些端口互通。7.0 之前启用后不可取消。", "x-level" = "basic", "x-mutability" = "online", "x-mutability-while" = { "condition": "version in [Redis 5.0.6, Redis 6.0, Redis 6.2]", "mutability": "restart" }))]
     pub node_ports: bool,
-    /// The node port for clients of the first server. Each shard has five ports, whatever its replicas are: one for each server, in the
-    /// order of shards and pods. Not used where TLS is enforced.
-    #[schemars(title = "First node port", range(min = FIRST_NODE_PORT, max = LAST_NODE_PORT))]
+    /// Start of the plaintext client port range; each shard reserves five consecutive ports, one per possible server. Unused when
+    /// TLS is enforced.
+    #[schemars(title = "First NodePort", range(min = FIRST_NODE_PORT, max = LAST_NODE_PORT))]
     #[schemars(extend("x-visible-if" = ".nodePorts == true", "x-title-zh" = "首个节点端口", "x-help-zh" = "第一台服务器面向客户端的节点端口。无论副本数量，每个分片占五个端口，按分片和 Pod 的顺序每台服务器一个。强制 TLS 时不使用。", "x-level" = "basic", "x-mutability" = "online", "x-mutability-while" = { "condition": "version in [Redis 5.0.6, Redis 6.0, Redis 6.2] && .nodePorts == true", "mutability": "create-only" }))]
     pub first_node_port: u16,
-    /// The same for clients that speak TLS, where there is a certificate.
-    #[schemars(title = "First node port for TLS", range(min = FIRST_NODE_PORT, max = LAST_NODE_PORT))]
-    #[schemars(extend("x-visible-if" = ".nodePorts == true", "x-title-zh" = "首个 TLS 节点端口", "x-help-zh" = "同上，用于 TLS 客户端（须有证书）。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": "version in [Redis 5.0.6, Redis 6.0, Redis 6.2] && .nodePorts == true", "mutability": "create-only" }))]
+    /// Start of the TLS client port range, five ports per shard. Used when `tls.secretName` is set.
+    #[schemars(title = "First TLS NodePort", range(min = FIRST_NODE_PORT, max = LAST_NODE_PORT))]
+    #[schemars(extend("x-visible-if" = ".nodePorts == true", "x-title-zh" = "首个 TLS 节点端口", "x-help-zh" = "TLS 客户端端口范围的起点，每个分片五个端口。设置 tls.secretName 后使用。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": "version in [Redis 5.0.6, Redis 6.0, Redis 6.2] && .nodePorts == true", "mutability": "create-only" }))]
     pub first_tls_node_port: u16,
-    /// The same for the other servers. Nobody else has any business there: without TLS, what is said there is believed without a password.
-    #[schemars(title = "First node port for servers", range(min = FIRST_NODE_PORT, max = LAST_NODE_PORT))]
-    #[schemars(extend("x-visible-if" = ".nodePorts == true", "x-title-zh" = "首个集群总线节点端口", "x-help-zh" = "同上，用于服务器之间的通信。其他人不应访问这些端口：未使用 TLS 时，其中的内容无需密码即被信任。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": "version in [Redis 5.0.6, Redis 6.0, Redis 6.2] && .nodePorts == true", "mutability": "create-only" }))]
+    /// Start of the cluster bus port range, five ports per shard. Without TLS the bus is unauthenticated, so block external traffic
+    /// to these ports.
+    #[schemars(title = "First cluster bus NodePort", range(min = FIRST_NODE_PORT, max = LAST_NODE_PORT))]
+    #[schemars(extend("x-visible-if" = ".nodePorts == true", "x-title-zh" = "首个集群总线节点端口", "x-help-zh" = "集群总线端口范围的起点，每个分片五个端口。未启用 TLS 时总线没有认证，请阻止外部流量访问这些端口。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": "version in [Redis 5.0.6, Redis 6.0, Redis 6.2] && .nodePorts == true", "mutability": "create-only" }))]
     pub first_bus_node_port: u16,
-    /// Annotations of these Services, by which load balancers are set up.
-    #[schemars(title = "Annotations", schema_with = "annotations_schema")]
-    #[schemars(extend("x-title-zh" = "注解", "x-help-zh" = "这些 Service 的注解，负载均衡器由此设置。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Service annotations, for example to configure a cloud load balancer.
+    #[schemars(title = "Service annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "Service 注解", "x-help-zh" = "Service 的注解，例如用于配置云负载均衡器。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub annotations: BTreeMap<String, String>,
 }
 

@@ -20,8 +20,8 @@ use crate::rules::shared::{
 pub const RULES: &[Rule<Values>] = &[
     Rule {
         id: "servers-know-themselves",
-        allowed: "StorageClass or HostPath: the file by which a server knows who it is must outlive its pod",
-        hint: "set persistence.storage.mode to StorageClass; where no data are kept, a small persistence.storage.size will do",
+        allowed: "StorageClass or HostPath, because nodes.conf must survive pod recreation",
+        hint: "set persistence.storage.mode to StorageClass; without persistence, a small persistence.storage.size is enough",
         check: |subject| {
             let mode = subject.values.persistence.storage.mode;
             let found = format!("{mode:?}");
@@ -46,12 +46,15 @@ persistence.storage.mode|EmptyDir
     },
     Rule {
         id: "replicas-have-other-nodes",
-        allowed: "Soft or None, where a node selector names one node and shards have replicas",
-        hint: "choose Soft, or a node selector that more nodes have: no replica would be started",
+        allowed: "Soft or None when shards have replicas and the node selector matches a single node",
+        hint: "set shards.antiAffinity to Soft, or widen server.pod.nodeSelector; otherwise the replicas stay Pending",
         check: |subject| {
             let shards = &subject.values.shards;
             let node = subject.values.server.pod.node_selector.get(NODE_LABEL);
-            let found = format!("Hard on the node {}", node.map_or("", String::as_str));
+            let found = format!(
+                "Hard with all pods on node {}",
+                node.map_or("", String::as_str)
+            );
             let wrong = shards.anti_affinity == AntiAffinity::Hard
                 && shards.replicas_per_shard > 0
                 && node.is_some();
@@ -62,7 +65,7 @@ persistence.storage.mode|EmptyDir
         },
         template: r#"{{- $label := "kubernetes.io/hostname" }}
 {{- if and (eq .Values.shards.antiAffinity "Hard") (gt (int .Values.shards.replicasPerShard) 0) (hasKey .Values.server.pod.nodeSelector $label) }}
-shards.antiAffinity|Hard on the node {{ get .Values.server.pod.nodeSelector $label }}
+shards.antiAffinity|Hard with all pods on node {{ get .Values.server.pod.nodeSelector $label }}
 {{- end }}"#,
         sections: &[""],
         examples: &[
@@ -78,7 +81,7 @@ shards.antiAffinity|Hard on the node {{ get .Values.server.pod.nodeSelector $lab
     Rule {
         id: "volumes-are-kept-alike",
         allowed: "the same as persistence.storage.onUninstall",
-        hint: "set both alike: for Kubernetes a shard that leaves is a StatefulSet that is deleted, as in an uninstall",
+        hint: "set persistence.storage.onScaleIn and persistence.storage.onUninstall to the same value; scale-in deletes a shard's StatefulSet, just as uninstall does",
         check: |subject| {
             let storage = &subject.values.persistence.storage;
             let found = format!("{:?}", storage.on_scale_in);
@@ -107,7 +110,7 @@ persistence.storage.onScaleIn|{{ $storage.onScaleIn }}
     Rule {
         id: "cluster-has-one-database",
         allowed: "1",
-        hint: "remove tuning.databases: in a cluster there is the database 0 alone",
+        hint: "remove tuning.databases; Redis Cluster supports only database 0",
         check: |subject| {
             let databases = subject.values.tuning.databases;
             one_if(databases != DATABASES, "tuning.databases", databases)
@@ -141,8 +144,8 @@ tuning.databases|{{ $databases }}
     rules_of_servers::tls_has_certificates(),
     Rule {
         id: "load-balancers-need-names",
-        allowed: "false before version 7.0: older servers send clients to addresses only, and have one for those inside and outside",
-        hint: "set outside.nodePorts instead, which every version has, or choose a newer version",
+        allowed: "false on versions before 7.0, which cannot redirect clients by host name",
+        hint: "use outside.nodePorts instead, or set version to Redis 7.0 or newer",
         check: |subject| {
             let values = subject.values;
             let wrong = values.outside.load_balancers && !values.version.has_hostnames();
@@ -163,8 +166,8 @@ outside.loadBalancers|true
     },
     Rule {
         id: "servers-are-reached-in-one-way",
-        allowed: "false where servers have load balancers: a server announces one port, which is another one at nodes",
-        hint: "set either outside.loadBalancers or outside.nodePorts",
+        allowed: "false while outside.loadBalancers is true, because a server advertises only one endpoint",
+        hint: "enable either outside.loadBalancers or outside.nodePorts",
         check: |subject| {
             let outside = &subject.values.outside;
             let wrong = outside.load_balancers && outside.node_ports;
@@ -187,8 +190,8 @@ outside.nodePorts|true
     },
     Rule {
         id: "node-ports-reach-the-last-server",
-        allowed: "a port from which that of the last server is at most 32767: each shard has five",
-        hint: "set it to a lower port, or lower shards.count",
+        allowed: "a port range, five ports per shard, that ends at 32767 or lower",
+        hint: "choose a lower first port, or lower shards.count",
         check: |subject| {
             let values = subject.values;
             let above = last_above(&values.shards);
@@ -231,7 +234,7 @@ outside.<< section >>|{{ $first }} to {{ $last }}
     },
     Rule {
         id: "node-ports-of-servers-differ",
-        allowed: "a port from which those of all servers are free of the other kinds: each shard has five of each kind",
+        allowed: "client, TLS and cluster bus port ranges that do not overlap; each has five ports per shard",
         hint: "set outside.firstNodePort, outside.firstTlsNodePort and outside.firstBusNodePort further apart",
         check: |subject| {
             let values = subject.values;
@@ -307,8 +310,8 @@ outside.<< section >>|{{ $first }} to {{ add $first $above }}
     ]),
     Rule {
         id: "names-fit",
-        allowed: "StatefulSets with names of at most 52 characters",
-        hint: "choose a shorter release name; one that contains redis-cluster gets no suffix",
+        allowed: "StatefulSet names of at most 52 characters",
+        hint: "choose a shorter release name; the suffix -redis-cluster is omitted if the name already contains redis-cluster",
         check: |subject| {
             let Some(release) = subject.release else {
                 return Vec::new();

@@ -46,168 +46,140 @@ pub const SENTINEL_RESTART_SECONDS: u32 = 60;
 /// What the name of a master may be.
 pub const MASTER_NAME_PATTERN: &str = "^[A-Za-z0-9._-]+$";
 
-/// Every value of the chart `redis-sentinel`.
+/// Values of the `redis-sentinel` chart.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(transform = reworded)]
 pub struct Values {
-    /// The product and its version.
+    /// Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused.
     #[schemars(title = "Version")]
-    #[schemars(extend("x-title-zh" = "版本", "x-help-zh" = "产品及其版本。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "版本", "x-help-zh" = "Redis 或 Valkey 的版本。不能改为无法读取当前 RDB 和 AOF 格式的版本。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub version: Version,
-    /// Registry that goes before each image's repository. Empty: the repositories stand as they are.
+    /// Registry prepended to each image repository. Leave empty to use the repositories unchanged.
     #[schemars(
         title = "Image registry",
         regex(pattern = IMAGE_REGISTRY_PATTERN),
         length(max = 255)
     )]
-    #[schemars(extend("x-title-zh" = "镜像服务器", "x-help-zh" = "加在每个镜像仓库之前的服务器地址。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "镜像仓库地址", "x-help-zh" = "添加在每个镜像仓库名之前的 Registry 地址。留空则不添加。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub image_registry: String,
-    /// Names of the Secrets with which images are pulled.
-    #[schemars(title = "Pull secrets", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
-    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "拉取密钥", "x-help-zh" = "拉取镜像所用 Secret 的名称。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Names of the Secrets used to pull images (`imagePullSecrets`).
+    #[schemars(title = "Image pull Secrets", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "镜像拉取 Secret", "x-help-zh" = "拉取镜像所用 Secret 的名称（imagePullSecrets）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub image_pull_secrets: Vec<String>,
-    /// The domain of the cluster's DNS names.
+    /// DNS domain of the Kubernetes cluster.
     #[schemars(
         title = "Cluster domain",
         regex(pattern = r"^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$"),
         length(max = 60)
     )]
-    #[schemars(extend("x-title-zh" = "集群域名", "x-help-zh" = "集群 DNS 的域名。", "x-level" = "expert", "x-mutability" = "create-only"))]
+    #[schemars(extend("x-title-zh" = "集群域名", "x-help-zh" = "Kubernetes 集群的 DNS 域名。", "x-level" = "expert", "x-mutability" = "create-only"))]
     pub cluster_domain: String,
-    /// Labels that all objects get in addition, but not pods and volumes.
-    #[schemars(title = "Labels of objects", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "对象标签", "x-help-zh" = "所有对象（不含 Pod 与卷）的附加标签。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Additional labels for all objects except pods and PVCs.
+    #[schemars(title = "Common labels", schema_with = "labels_schema")]
+    #[schemars(extend("x-title-zh" = "通用标签", "x-help-zh" = "所有对象（不含 Pod 与卷）的附加标签。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub common_labels: BTreeMap<String, String>,
-    /// Annotations of all objects, but not of pods and volumes.
-    #[schemars(title = "Annotations of objects", schema_with = "annotations_schema")]
-    #[schemars(extend("x-title-zh" = "对象注解", "x-help-zh" = "所有对象（不含 Pod 与卷）的注解。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Annotations for all objects except pods and PVCs.
+    #[schemars(title = "Common annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "通用注解", "x-help-zh" = "所有对象（不含 Pod 与卷）的注解。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub common_annotations: BTreeMap<String, String>,
-    /// The name by which clients ask Sentinels for the master.
-    #[schemars(title = "Name of the master", regex(pattern = MASTER_NAME_PATTERN), length(min = 1, max = 63))]
+    /// Name that clients use to query Sentinel for the master (`sentinel monitor`).
+    #[schemars(title = "Master name", regex(pattern = MASTER_NAME_PATTERN), length(min = 1, max = 63))]
     #[schemars(extend("x-title-zh" = "主节点名称", "x-help-zh" = "客户端向 Sentinel 查询主节点时使用的名称。", "x-level" = "basic", "x-mutability" = "create-only"))]
     pub master_name: String,
-    /// How many servers there are, how many of them must have a write, and where they may be.
-    #[schemars(title = "Servers", extend("x-title-zh" = "服务器组", "x-help-zh" = "服务器的数量、写入所需的副本数以及所在位置。"))]
+    /// Replica count, write safety and pod placement.
+    #[schemars(title = "Replication", extend("x-title-zh" = "主从复制", "x-help-zh" = "副本数量、写入安全和 Pod 调度。"))]
     pub servers: SentinelServers,
-    /// Those who watch the servers and replace the master.
-    #[schemars(title = "Sentinels", extend("x-title-zh" = "Sentinel", "x-help-zh" = "监视服务器并接替主节点的 Sentinel。"))]
+    /// Sentinels monitor the servers and perform failover.
+    #[schemars(title = "Sentinels", extend("x-title-zh" = "Sentinel", "x-help-zh" = "Sentinel 监控服务器并执行故障转移。"))]
     pub sentinels: Sentinels,
-    /// A server: its container and its pod.
-    #[schemars(title = "Server", extend("x-title-zh" = "服务器", "x-help-zh" = "每台服务器的容器和 Pod。"))]
+    /// Image, resources and pod settings of each Redis server.
+    #[schemars(title = "Server", extend("x-title-zh" = "服务器", "x-help-zh" = "每台 Redis 服务器的镜像、资源和 Pod 设置。"))]
     pub server: Server,
-    /// How much of a server's memory is for data, and what happens when that is full.
-    #[schemars(title = "Memory", extend("x-title-zh" = "内存", "x-help-zh" = "多少内存用于数据，以及用满时如何处理。"))]
+    /// Memory available for data, and the eviction policy.
+    #[schemars(title = "Memory", extend("x-title-zh" = "内存", "x-help-zh" = "数据可用的内存及淘汰策略。"))]
     pub memory: Memory,
-    /// Whether and how the data outlive a restart.
-    #[schemars(title = "Persistence", extend("x-title-zh" = "持久化", "x-help-zh" = "数据是否以及如何在重启后保留。"))]
+    /// RDB snapshots, AOF and data volumes.
+    #[schemars(title = "Persistence", extend("x-title-zh" = "持久化", "x-help-zh" = "RDB 快照、AOF 和数据卷。"))]
     pub persistence: Persistence,
-    /// What people change in the servers' configuration.
-    #[schemars(title = "Tuning", extend("x-title-zh" = "调优", "x-help-zh" = "服务器配置中常更改的项。"))]
+    /// Common `redis.conf` settings.
+    #[schemars(title = "Tuning", extend("x-title-zh" = "调优", "x-help-zh" = "常用的 redis.conf 配置项。"))]
     pub tuning: Tuning,
-    /// The password that clients show.
-    #[schemars(title = "Authentication", extend("x-title-zh" = "身份验证", "x-help-zh" = "客户端出示的密码。"))]
+    /// Password authentication for clients.
+    #[schemars(title = "Authentication", extend("x-title-zh" = "身份验证", "x-help-zh" = "客户端的密码认证。"))]
     pub authentication: Authentication,
-    /// How servers and clients keep what they say to themselves. Since version 6.0.
-    #[schemars(title = "TLS", extend("x-title-zh" = "TLS", "x-help-zh" = "服务器与客户端之间的加密。自 6.0 起。"))]
+    /// Encryption in transit. Requires version 6.0 or later.
+    #[schemars(title = "TLS", extend("x-title-zh" = "TLS", "x-help-zh" = "传输加密。需要 6.0 或更高版本。"))]
     pub tls: Tls,
-    /// Who may connect to the servers.
-    #[schemars(title = "Network policy", extend("x-title-zh" = "网络策略", "x-help-zh" = "谁可以连接服务器。"))]
+    /// Restrict which pods can connect.
+    #[schemars(title = "Network policy", extend("x-title-zh" = "网络策略", "x-help-zh" = "限制可以连接的 Pod。"))]
     pub network_policy: NetworkPolicy,
-    /// How clients outside that ask Sentinels reach them and the servers.
-    #[schemars(title = "From outside", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外查询 Sentinel 的客户端如何访问 Sentinel 和服务器。"))]
+    /// Access for Sentinel-aware clients outside the Kubernetes cluster.
+    #[schemars(title = "External access", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外查询 Sentinel 的客户端如何访问 Sentinel 和服务器。"))]
     pub outside: Outside,
-    /// One address for clients that ask no Sentinels, also from outside.
+    /// A single endpoint for clients without Sentinel support, inside or outside the cluster.
     #[schemars(title = "HAProxy", extend("x-title-zh" = "HAProxy", "x-help-zh" = "供不查询 Sentinel 的客户端使用的统一地址，也可对集群外开放。"))]
     pub haproxy: Haproxy<HaproxyService>,
-    /// What Prometheus is told of the servers.
+    /// Prometheus metrics.
     #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "向 Prometheus 提供的服务器指标。"))]
     pub metrics: Metrics,
     /// Scheduled repairs that need no Helm command.
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
     pub self_healing: SelfHealing,
-    /// The program that carries out operations before and after an upgrade.
-    #[schemars(title = "Hook program", extend("x-title-zh" = "钩子程序", "x-help-zh" = "升级前后执行操作的程序。"))]
+    /// Helm hook Jobs that run operations before and after an upgrade.
+    #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
     pub hook: Hook,
 }
 
 /// What is said otherwise in fields that charts share: there are several servers here, of which one is the master, and nothing of them
 /// runs on Java.
 fn reworded(schema: &mut Schema) {
-    let memory = (
-        "Memory that the container may use at most.",
-        "容器最多使用的内存。",
-    );
     let texts = [
         (
             "server.resources.limits.memory",
-            "Memory that each server may use at most. How much of it is for data follows from it.",
-            "每台服务器最多使用的内存，数据可用的内存由它得出。",
+            "Maximum memory of the Redis container. `maxmemory` is derived from it and `memory.percent`.",
+            "Redis 容器的内存上限。maxmemory 由它和 memory.percent 得出。",
         ),
         (
             "server.pod.affinity",
-            "Affinity as in a Kubernetes pod. It takes the place of the one that `servers.antiAffinity` makes.",
+            "Pod affinity, in Kubernetes format. Replaces the rules generated from `servers.antiAffinity`.",
             "写法同 Kubernetes，取代 servers.antiAffinity 生成的内容。",
-        ),
-        ("sentinels.resources.limits.memory", memory.0, memory.1),
-        ("haproxy.resources.limits.memory", memory.0, memory.1),
-        (
-            "haproxy.image.tag",
-            "Tag, with a digest after it if wanted (`3.0-alpine@sha256:…`).",
-            "镜像标签，可在其后附加摘要。",
         ),
         (
             "haproxy.pod.antiAffinity",
-            "How strictly pods of HAProxy keep to different nodes.",
+            "How strictly HAProxy pods are scheduled on different nodes (`podAntiAffinity`).",
             "HAProxy 的 Pod 分布到不同节点的严格程度。",
         ),
         (
             "haproxy.pod.topologySpread",
-            "How evenly pods of HAProxy are spread over parts of the cluster, such as zones.",
+            "Spread HAProxy pods across zones or other topology domains (`topologySpreadConstraints`).",
             "HAProxy 的 Pod 在可用区等拓扑域之间的均匀程度。",
-        ),
-        ("metrics.resources.limits.memory", memory.0, memory.1),
-        ("hook.resources.limits.memory", memory.0, memory.1),
-        (
-            "metrics.image.tag",
-            "Tag, with a digest after it if wanted (`v1.67.0@sha256:…`).",
-            "镜像标签，可在其后附加摘要。",
         ),
         (
             "networkPolicy.enabled",
-            "Whether the chart makes network policies. With them nothing outside the cluster's pods connects to servers, Sentinels and HAProxy, unless they are reached from outside.",
+            "Allow connections only from pods in the cluster, except to Services with external access.",
             "是否创建网络策略。启用后只有集群内的 Pod 可以连接服务器、Sentinel 和 HAProxy，对外开放时除外。",
         ),
         (
             "persistence.mode",
-            "What a server keeps on its disk. A change carries the data over at the restart. With `None`, all data are gone when all servers restart at once; a server that restarts alone never becomes the master while another one has data.",
-            "服务器在磁盘上保留什么。更改时，数据在重启时转换。选 None 时，所有服务器同时重启则数据全部丢失；单独重启的服务器在其他服务器有数据时不会成为主节点。",
-        ),
-        (
-            "persistence.storage.onScaleIn",
-            "What happens to the volumes of servers that leave.",
-            "离开的服务器的卷如何处理。",
+            "How data is stored on disk (`save`, `appendonly`); switching between RDB and AOF converts it at restart. With `None`, all data is lost if all servers restart at once.",
+            "数据的落盘方式（save、appendonly），在 RDB 与 AOF 之间切换时数据在重启时转换。选 None 时，所有服务器同时重启会丢失全部数据。",
         ),
         (
             "sentinels.storage.mode",
-            "Where a Sentinel's own file lies. `EmptyDir` is refused: a Sentinel that forgets for whom it has voted may vote twice, and then there are two masters.",
-            "Sentinel 自身文件所在的位置。不允许 EmptyDir：忘记投票的 Sentinel 可能重复投票，从而产生两个主节点。",
-        ),
-        (
-            "sentinels.storage.onScaleIn",
-            "What happens to the volumes of Sentinels that leave.",
-            "离开的 Sentinel 的卷如何处理。",
+            "Type of the Sentinel state volume. `EmptyDir` is rejected, because a Sentinel that loses its state can vote twice and cause a split brain.",
+            "Sentinel 状态卷的类型。不允许 EmptyDir，因为丢失状态的 Sentinel 可能重复投票并导致脑裂。",
         ),
         (
             "authentication.secretKey",
-            "The key of the Secret with the password: one line of at least one character. What stands under the same key with `previous-` before it is taken too, since version 6.2.",
+            "Key of the password in the Secret; its value must be one non-empty line. On version 6.2 or later, a password under `previous-KEY` is also accepted, for rotation.",
             "Secret 中存有密码的键，内容为非空的一行。自 6.2 起，名称前加 previous- 的键中的旧密码仍可使用。",
         ),
         (
             "tls.secretName",
-            "Name of the Secret with the keys `tls.crt` and `tls.key`, which servers present at port 6380 and Sentinels at port 26380, and `ca.crt`, the authorities that are trusted. Since version 6.0. Servers and Sentinels speak TLS to each other then, and Sentinels tell clients the port of TLS. Empty: nobody speaks TLS. It is chosen at the installation.",
-            "Secret 的名称，其键 tls.crt 和 tls.key 为服务器在端口 6380、Sentinel 在端口 26380 出示的证书，ca.crt 为所信任的颁发机构。自 6.0 起。此时服务器与 Sentinel 之间使用 TLS，Sentinel 告知客户端 TLS 端口。空表示不使用 TLS。须在安装时选定。",
+            "Secret with `tls.crt`, `tls.key` and `ca.crt`; enables TLS on ports 6380 (Redis) and 26380 (Sentinel) and between all pods (version 6.0 or later). Sentinel then returns the TLS port to clients.",
+            "包含 tls.crt、tls.key 和 ca.crt 的 Secret，用于在端口 6380（Redis）、26380（Sentinel）及所有 Pod 之间启用 TLS（6.0 或更高版本）。此时 Sentinel 向客户端返回 TLS 端口。",
         ),
     ];
     for (path, english, chinese) in texts {

@@ -23,31 +23,31 @@ const _: () = assert!(super::sentinels::MOST_SENTINELS <= SENTINELS_ABOVE as u32
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Outside {
-    /// From where each pod is reached. Sentinels tell everybody the same names, before 6.2 addresses: outside, your DNS must lead these to
-    /// the load balancers, or clients must map them to the node ports. For clients that can do neither there is `haproxy`.
-    #[schemars(title = "Reached from")]
-    #[schemars(extend("x-title-zh" = "访问范围", "x-help-zh" = "从何处可以访问每个 Pod。Sentinel 向所有客户端告知相同的名称（6.2 之前为地址）：集群外须由您的 DNS 将其解析到负载均衡器，或由客户端映射到节点端口。两者都做不到的客户端可使用 haproxy。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Type of the per-pod Services. Sentinel returns in-cluster host names (IPs before 6.2), so external DNS or the client must
+    /// map them to these Services; otherwise use `haproxy`.
+    #[schemars(title = "Service type")]
+    #[schemars(extend("x-title-zh" = "Service 类型", "x-help-zh" = "从何处可以访问每个 Pod。Sentinel 向所有客户端告知相同的名称（6.2 之前为地址）：集群外须由您的 DNS 将其解析到负载均衡器，或由客户端映射到节点端口。两者都做不到的客户端可使用 haproxy。", "x-level" = "advanced", "x-mutability" = "online"))]
     #[serde(rename = "type")]
     pub kind: ServiceType,
-    /// The node port of the first server; the others follow it. Those of Sentinels begin 10 above it.
-    #[schemars(title = "First node port", range(min = FIRST_NODE_PORT, max = HIGHEST_FIRST_PORT))]
+    /// `nodePort` of the first server; the other servers use the following ports. Sentinel ports start 10 higher.
+    #[schemars(title = "First NodePort", range(min = FIRST_NODE_PORT, max = HIGHEST_FIRST_PORT))]
     #[schemars(extend("x-visible-if" = ".type == NodePort", "x-title-zh" = "首个节点端口", "x-help-zh" = "第一台服务器的节点端口，其余依次递增。Sentinel 的端口从其加 10 开始。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub first_node_port: u16,
-    /// The class of the load balancers. Empty: the cluster's own. It cannot be changed as long as there are any.
+    /// `loadBalancerClass` of the Services; leave empty for the cluster default. Immutable while load balancers are enabled.
     #[schemars(title = "Load balancer class", regex(pattern = KEY_OR_EMPTY_PATTERN), length(max = 317))]
-    #[schemars(extend("x-visible-if" = ".type == LoadBalancer", "x-title-zh" = "负载均衡器类", "x-help-zh" = "空表示集群默认。有负载均衡器期间不可更改。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": ".type == LoadBalancer", "mutability": "create-only" }))]
+    #[schemars(extend("x-visible-if" = ".type == LoadBalancer", "x-title-zh" = "负载均衡器类", "x-help-zh" = "留空表示集群默认。有负载均衡器期间不可更改。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": ".type == LoadBalancer", "mutability": "create-only" }))]
     pub load_balancer_class: String,
-    /// From where the load balancers let clients in, such as `192.0.2.0/24`. Empty: from everywhere.
-    #[schemars(title = "Source ranges", inner(regex(pattern = RANGE_PATTERN), length(max = 49)), length(max = 64), extend("uniqueItems" = true))]
-    #[schemars(extend("x-visible-if" = ".type == LoadBalancer", "x-title-zh" = "来源网段", "x-help-zh" = "负载均衡器允许的客户端网段，如 192.0.2.0/24。空表示不限。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Client CIDRs allowed by the load balancer, such as `192.0.2.0/24` (`loadBalancerSourceRanges`). Leave empty to allow all.
+    #[schemars(title = "Allowed source ranges", inner(regex(pattern = RANGE_PATTERN), length(max = 49)), length(max = 64), extend("uniqueItems" = true))]
+    #[schemars(extend("x-visible-if" = ".type == LoadBalancer", "x-title-zh" = "允许的来源网段", "x-help-zh" = "负载均衡器允许的客户端网段，如 192.0.2.0/24（loadBalancerSourceRanges）。留空表示不限。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub source_ranges: Vec<String>,
-    /// Whether each of these Services tells `ExternalDNS`, by its annotation, the name that Sentinels tell since 6.2.
-    #[schemars(title = "External DNS")]
-    #[schemars(extend("x-visible-if" = ".type == LoadBalancer", "x-title-zh" = "ExternalDNS", "x-help-zh" = "这些 Service 是否通过注解把 Sentinel 自 6.2 起告知的名称告知 ExternalDNS。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Annotate each external Service for `ExternalDNS` with the host name that Sentinel returns (version 6.2 or later).
+    #[schemars(title = "ExternalDNS annotations")]
+    #[schemars(extend("x-visible-if" = ".type == LoadBalancer", "x-title-zh" = "ExternalDNS 注解", "x-help-zh" = "为每个外部 Service 添加 ExternalDNS 注解，值为 Sentinel 返回的主机名（6.2 或更高版本）。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub external_dns: bool,
-    /// Annotations of these Services, by which load balancers are set up.
-    #[schemars(title = "Annotations", schema_with = "annotations_schema")]
-    #[schemars(extend("x-visible-if" = ".type in [NodePort, LoadBalancer]", "x-title-zh" = "注解", "x-help-zh" = "这些 Service 的注解，负载均衡器由此设置。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Service annotations, for example to configure a cloud load balancer.
+    #[schemars(title = "Service annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-visible-if" = ".type in [NodePort, LoadBalancer]", "x-title-zh" = "Service 注解", "x-help-zh" = "Service 的注解，例如用于配置云负载均衡器。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub annotations: BTreeMap<String, String>,
 }
 

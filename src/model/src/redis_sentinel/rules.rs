@@ -39,7 +39,7 @@ pub const RULES: &[Rule<Values>] = &[
     Rule {
         id: "sentinels-are-odd",
         allowed: "an odd number",
-        hint: "add or remove one: an even number bears no more losses than one less",
+        hint: "raise or lower sentinels.count by one; an even count tolerates no additional failure",
         check: |subject| {
             let count = subject.values.sentinels.count;
             one_if(count.is_multiple_of(2), "sentinels.count", count)
@@ -56,8 +56,8 @@ sentinels.count|{{ $count }}
     },
     Rule {
         id: "quorum-is-of-sentinels",
-        allowed: "0, or at most as many as there are Sentinels",
-        hint: "set sentinels.quorum to 0: it is then most of them",
+        allowed: "0, or at most sentinels.count",
+        hint: "set sentinels.quorum to 0 to use a majority",
         check: |subject| {
             let sentinels = &subject.values.sentinels;
             let found = format!("{} of {}", sentinels.quorum, sentinels.count);
@@ -81,8 +81,8 @@ sentinels.quorum|{{ int .Values.sentinels.quorum }} of {{ int .Values.sentinels.
     },
     Rule {
         id: "replicas-for-a-write-exist",
-        allowed: "at most as many as there are replicas",
-        hint: "lower servers.minReplicas or raise servers.replicas; with as many as there are, writes are refused while one restarts",
+        allowed: "at most servers.replicas",
+        hint: "lower servers.minReplicas or raise servers.replicas; if they are equal, writes are rejected while a replica restarts",
         check: |subject| {
             let servers = &subject.values.servers;
             let found = format!("{} of {}", servers.min_replicas, servers.replicas);
@@ -106,13 +106,16 @@ servers.minReplicas|{{ int .Values.servers.minReplicas }} of {{ int .Values.serv
     },
     Rule {
         id: "strict-anti-affinity-has-nodes",
-        allowed: "Soft or None, where a node selector names one node",
-        hint: "choose Soft, or a node selector that more nodes have: all pods but one would not be started",
+        allowed: "Soft or None when the node selector matches a single node",
+        hint: "set antiAffinity to Soft, or widen the nodeSelector; otherwise all pods but one stay Pending",
         check: |subject| {
             let values = subject.values;
             let pinned = |place: &str, strict, selector: &std::collections::BTreeMap<_, _>| {
                 let node = selector.get(NODE_LABEL);
-                let found = format!("Hard on the node {}", node.map_or("", String::as_str));
+                let found = format!(
+                    "Hard with all pods on node {}",
+                    node.map_or("", String::as_str)
+                );
                 one_if(strict == AntiAffinity::Hard && node.is_some(), place, found)
             };
             let servers = pinned(
@@ -131,10 +134,10 @@ servers.minReplicas|{{ int .Values.servers.minReplicas }} of {{ int .Values.serv
         },
         template: r#"{{- $label := "kubernetes.io/hostname" }}
 {{- if and (eq .Values.servers.antiAffinity "Hard") (hasKey .Values.server.pod.nodeSelector $label) }}
-servers.antiAffinity|Hard on the node {{ get .Values.server.pod.nodeSelector $label }}
+servers.antiAffinity|Hard with all pods on node {{ get .Values.server.pod.nodeSelector $label }}
 {{- end }}
 {{- if and (eq .Values.sentinels.pod.antiAffinity "Hard") (hasKey .Values.sentinels.pod.nodeSelector $label) }}
-sentinels.pod.antiAffinity|Hard on the node {{ get .Values.sentinels.pod.nodeSelector $label }}
+sentinels.pod.antiAffinity|Hard with all pods on node {{ get .Values.sentinels.pod.nodeSelector $label }}
 {{- end }}"#,
         sections: &[""],
         examples: &[
@@ -153,8 +156,8 @@ sentinels.pod.antiAffinity|Hard on the node {{ get .Values.sentinels.pod.nodeSel
     },
     Rule {
         id: "sentinels-remember",
-        allowed: "StorageClass or HostPath: for whom a Sentinel has voted must outlive its pod",
-        hint: "set sentinels.storage.mode to StorageClass; the smallest volume will do",
+        allowed: "StorageClass or HostPath, because a Sentinel's votes must survive pod recreation",
+        hint: "set sentinels.storage.mode to StorageClass; the smallest volume is enough",
         check: |subject| {
             let mode = subject.values.sentinels.storage.mode;
             let found = format!("{mode:?}");
@@ -201,8 +204,8 @@ sentinels.storage.mode|EmptyDir
     ]),
     Rule {
         id: "names-fit",
-        allowed: "StatefulSets with names of at most 52 characters",
-        hint: "choose a shorter release name; one that contains redis-sentinel gets no suffix",
+        allowed: "StatefulSet names of at most 52 characters",
+        hint: "choose a shorter release name; the suffix -redis-sentinel is omitted if the name already contains redis-sentinel",
         check: |subject| {
             let Some(release) = subject.release else {
                 return Vec::new();
@@ -228,7 +231,7 @@ Release.Name|{{ $name }} with {{ len $name }} characters
     Rule {
         id: "node-ports-are-ports-of-nodes",
         allowed: "0, or a port from 30000 to 32767",
-        hint: "set it to 0: the cluster then chooses one",
+        hint: "set the port to 0 to let Kubernetes assign one",
         check: |subject| {
             let ports = node_ports(&subject.values.haproxy);
             let ports = ports.into_iter();
@@ -266,8 +269,8 @@ haproxy.service.<< section >>|{{ $port }}
     },
     Rule {
         id: "node-ports-differ",
-        allowed: "0, or a port that no other field of haproxy.service names",
-        hint: "choose another port, or set one of them to 0",
+        allowed: "0, or a port that no other NodePort field uses",
+        hint: "choose another port, or set it to 0 to let Kubernetes assign one",
         check: |subject| {
             let ports = node_ports(&subject.values.haproxy);
             let taken = |place: usize, port: u16| {
@@ -315,8 +318,8 @@ haproxy.service.<< section >>|{{ $port }}
     },
     Rule {
         id: "node-ports-are-not-those-of-pods",
-        allowed: "0, or a port that is not among the 20 from outside.firstNodePort",
-        hint: "choose another port, or another outside.firstNodePort",
+        allowed: "0, or a port outside the 20 ports that start at outside.firstNodePort",
+        hint: "choose another port, or change outside.firstNodePort",
         check: |subject| {
             let outside = &subject.values.outside;
             let kept = outside.first_node_port..outside.first_node_port.saturating_add(NODE_PORTS);

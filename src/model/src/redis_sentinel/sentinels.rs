@@ -20,41 +20,41 @@ pub const MOST_SENTINELS: u32 = 9;
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct SentinelPod {
-    /// Labels that the pods get in addition.
-    #[schemars(title = "Labels", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "标签", "x-help-zh" = "Pod 的附加标签。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Additional pod labels.
+    #[schemars(title = "Pod labels", schema_with = "labels_schema")]
+    #[schemars(extend("x-title-zh" = "Pod 标签", "x-help-zh" = "Pod 的附加标签。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub labels: BTreeMap<String, String>,
-    /// Annotations of the pods.
-    #[schemars(title = "Annotations", schema_with = "annotations_schema")]
-    #[schemars(extend("x-title-zh" = "注解", "x-help-zh" = "Pod 的注解。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Additional pod annotations.
+    #[schemars(title = "Pod annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "Pod 注解", "x-help-zh" = "Pod 的注解。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub annotations: BTreeMap<String, String>,
-    /// Labels that a node must have.
+    /// Labels that a node must have to run the pods (`nodeSelector`).
     #[schemars(title = "Node selector", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "节点选择", "x-help-zh" = "节点必须具有的标签。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "节点选择器", "x-help-zh" = "运行 Pod 的节点必须具有的标签（nodeSelector）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub node_selector: BTreeMap<String, String>,
-    /// Taints of nodes that the pods tolerate, as in a Kubernetes pod.
+    /// Pod tolerations, in Kubernetes format (`tolerations`).
     #[schemars(title = "Tolerations")]
-    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍", "x-help-zh" = "Pod 容忍的节点污点，写法同 Kubernetes。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "容忍度", "x-help-zh" = "Pod 容忍的节点污点，写法同 Kubernetes（tolerations）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub tolerations: Vec<Passed>,
-    /// How strictly Sentinels keep to different nodes. Most of them on one node are gone with it, and then nobody replaces a master.
-    #[schemars(title = "Anti-affinity")]
-    #[schemars(extend("x-title-zh" = "反亲和", "x-help-zh" = "Sentinel 分布到不同节点的严格程度。若多数在同一节点上，该节点失效后无法选出新的主节点。", "x-level" = "basic", "x-mutability" = "restart"))]
+    /// How strictly Sentinels are scheduled on different nodes. If a node with a majority of them fails, failover is impossible.
+    #[schemars(title = "Pod anti-affinity")]
+    #[schemars(extend("x-title-zh" = "Pod 反亲和性", "x-help-zh" = "Sentinel 分布到不同节点的严格程度。若多数在同一节点上，该节点失效后无法选出新的主节点。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub anti_affinity: AntiAffinity,
-    /// Affinity as in a Kubernetes pod. It takes the place of the one that `antiAffinity` makes.
+    /// Pod affinity, in Kubernetes format. Replaces the rules generated from `antiAffinity`.
     #[schemars(title = "Affinity")]
-    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "亲和", "x-help-zh" = "写法同 Kubernetes，取代 antiAffinity 生成的内容。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(extend("x-widget" = "yaml", "x-title-zh" = "亲和性", "x-help-zh" = "写法同 Kubernetes，取代 antiAffinity 生成的内容。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub affinity: Passed,
-    /// How evenly Sentinels are spread over parts of the cluster, such as zones.
-    #[schemars(title = "Topology spread")]
-    #[schemars(extend("x-title-zh" = "拓扑分布", "x-help-zh" = "Sentinel 在可用区等拓扑域之间的均匀程度。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Spread Sentinels across zones or other topology domains (`topologySpreadConstraints`).
+    #[schemars(title = "Topology spread constraints")]
+    #[schemars(extend("x-title-zh" = "拓扑分布约束", "x-help-zh" = "Sentinel 在可用区等拓扑域之间的均匀程度（topologySpreadConstraints）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub topology_spread: Vec<Spread>,
-    /// Priority class. Empty: the cluster's default one.
+    /// Pod `priorityClassName`. Leave empty for the cluster default.
     #[schemars(
         title = "Priority class",
         regex(pattern = NAME_OR_EMPTY_PATTERN),
         length(max = 253)
     )]
-    #[schemars(extend("x-title-zh" = "优先级类", "x-help-zh" = "空表示集群默认。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "优先级类", "x-help-zh" = "Pod 的 priorityClassName。留空则使用集群默认值。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub priority_class_name: String,
 }
 
@@ -62,37 +62,37 @@ pub struct SentinelPod {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Sentinels {
-    /// How many Sentinels there are: an odd number, since one more than that bears no further loss.
+    /// Number of Sentinels. Must be odd, because an even number tolerates no more failures.
     #[schemars(title = "Sentinels", range(min = FEWEST_SENTINELS, max = MOST_SENTINELS))]
     #[schemars(extend("x-title-zh" = "Sentinel 数量", "x-help-zh" = "Sentinel 的数量，须为奇数：再多一个并不能容忍更多的失效。", "x-level" = "basic", "x-mutability" = "change_sentinels"))]
     pub count: u32,
-    /// How many Sentinels must miss the master before another one is chosen. 0: most of them. Whatever it is, most of them must agree
-    /// to the choice.
+    /// Number of Sentinels that must see the master as down to start a failover; 0 means a majority. The failover itself always
+    /// needs a majority vote.
     #[schemars(title = "Quorum", range(min = 0, max = MOST_SENTINELS))]
-    #[schemars(extend("x-title-zh" = "法定数量", "x-help-zh" = "多少个 Sentinel 认为主节点失效后才选择新的主节点。0 表示多数。无论如何，选择须经多数同意。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "仲裁数", "x-help-zh" = "多少个 Sentinel 认为主节点失效后才选择新的主节点。0 表示多数。无论如何，选择须经多数同意。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub quorum: u32,
-    /// How long a master may be silent until a Sentinel takes it for gone (`down-after-milliseconds`). A server that is busy for longer
-    /// with one command is taken for gone too.
-    #[schemars(title = "Time until it is missed", range(min = 1000, max = 300_000))]
+    /// How long the master can be unresponsive before a Sentinel marks it down (`down-after-milliseconds`). A command that blocks
+    /// for longer has the same effect.
+    #[schemars(title = "Down-after timeout", range(min = 1000, max = 300_000))]
     #[schemars(extend("x-title-zh" = "判定失效时间", "x-help-zh" = "主节点无响应多久后被 Sentinel 视为失效（down-after-milliseconds）。被一条命令占用更久的服务器同样会被视为失效。", "x-unit" = "ms", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub down_after_milliseconds: u32,
-    /// How long one attempt to replace a master may take; the next one begins after twice as long (`failover-timeout`).
-    #[schemars(title = "Time for a failover", range(min = 5000, max = 3_600_000))]
-    #[schemars(extend("x-title-zh" = "故障转移时限", "x-help-zh" = "一次故障转移允许的时间，两倍时间之后才会再次尝试（failover-timeout）。", "x-unit" = "ms", "x-level" = "expert", "x-mutability" = "restart"))]
+    /// Time limit of one failover attempt (`failover-timeout`). A retry starts after twice this time.
+    #[schemars(title = "Failover timeout", range(min = 5000, max = 3_600_000))]
+    #[schemars(extend("x-title-zh" = "故障转移超时", "x-help-zh" = "一次故障转移允许的时间，两倍时间之后才会再次尝试（failover-timeout）。", "x-unit" = "ms", "x-level" = "expert", "x-mutability" = "restart"))]
     pub failover_timeout_milliseconds: u32,
-    /// How many replicas get their data from a new master at a time (`parallel-syncs`). One that does answers with old data, or none,
-    /// meanwhile.
-    #[schemars(title = "Replicas at a time", range(min = 1, max = 8))]
-    #[schemars(extend("x-title-zh" = "同时同步的副本", "x-help-zh" = "故障转移后同时从新主节点同步数据的副本数量（parallel-syncs）。", "x-level" = "expert", "x-mutability" = "restart"))]
+    /// Number of replicas that resynchronize at once after a failover (`parallel-syncs`). A syncing replica serves stale data or
+    /// none.
+    #[schemars(title = "Parallel syncs", range(min = 1, max = 8))]
+    #[schemars(extend("x-title-zh" = "并行同步数", "x-help-zh" = "故障转移后同时从新主节点同步数据的副本数量（parallel-syncs）。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub parallel_syncs: u32,
     /// CPU and memory of a Sentinel.
     #[schemars(title = "Resources", extend("x-title-zh" = "资源", "x-help-zh" = "每个 Sentinel 的 CPU 和内存。"))]
     pub resources: Resources,
-    /// Where a Sentinel keeps for whom it has voted, and who the master is.
+    /// Volume for each Sentinel's state: its votes and the current master.
     #[schemars(title = "Storage", extend("x-title-zh" = "存储", "x-help-zh" = "Sentinel 保存投票记录和当前主节点的位置。"))]
     pub storage: Storage,
-    /// The usual places to extend the pods.
-    #[schemars(title = "Pods", extend("x-title-zh" = "Pod", "x-help-zh" = "扩展 Pod 的常用位置。"))]
+    /// Scheduling, metadata and other pod settings.
+    #[schemars(title = "Pod settings", extend("x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
     pub pod: SentinelPod,
 }
 

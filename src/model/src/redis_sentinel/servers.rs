@@ -13,29 +13,27 @@ pub const MOST_REPLICAS: u32 = 8;
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct SentinelServers {
-    /// How many replicas there are besides the master. With one, writes are refused while it restarts, unless `minReplicas` is 0.
+    /// Number of replicas of the master. With 1, writes are rejected while it restarts, unless `minReplicas` is 0.
     #[schemars(title = "Replicas", range(min = 1, max = MOST_REPLICAS))]
     #[schemars(extend("x-title-zh" = "副本数", "x-help-zh" = "主节点之外的副本数量。只有一个副本时，除非 minReplicas 为 0，否则它重启期间拒绝写入。", "x-level" = "basic", "x-mutability" = "change_replicas"))]
     pub replicas: u32,
-    /// How many replicas must be keeping up with the master, or it refuses writes (`min-replicas-to-write`). With 1 or more, a master
-    /// that the network has cut off from all replicas takes writes for `minReplicasLagSeconds` at most: these alone can be lost when
-    /// another one takes its place. With 0 all that it takes until it is reached again is lost. A write is acknowledged before
-    /// replicas have it in either case, so that a master that dies takes along what was on its way, commonly some milliseconds.
-    #[schemars(title = "Replicas for a write", range(min = 0, max = MOST_REPLICAS))]
-    #[schemars(extend("x-title-zh" = "写入所需副本", "x-help-zh" = "至少多少副本跟上主节点，主节点才接受写入（min-replicas-to-write）。为 1 或以上时，被网络隔离的主节点最多再接受 minReplicasLagSeconds 秒的写入，其他服务器接替时只可能丢失这些；为 0 时，恢复连接之前接受的写入全部丢失。写入总是在副本收到之前确认，因此主节点崩溃时会丢失尚在途中的写入，通常为几毫秒。", "x-level" = "basic", "x-mutability" = "online"))]
+    /// The master rejects writes with fewer healthy replicas (`min-replicas-to-write`), which limits write loss in a network
+    /// partition to `minReplicasLagSeconds`; 0 removes that limit. Replication is asynchronous, so a crash can still lose the
+    /// latest writes.
+    #[schemars(title = "Min replicas to write", range(min = 0, max = MOST_REPLICAS))]
+    #[schemars(extend("x-title-zh" = "写入所需最少副本数", "x-help-zh" = "健康副本少于该数量时主节点拒绝写入（min-replicas-to-write），网络分区时最多丢失 minReplicasLagSeconds 秒的写入；0 表示不设限。复制是异步的，崩溃时仍可能丢失最近的写入。", "x-level" = "basic", "x-mutability" = "online"))]
     pub min_replicas: u32,
-    /// After how many seconds without a word a replica no longer counts as keeping up (`min-replicas-max-lag`).
-    #[schemars(title = "Greatest lag", range(min = 2, max = 3600))]
-    #[schemars(extend("x-title-zh" = "最大滞后", "x-help-zh" = "副本多少秒没有应答后不再算作跟上主节点（min-replicas-max-lag）。", "x-unit" = "s", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// A replica stops counting toward `minReplicas` after this long without an acknowledgment (`min-replicas-max-lag`).
+    #[schemars(title = "Max replica lag", range(min = 2, max = 3600))]
+    #[schemars(extend("x-title-zh" = "副本最大延迟", "x-help-zh" = "副本多少秒没有应答后不再算作跟上主节点（min-replicas-max-lag）。", "x-unit" = "s", "x-level" = "advanced", "x-mutability" = "online"))]
     pub min_replicas_lag_seconds: u32,
-    /// How strictly the servers keep to different nodes. With `Hard` a node never has two of them; where there are fewer nodes than
-    /// servers, that is refused.
-    #[schemars(title = "Anti-affinity")]
-    #[schemars(extend("x-title-zh" = "反亲和", "x-help-zh" = "服务器分布到不同节点的严格程度。Hard 时一个节点上不会有两台服务器；节点数少于服务器数时，将被拒绝。", "x-level" = "basic", "x-mutability" = "restart"))]
+    /// How strictly servers are scheduled on different nodes. `Hard` is refused if there are fewer nodes than servers.
+    #[schemars(title = "Pod anti-affinity")]
+    #[schemars(extend("x-title-zh" = "Pod 反亲和性", "x-help-zh" = "服务器分布到不同节点的严格程度。Hard 时一个节点上不会有两台服务器；节点数少于服务器数时，将被拒绝。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub anti_affinity: AntiAffinity,
-    /// How evenly the servers are spread over parts of the cluster, such as zones.
-    #[schemars(title = "Topology spread")]
-    #[schemars(extend("x-title-zh" = "拓扑分布", "x-help-zh" = "服务器在可用区等拓扑域之间的均匀程度。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Spread servers across zones or other topology domains (`topologySpreadConstraints`).
+    #[schemars(title = "Topology spread constraints")]
+    #[schemars(extend("x-title-zh" = "拓扑分布约束", "x-help-zh" = "服务器在可用区等拓扑域之间的均匀程度（topologySpreadConstraints）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub topology_spread: Vec<Spread>,
 }
 

@@ -41,20 +41,19 @@ pub fn is_credential(text: &str, marks: &str) -> bool {
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct AccessControl {
-    /// Name of the Secret whose keys `accessKey` and `secretKey` are the administrator's, with which servers and operations sign. Its
-    /// key `plain_acl.yml`, if there is one, has accounts of applications. Empty: nobody signs. Brokers of version 4 must have no
-    /// replicas then.
+    /// Secret with the administrator's `accessKey` and `secretKey`, used by servers and hook Jobs, and optionally application
+    /// accounts in `plain_acl.yml`. Leave empty to disable ACL; on RocketMQ 4, ACL requires `brokers.replicasPerGroup: 0`.
     #[schemars(
-        title = "Secret",
+        title = "Credentials Secret",
         regex(pattern = NAME_OR_EMPTY_PATTERN),
         length(max = 253)
     )]
-    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "密钥", "x-help-zh" = "Secret 的名称，其键 accessKey 和 secretKey 为管理员凭据，服务器和各项操作使用该凭据签名；键 plain_acl.yml（可选）为应用账号。空表示不签名。4 版本的 Broker 此时不能有副本。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "凭据 Secret", "x-help-zh" = "包含管理员 accessKey 和 secretKey 的 Secret，供服务器和 Hook Job 使用，可在 plain_acl.yml 中附带应用账号。留空则不启用 ACL；RocketMQ 4 启用 ACL 时不能有副本。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub secret_name: String,
-    /// Whether brokers and proxies refuse whoever does not sign or may not do what is asked. To turn it on where clients go on,
-    /// set the Secret first, and let them sign.
-    #[schemars(title = "Enforced")]
-    #[schemars(extend("x-title-zh" = "强制执行", "x-help-zh" = "Broker 和代理是否拒绝未签名或无权限的请求。要在客户端不中断时开启，先指定 Secret，并让客户端签名。", "x-level" = "basic", "x-mutability" = "restart"))]
+    /// Reject unauthenticated and unauthorized requests (`authenticationEnabled`, `authorizationEnabled`). On a running release,
+    /// first set `accessControl.secretName` and give clients their credentials.
+    #[schemars(title = "Enforce ACL")]
+    #[schemars(extend("x-title-zh" = "强制 ACL", "x-help-zh" = "拒绝未认证或未授权的请求（authenticationEnabled、authorizationEnabled）。对运行中的 Release，请先设置 accessControl.secretName 并为客户端配置凭据。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub enforced: bool,
 }
 

@@ -16,32 +16,31 @@ pub const CONSOLE_MEMORY_BESIDE_HEAP: u64 = 160;
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Console {
-    /// Whether the release has the product's dashboard, reached inside the cluster at the Service that ends with `-console`.
-    #[schemars(title = "Console")]
-    #[schemars(extend("x-title-zh" = "启用", "x-help-zh" = "是否部署产品的控制台（dashboard），在集群内经由名称以 -console 结尾的 Service 访问。", "x-level" = "basic", "x-mutability" = "online"))]
+    /// Deploy RocketMQ Dashboard, available in the cluster at the Service ending in `-console`.
+    #[schemars(title = "Enable dashboard")]
+    #[schemars(extend("x-title-zh" = "启用 Dashboard", "x-help-zh" = "部署 RocketMQ Dashboard，在集群内通过以 -console 结尾的 Service 访问。", "x-level" = "basic", "x-mutability" = "online"))]
     pub enabled: bool,
-    /// Name of the Secret with the key `users.properties`: a line `NAME=PASSWORD` for each person who may look and send messages,
-    /// `NAME=PASSWORD,1` for each who may do everything. Nobody gets in who is not in it. With access control everybody who gets in
-    /// sees the administrator's keys and may change users.
+    /// Secret whose key `users.properties` lists the logins: `NAME=PASSWORD` to view and send messages, `NAME=PASSWORD,1` for
+    /// administrators. With ACL enabled, every dashboard user can see the administrator's keys and change ACL users.
     #[schemars(
-        title = "Secret with people",
+        title = "Users Secret",
         regex(pattern = NAME_OR_EMPTY_PATTERN),
         length(max = 253)
     )]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-required" = true, "x-widget" = "secret", "x-title-zh" = "人员密钥", "x-help-zh" = "Secret 的名称，其键 users.properties 每行为一人：NAME=PASSWORD 可查看和发送消息，NAME=PASSWORD,1 可执行所有操作。其中没有的人不能登录。启用访问控制时，登录者都能看到管理员的密钥并更改用户。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-required" = true, "x-widget" = "secret", "x-title-zh" = "用户 Secret", "x-help-zh" = "Secret 的名称，其键 users.properties 每行为一人：NAME=PASSWORD 可查看和发送消息，NAME=PASSWORD,1 可执行所有操作。其中没有的人不能登录。启用访问控制时，登录者都能看到管理员的密钥并更改用户。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub users_secret_name: String,
-    /// Image of the console.
-    #[schemars(title = "Image", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "镜像", "x-help-zh" = "控制台的镜像。"))]
+    /// Container image of the dashboard.
+    #[schemars(title = "Image", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "镜像", "x-help-zh" = "Dashboard 的容器镜像。"))]
     pub image: Image,
-    /// CPU and memory of the console.
-    #[schemars(title = "Resources", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "资源", "x-help-zh" = "控制台的 CPU 和内存。"))]
+    /// CPU and memory of the dashboard.
+    #[schemars(title = "Resources", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "资源", "x-help-zh" = "Dashboard 的 CPU 和内存。"))]
     pub resources: Resources,
-    /// Java heap of the console. 0: half of the memory limit. A quarter of what the heap leaves is its direct memory.
-    #[schemars(title = "Heap", range(min = 0, max = 65536))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "堆", "x-help-zh" = "Java 堆大小。0 表示内存上限的一半。堆以外内存的四分之一用作直接内存。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// JVM heap (`-Xmx`); 0 means half the memory limit. Direct memory is a quarter of the remainder.
+    #[schemars(title = "JVM heap size", range(min = 0, max = 65536))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "JVM 堆大小", "x-help-zh" = "Java 堆大小（-Xmx）。0 表示内存上限的一半。堆以外内存的四分之一用作直接内存。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub heap_megabytes: u32,
-    /// The usual places to extend a pod.
-    #[schemars(title = "Pod", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod", "x-help-zh" = "扩展 Pod 的常用位置。"))]
+    /// Scheduling, metadata and other pod settings.
+    #[schemars(title = "Pod settings", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
     pub pod: Pod,
 }
 

@@ -20,10 +20,10 @@ pub const CONTROLLER_MEMORY_BESIDE_HEAP: u64 = 96;
 /// How controllers agree.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Consensus {
-    /// The product's own default.
-    #[schemars(extend("x-help-zh" = "产品默认"))]
+    /// The RocketMQ default.
+    #[schemars(extend("x-help-zh" = "RocketMQ 默认实现"))]
     DLedger,
-    /// The library `SOFAJRaft`, which compacts what it keeps by snapshots. Since version 5.2.0.
+    /// `SOFAJRaft`, which compacts its log with snapshots. Requires 5.2.0 or later.
     #[schemars(extend("x-help-zh" = "SOFAJRaft，通过快照压缩所保存的内容。自 5.2.0 起"))]
     JRaft,
 }
@@ -32,35 +32,34 @@ pub enum Consensus {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Controllers {
-    /// Whether the release has controllers. When a group's master stops, they make a replica its master that has all that was
-    /// acknowledged; without them a group takes messages again when its master is back. With `brokers.replication: Synchronous`
-    /// nothing acknowledged is lost by it, with `Asynchronous` what no replica had fetched yet is.
-    #[schemars(title = "Controllers")]
-    #[schemars(extend("x-title-zh" = "启用", "x-help-zh" = "是否部署控制器。组的主节点停止时，控制器将已同步的副本提升为主节点；没有控制器时，主节点恢复后该组才能再接收消息。brokers.replication 为 Synchronous 时已确认的消息不会因此丢失，为 Asynchronous 时副本尚未取走的消息会丢失。", "x-level" = "basic", "x-mutability" = "create-only"))]
+    /// Promote an in-sync replica when a master fails (`enableControllerMode`); otherwise its group accepts no messages until the
+    /// master returns. Failover loses unreplicated messages unless `brokers.replication` is `Synchronous`.
+    #[schemars(title = "Enable controllers")]
+    #[schemars(extend("x-title-zh" = "启用 Controller", "x-help-zh" = "是否部署 Controller（enableControllerMode）。组的主节点停止时，Controller 将已同步的副本提升为主节点；没有 Controller 时，主节点恢复后该组才能再接收消息。brokers.replication 为 Synchronous 时已确认的消息不会因此丢失，为 Asynchronous 时副本尚未取走的消息会丢失。", "x-level" = "basic", "x-mutability" = "create-only"))]
     pub enabled: bool,
-    /// How many controllers there are, an odd number. They go on while more than half of them do: with 3, one may be away.
-    #[schemars(title = "Number", range(min = 1, max = 7))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "数量", "x-help-zh" = "控制器的数量，须为奇数。超过半数运行时可用：3 个时允许 1 个离开。", "x-level" = "basic", "x-mutability" = "create-only"))]
+    /// Number of controllers; must be odd. A majority must be running, so 3 tolerate one failure.
+    #[schemars(title = "Replicas", range(min = 1, max = 7))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "副本数", "x-help-zh" = "Controller 的数量，须为奇数。需要多数存活，3 个可容忍 1 个故障。", "x-level" = "basic", "x-mutability" = "create-only"))]
     pub count: u32,
-    /// How controllers agree. What one keeps the other cannot read.
-    #[schemars(title = "Consensus")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "一致性协议", "x-help-zh" = "控制器之间如何达成一致。二者保存的数据互不兼容。", "x-level" = "advanced", "x-mutability" = "create-only"))]
+    /// Raft implementation (`controllerType`). The two use incompatible storage formats.
+    #[schemars(title = "Consensus implementation")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "一致性协议", "x-help-zh" = "Raft 实现（controllerType）。两者的存储格式互不兼容。", "x-level" = "advanced", "x-mutability" = "create-only"))]
     pub consensus: Consensus,
     /// Image of the controllers.
-    #[schemars(title = "Image", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "镜像", "x-help-zh" = "控制器的镜像。"))]
+    #[schemars(title = "Image", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "镜像", "x-help-zh" = "Controller 的镜像。"))]
     pub image: Image,
     /// CPU and memory of each controller.
-    #[schemars(title = "Resources", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "资源", "x-help-zh" = "每个控制器的 CPU 和内存。"))]
+    #[schemars(title = "Resources", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "资源", "x-help-zh" = "每个 Controller 的 CPU 和内存。"))]
     pub resources: Resources,
-    /// Java heap of each controller. 0: half of the memory limit. A quarter of what the heap leaves is its direct memory.
-    #[schemars(title = "Heap", range(min = 0, max = 65536))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "堆", "x-help-zh" = "Java 堆大小。0 表示内存上限的一半。堆以外内存的四分之一用作直接内存。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// JVM heap (`-Xmx`); 0 means half the memory limit. Direct memory is a quarter of the remainder.
+    #[schemars(title = "JVM heap size", range(min = 0, max = 65536))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "JVM 堆大小", "x-help-zh" = "Java 堆大小（-Xmx）。0 表示内存上限的一半。堆以外内存的四分之一用作直接内存。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub heap_megabytes: u32,
-    /// Where each controller keeps which brokers there are and which of them are in sync.
-    #[schemars(title = "Storage", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "存储", "x-help-zh" = "控制器保存 Broker 及其同步状态的位置。"))]
+    /// Volume for each controller's broker metadata and in-sync replica sets.
+    #[schemars(title = "Storage", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "存储", "x-help-zh" = "Controller 保存 Broker 及其同步状态的位置。"))]
     pub storage: Storage,
-    /// The usual places to extend a pod.
-    #[schemars(title = "Pod", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod", "x-help-zh" = "扩展 Pod 的常用位置。"))]
+    /// Scheduling, metadata and other pod settings.
+    #[schemars(title = "Pod settings", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
     pub pod: Pod,
 }
 

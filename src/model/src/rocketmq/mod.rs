@@ -99,14 +99,14 @@ pub const LEAST_HEAP: u64 = 32;
 /// Where the name servers come from.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum NameServerSource {
-    /// This release has its own.
-    #[schemars(extend("x-help-zh" = "本发布自有"))]
+    /// Deploy name servers in this release.
+    #[schemars(extend("x-help-zh" = "在本 Release 中部署"))]
     Own,
-    /// Those of another release of this chart.
-    #[schemars(extend("x-help-zh" = "本 chart 的另一个发布的"))]
+    /// Use the name servers of another release of this chart.
+    #[schemars(extend("x-help-zh" = "使用本 chart 另一个 Release 的 NameServer"))]
     Release,
-    /// A list of addresses.
-    #[schemars(extend("x-help-zh" = "地址列表"))]
+    /// Use existing name servers by address.
+    #[schemars(extend("x-help-zh" = "按地址使用已有的 NameServer"))]
     Addresses,
 }
 
@@ -114,25 +114,25 @@ pub enum NameServerSource {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct OtherRelease {
-    /// Name of the other release.
+    /// Name of the release that runs the name servers.
     #[schemars(
-        title = "Release",
+        title = "Release name",
         regex(pattern = r"^([a-z]([a-z0-9-]*[a-z0-9])?)?$"),
         length(max = 53)
     )]
-    #[schemars(extend("x-required" = true, "x-title-zh" = "发布名", "x-help-zh" = "另一个发布的名称。", "x-level" = "advanced", "x-mutability" = "change_name_servers"))]
+    #[schemars(extend("x-required" = true, "x-title-zh" = "Release 名称", "x-help-zh" = "运行 NameServer 的 Release 的名称。", "x-level" = "advanced", "x-mutability" = "change_name_servers"))]
     pub name: String,
-    /// Namespace of the other release. Empty: the same one.
+    /// Namespace of that release. Leave empty for the current namespace.
     #[schemars(
         title = "Namespace",
         regex(pattern = r"^([a-z0-9]([a-z0-9-]*[a-z0-9])?)?$"),
         length(max = 63)
     )]
-    #[schemars(extend("x-widget" = "namespace", "x-title-zh" = "命名空间", "x-help-zh" = "另一个发布所在的命名空间，空表示相同。", "x-level" = "advanced", "x-mutability" = "change_name_servers"))]
+    #[schemars(extend("x-widget" = "namespace", "x-title-zh" = "命名空间", "x-help-zh" = "另一个 Release 所在的命名空间，留空表示相同。", "x-level" = "advanced", "x-mutability" = "change_name_servers"))]
     pub namespace: String,
-    /// How many name servers the other release has.
-    #[schemars(title = "Number", range(min = 1, max = 9))]
-    #[schemars(extend("x-title-zh" = "数量", "x-help-zh" = "另一个发布的名称服务器数量。", "x-level" = "advanced", "x-mutability" = "change_name_servers"))]
+    /// Number of name servers in that release.
+    #[schemars(title = "Name server count", range(min = 1, max = 9))]
+    #[schemars(extend("x-title-zh" = "NameServer 数量", "x-help-zh" = "另一个 Release 的 NameServer 数量。", "x-level" = "advanced", "x-mutability" = "change_name_servers"))]
     pub count: u32,
 }
 
@@ -162,63 +162,61 @@ impl JsonSchema for Address {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct NameServers {
-    /// Where the name servers come from: own ones, those of another release, or a list of addresses.
-    #[schemars(title = "Source")]
-    #[schemars(extend("x-title-zh" = "来源", "x-help-zh" = "自有、另一个发布的，或地址列表。", "x-level" = "basic", "x-mutability" = "create-only"))]
+    /// Deploy name servers, or use existing ones (`namesrvAddr`).
+    #[schemars(title = "Name server source")]
+    #[schemars(extend("x-title-zh" = "NameServer 来源", "x-help-zh" = "部署 NameServer，或使用已有的 NameServer（namesrvAddr）。", "x-level" = "basic", "x-mutability" = "create-only"))]
     pub source: NameServerSource,
-    /// How many name servers this release has. A change is carried out while clients go on; each broker knows the new list
-    /// before the upgrade ends.
-    #[schemars(title = "Number", range(min = 1, max = 9))]
-    #[schemars(extend("x-visible-if" = ".source == Own", "x-title-zh" = "数量", "x-help-zh" = "名称服务器数量。更改时客户端不中断，升级结束前每个 Broker 都会获知新列表。", "x-level" = "basic", "x-mutability" = "change_name_servers"))]
+    /// Number of name servers. Every broker receives the new list before the upgrade finishes.
+    #[schemars(title = "Replicas", range(min = 1, max = 9))]
+    #[schemars(extend("x-visible-if" = ".source == Own", "x-title-zh" = "副本数", "x-help-zh" = "NameServer 的数量。升级结束前每个 Broker 都会获得新列表。", "x-level" = "basic", "x-mutability" = "change_name_servers"))]
     pub count: u32,
-    /// The other release, for the source `Release`.
-    #[schemars(title = "Other release", extend("x-visible-if" = ".source == Release", "x-title-zh" = "另一个发布", "x-help-zh" = "来源为 Release 时使用。"))]
+    /// Release that provides the name servers when `source` is `Release`.
+    #[schemars(title = "Name server release", extend("x-visible-if" = ".source == Release", "x-title-zh" = "NameServer 所在 Release", "x-help-zh" = "来源为 Release 时使用。"))]
     pub release: OtherRelease,
-    /// Addresses `host:port`, for the source `Addresses`.
+    /// Name server addresses as `host:port` (`namesrvAddr`).
     #[schemars(title = "Addresses", length(max = 32), extend("uniqueItems" = true))]
-    #[schemars(extend("x-visible-if" = ".source == Addresses", "x-required" = true, "x-title-zh" = "地址", "x-help-zh" = "来源为 Addresses 时的 host:port 列表。", "x-level" = "advanced", "x-mutability" = "change_name_servers"))]
+    #[schemars(extend("x-visible-if" = ".source == Addresses", "x-required" = true, "x-title-zh" = "地址", "x-help-zh" = "来源为 Addresses 时的 host:port 列表（namesrvAddr）。", "x-level" = "advanced", "x-mutability" = "change_name_servers"))]
     pub addresses: Vec<Address>,
-    /// Namespaces of the name servers' key-value configuration that are copied to new name servers, besides the order
-    /// configuration of topics, which always is. The protocol cannot list them.
-    #[schemars(title = "Key-value namespaces", inner(regex(pattern = r"^[%a-zA-Z0-9_-]+$"), length(max = 127)), length(max = 32), extend("uniqueItems" = true))]
-    #[schemars(extend("x-title-zh" = "键值命名空间", "x-help-zh" = "除主题顺序配置外，还要复制到新名称服务器的 KV 配置命名空间；协议无法列出它们。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// KV config namespaces to copy to new name servers, in addition to `ORDER_TOPIC_CONFIG`. RocketMQ has no API to discover them.
+    #[schemars(title = "KV config namespaces", inner(regex(pattern = r"^[%a-zA-Z0-9_-]+$"), length(max = 127)), length(max = 32), extend("uniqueItems" = true))]
+    #[schemars(extend("x-title-zh" = "KV 配置命名空间", "x-help-zh" = "除主题顺序配置外，还要复制到新 NameServer 的 KV 配置命名空间；协议无法列出它们。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub key_value_namespaces: Vec<String>,
     /// Image of the name servers.
-    #[schemars(title = "Image", extend("x-visible-if" = ".source == Own", "x-title-zh" = "镜像", "x-help-zh" = "名称服务器的镜像。"))]
+    #[schemars(title = "Image", extend("x-visible-if" = ".source == Own", "x-title-zh" = "镜像", "x-help-zh" = "NameServer 的镜像。"))]
     pub image: Image,
     /// CPU and memory of each name server.
-    #[schemars(title = "Resources", extend("x-visible-if" = ".source == Own", "x-title-zh" = "资源", "x-help-zh" = "每个名称服务器的 CPU 和内存。"))]
+    #[schemars(title = "Resources", extend("x-visible-if" = ".source == Own", "x-title-zh" = "资源", "x-help-zh" = "每个 NameServer 的 CPU 和内存。"))]
     pub resources: Resources,
-    /// Java heap of each name server. 0: half of the memory limit. A quarter of what the heap leaves is its direct memory.
-    #[schemars(title = "Heap", range(min = 0, max = 65536))]
-    #[schemars(extend("x-visible-if" = ".source == Own", "x-title-zh" = "堆", "x-help-zh" = "Java 堆大小。0 表示内存上限的一半。堆以外内存的四分之一用作直接内存。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// JVM heap (`-Xmx`); 0 means half the memory limit. Direct memory is a quarter of the remainder.
+    #[schemars(title = "JVM heap size", range(min = 0, max = 65536))]
+    #[schemars(extend("x-visible-if" = ".source == Own", "x-title-zh" = "JVM 堆大小", "x-help-zh" = "Java 堆大小（-Xmx）。0 表示内存上限的一半。堆以外内存的四分之一用作直接内存。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub heap_megabytes: u32,
-    /// Where each name server keeps the order configuration of topics.
-    #[schemars(title = "Storage", extend("x-visible-if" = ".source == Own", "x-title-zh" = "存储", "x-help-zh" = "名称服务器保存主题顺序配置的位置。"))]
+    /// Volume for each name server's KV config, including ordered topic settings.
+    #[schemars(title = "Storage", extend("x-visible-if" = ".source == Own", "x-title-zh" = "存储", "x-help-zh" = "NameServer 保存主题顺序配置的位置。"))]
     pub storage: Storage,
-    /// The usual places to extend a pod.
-    #[schemars(title = "Pod", extend("x-visible-if" = ".source == Own", "x-title-zh" = "Pod", "x-help-zh" = "扩展 Pod 的常用位置。"))]
+    /// Scheduling, metadata and other pod settings.
+    #[schemars(title = "Pod settings", extend("x-visible-if" = ".source == Own", "x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
     pub pod: Pod,
 }
 
 /// When a send or a write counts as done.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Timing {
-    /// Before the other side has it.
-    #[schemars(extend("x-help-zh" = "对方收到之前"))]
+    /// Acknowledge without waiting.
+    #[schemars(extend("x-help-zh" = "不等待即确认"))]
     Asynchronous,
-    /// After the other side has it.
-    #[schemars(extend("x-help-zh" = "对方收到之后"))]
+    /// Acknowledge after completion.
+    #[schemars(extend("x-help-zh" = "完成后再确认"))]
     Synchronous,
 }
 
 /// What becomes of ordered topics when groups are added.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum OrderedTopics {
-    /// They stay where they are, and messages of one key stay together.
+    /// Keep them on their current groups, preserving per-key order.
     #[schemars(extend("x-help-zh" = "保留在原来的组，同一键的消息仍在一起"))]
     Leave,
-    /// New groups get them too. Messages of one key may then change their queue.
+    /// Extend them to new groups. A key can then map to a different queue.
     #[schemars(extend("x-help-zh" = "新组也获得这些主题，同一键的消息可能换到其他队列"))]
     Spread,
 }
@@ -226,10 +224,10 @@ pub enum OrderedTopics {
 /// What becomes of volumes that groups and replicas left behind when such ones are added again.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum KeptVolumes {
-    /// The upgrade is refused, and the volumes are named.
+    /// Refuse the upgrade and list the PVCs.
     #[schemars(extend("x-help-zh" = "拒绝升级，并列出这些卷"))]
     Refuse,
-    /// New brokers come up with what is on them: old messages, topics, subscription groups and offsets.
+    /// Start new brokers with the old messages, topics, subscription groups and offsets.
     #[schemars(extend("x-help-zh" = "新 Broker 使用卷上原有的消息、主题、订阅组和位点"))]
     Reuse,
 }
@@ -247,81 +245,80 @@ fn configuration_schema(_: &mut SchemaGenerator) -> Schema {
     reason = "each is an independent values key"
 )]
 pub struct Brokers {
-    /// Whether the release has brokers. Without them it is name servers only.
-    #[schemars(title = "Brokers")]
-    #[schemars(extend("x-title-zh" = "启用", "x-help-zh" = "是否部署 Broker；否则只有名称服务器。", "x-level" = "basic", "x-mutability" = "create-only"))]
+    /// Deploy brokers. When false, the release contains only name servers.
+    #[schemars(title = "Enable brokers")]
+    #[schemars(extend("x-title-zh" = "启用 Broker", "x-help-zh" = "是否部署 Broker；否则只有 NameServer。", "x-level" = "basic", "x-mutability" = "create-only"))]
     pub enabled: bool,
-    /// Name of the cluster that the brokers register. Empty: the release's full name.
+    /// RocketMQ cluster name (`brokerClusterName`). Leave empty for the release's full name.
     #[schemars(
         title = "Cluster name",
         regex(pattern = r"^[A-Za-z0-9_-]*$"),
         length(max = 64)
     )]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "集群名", "x-help-zh" = "Broker 注册的集群名，空表示发布的全名。", "x-level" = "advanced", "x-mutability" = "create-only"))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "集群名", "x-help-zh" = "RocketMQ 集群名（brokerClusterName）。留空则使用 Release 的全名。", "x-level" = "advanced", "x-mutability" = "create-only"))]
     pub cluster_name: String,
-    /// How many groups there are: masters that share the topics' queues. With fewer, those with the highest numbers are drained
-    /// and leave.
-    #[schemars(title = "Groups", range(min = 1, max = 32))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "组数", "x-help-zh" = "Broker 组数，各组主节点分担主题的队列。减少时，先排空离开的组。", "x-level" = "basic", "x-mutability" = "add_brokers/remove_brokers"))]
+    /// Number of broker groups, each with one master. Scale-in drains and removes the highest-numbered groups.
+    #[schemars(title = "Broker groups", range(min = 1, max = 32))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Broker 组数", "x-help-zh" = "Broker 组的数量，每组一个主节点。缩容时排空并移除编号最大的组。", "x-level" = "basic", "x-mutability" = "add_brokers/remove_brokers"))]
     pub groups: u32,
-    /// How many replicas each group's master has.
+    /// Number of replicas (slaves) of each master.
     #[schemars(title = "Replicas per group", range(min = 0, max = 4))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "每组副本数", "x-help-zh" = "每组主节点的副本数量。", "x-level" = "basic", "x-mutability" = "online/remove_brokers"))]
     pub replicas_per_group: u32,
-    /// Whether a send is acknowledged before or after a replica has the message. Before: a master that is lost with its volume
-    /// takes along what no replica has fetched yet.
-    #[schemars(title = "Replication")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "复制方式", "x-help-zh" = "发送确认在副本收到消息之前还是之后。之前：主节点连同卷一起丢失时，副本尚未取走的消息随之丢失。", "x-level" = "basic", "x-mutability" = "restart"))]
+    /// Whether a send waits for a replica (`brokerRole`). With `Asynchronous`, losing a master's volume loses unreplicated
+    /// messages.
+    #[schemars(title = "Replication mode")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "复制方式", "x-help-zh" = "发送是否等待副本确认（brokerRole）。异步复制时，主节点的卷丢失会丢失尚未复制的消息。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub replication: Timing,
-    /// Whether a send is acknowledged before or after the message is on the disk. Before: a broker that is killed loses nothing, a
-    /// node that loses its power may lose what came within its last ten seconds.
-    #[schemars(title = "Flush")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "刷盘方式", "x-help-zh" = "发送确认在消息落盘之前还是之后。之前：Broker 进程被杀不丢消息；节点断电可能丢失最后十秒内的消息。", "x-level" = "basic", "x-mutability" = "restart"))]
+    /// Whether a send waits for the disk flush (`flushDiskType`). With `Asynchronous`, a broker crash loses nothing, but a node
+    /// power failure can lose the last ten seconds.
+    #[schemars(title = "Flush mode")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "刷盘方式", "x-help-zh" = "发送是否等待刷盘（flushDiskType）。异步刷盘时，Broker 崩溃不丢消息，但节点断电可能丢失最后十秒的消息。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub flush: Timing,
-    /// Whether an upgrade may restart brokers, one at a time and drained, where a change needs it: of the image, the resources
-    /// or the configuration, and for brokers older than 4.9.4 also of the name servers. Otherwise such a change is refused.
-    #[schemars(title = "Allow restart")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "允许重启", "x-help-zh" = "镜像、资源、配置的更改需要重启时（低于 4.9.4 的版本更改名称服务器时也需要），升级是否可以逐个排空并重启 Broker；否则拒绝此类更改。", "x-level" = "basic", "x-mutability" = "online"))]
+    /// Allow an upgrade to drain and restart brokers for a new image, resources or configuration, or for new name servers before
+    /// 4.9.4. When false, such changes are refused.
+    #[schemars(title = "Allow rolling restart")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "允许滚动重启", "x-help-zh" = "镜像、资源、配置的更改需要重启时（低于 4.9.4 的版本更改 NameServer 时也需要），升级是否可以逐个排空并重启 Broker；否则拒绝此类更改。", "x-level" = "basic", "x-mutability" = "online"))]
     pub allow_restart: bool,
-    /// The group, counted from 0, from which groups that are added get topics, subscription groups and the order of topics
-    /// before they take messages.
-    #[schemars(title = "Fill new groups from", range(min = 0, max = 31))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "新组的来源", "x-help-zh" = "新增的组在接收消息之前，从哪个组（从 0 起）复制主题、订阅组和主题顺序。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Index, from 0, of the broker group whose topics, subscription groups and order settings are copied to new groups.
+    #[schemars(title = "Source group for scale-out", range(min = 0, max = 31))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "扩容的来源组", "x-help-zh" = "新增的组在接收消息之前，从哪个组（从 0 起）复制主题、订阅组和主题顺序。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub new_groups_from: u32,
-    /// What becomes of ordered topics when groups are added: those whose configuration, message type or order configuration
-    /// says that the order of messages counts.
-    #[schemars(title = "Ordered topics")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "顺序主题", "x-help-zh" = "增加组时如何处理顺序主题（由主题配置、消息类型或顺序配置标明）。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Whether new groups receive topics that are marked as ordered by their config, message type or `ORDER_TOPIC_CONFIG`.
+    #[schemars(title = "Ordered topics on scale-out")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "扩容时的顺序主题", "x-help-zh" = "增加组时如何处理顺序主题（由主题配置、消息类型或顺序配置标明）。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub ordered_topics: OrderedTopics,
-    /// What happens when groups or replicas are added of which volumes stand that were kept when others of that name left.
-    #[schemars(title = "Kept volumes")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "保留的卷", "x-help-zh" = "新增的组或副本存在以前同名 Broker 留下的卷时如何处理。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// How to handle PVCs left by an earlier scale-in when brokers with the same names are added.
+    #[schemars(title = "Retained PVCs on scale-out")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "扩容时的遗留 PVC", "x-help-zh" = "新增的组或副本存在以前同名 Broker 留下的卷时如何处理。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub kept_volumes: KeptVolumes,
-    /// How long an upgrade waits until consumers have what is left in groups that leave. What is still left then keeps them.
-    #[schemars(title = "Drain", range(min = 1, max = 1440))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "排空时限", "x-help-zh" = "减少组时，等待消费者取完剩余消息的最长时间；超时则保留这些组。", "x-unit" = "min", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// How long scale-in waits for consumers to read the remaining messages. On timeout, the groups are not removed.
+    #[schemars(title = "Drain timeout", range(min = 1, max = 1440))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "排空超时", "x-help-zh" = "减少组时，等待消费者取完剩余消息的最长时间；超时则保留这些组。", "x-unit" = "min", "x-level" = "advanced", "x-mutability" = "online"))]
     pub drain_minutes: u32,
-    /// Whether messages that consumers have given up (`%DLQ%`) may go with groups that leave. Otherwise they keep them.
+    /// Allow scale-in to drop dead-letter messages (`%DLQ%`). When false, they block the scale-in.
     #[schemars(title = "Discard dead letters")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "丢弃死信", "x-help-zh" = "减少组时，死信（%DLQ%）是否可以随 Broker 一起删除；否则拒绝。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub discard_dead_letters: bool,
-    /// Allow scale-in to drop messages that no consumer group has read. When false, such messages block the scale-in.
+    /// Allow scale-in to drop messages that no connected consumer group is reading, and to remove brokers that are down. When
+    /// false, both block the scale-in.
     #[serde(default)]
     #[schemars(title = "Discard unread messages")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "丢弃未读消息", "x-help-zh" = "允许缩容时丢弃尚未被任何消费组读取的消息。关闭时，此类消息会阻止缩容。", "x-level" = "advanced", "x-mutability" = "online"))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "丢弃未读消息", "x-help-zh" = "允许缩容时丢弃没有在线消费组读取的消息，并移除已宕机的 Broker。关闭时，这两种情况都会阻止缩容。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub discard_unread_messages: bool,
-    /// How long clients take to refresh their routes (`pollNameServerInterval`). Waits of operations and drains follow from it.
-    #[schemars(title = "Clients' route refresh", range(min = 1, max = 600))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "客户端路由刷新时间", "x-help-zh" = "客户端刷新路由的周期，操作与排空的等待时间由它得出。", "x-unit" = "s", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// How often your clients refresh topic routes (`pollNameServerInterval`). Drain waits are derived from it.
+    #[schemars(title = "Client route refresh interval", range(min = 1, max = 600))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "客户端路由刷新间隔", "x-help-zh" = "客户端刷新主题路由的间隔（pollNameServerInterval）。排空的等待时间由它得出。", "x-unit" = "s", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub client_route_refresh_seconds: u32,
-    /// Size of each commit log file. It sizes the index files too. A store keeps the size with which it was made.
-    #[schemars(title = "Commit log file", range(min = 8, max = 1024))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "提交日志文件大小", "x-help-zh" = "每个 CommitLog 文件的大小，索引文件随之调整。建立后不可更改。", "x-unit" = "MB", "x-level" = "expert", "x-mutability" = "create-only"))]
+    /// Size of each commit log file (`mappedFileSizeCommitLog`); index files scale with it. Must match any existing data on the
+    /// volumes.
+    #[schemars(title = "Commit log file size", range(min = 8, max = 1024))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "CommitLog 文件大小", "x-help-zh" = "每个 CommitLog 文件的大小（mappedFileSizeCommitLog），索引文件随之调整。须与卷上已有的数据一致。", "x-unit" = "MB", "x-level" = "expert", "x-mutability" = "create-only"))]
     pub commit_log_file_megabytes: u32,
-    /// Keys of the broker's configuration file in addition, such as `autoCreateTopicEnable: true`. Keys that the chart sets
-    /// itself are refused. What a running broker takes, such as `fileReservedTime`, restarts none.
-    #[schemars(title = "Configuration", schema_with = "configuration_schema")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "附加配置", "x-help-zh" = "broker.conf 的附加配置项；由 chart 设置的项会被拒绝。运行中的 Broker 可接受的项（如 fileReservedTime）不引起重启。", "x-level" = "advanced", "x-mutability" = "restart", "x-online-keys" = settings::ONLINE.map(|(key, _)| key)))]
+    /// Additional `broker.conf` properties, such as `autoCreateTopicEnable: true`; numbers take no units, and properties managed by
+    /// the chart are rejected. Common runtime settings, such as `fileReservedTime`, apply without a restart.
+    #[schemars(title = "Extra configuration", schema_with = "configuration_schema")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "附加配置", "x-help-zh" = "broker.conf 的附加配置项；数字不能带单位，由 chart 管理的项会被拒绝。fileReservedTime 等常用动态配置无需重启即可生效。", "x-level" = "advanced", "x-mutability" = "restart", "x-online-keys" = settings::ONLINE.map(|(key, _)| key)))]
     pub configuration: BTreeMap<String, ConfigurationValue>,
     /// Image of the brokers.
     #[schemars(title = "Image", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "镜像", "x-help-zh" = "Broker 的镜像。"))]
@@ -329,19 +326,19 @@ pub struct Brokers {
     /// CPU and memory of each broker.
     #[schemars(title = "Resources", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "资源", "x-help-zh" = "每个 Broker 的 CPU 和内存。"))]
     pub resources: Resources,
-    /// Java heap of each broker. 0: two fifths of the memory limit.
-    #[schemars(title = "Heap", range(min = 0, max = 65536))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "堆", "x-help-zh" = "Java 堆大小。0 表示内存上限的五分之二。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// JVM heap (`-Xmx`); 0 means 40% of the memory limit.
+    #[schemars(title = "JVM heap size", range(min = 0, max = 65536))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "JVM 堆大小", "x-help-zh" = "Java 堆大小（-Xmx）。0 表示内存上限的五分之二。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub heap_megabytes: u32,
-    /// Java direct memory of each broker. 0: a quarter of the memory limit.
-    #[schemars(title = "Direct memory", range(min = 0, max = 65536))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "直接内存", "x-help-zh" = "Java 直接内存。0 表示内存上限的四分之一。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// JVM direct memory (`-XX:MaxDirectMemorySize`); 0 means 25% of the memory limit.
+    #[schemars(title = "JVM direct memory", range(min = 0, max = 65536))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "JVM 直接内存", "x-help-zh" = "Java 直接内存（-XX:MaxDirectMemorySize）。0 表示内存上限的四分之一。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub direct_memory_megabytes: u32,
-    /// Where each broker keeps its messages.
+    /// Volume for each broker's message store.
     #[schemars(title = "Storage", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "存储", "x-help-zh" = "Broker 保存消息的位置。"))]
     pub storage: Storage,
-    /// The usual places to extend a pod.
-    #[schemars(title = "Pod", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod", "x-help-zh" = "扩展 Pod 的常用位置。"))]
+    /// Scheduling, metadata and other pod settings.
+    #[schemars(title = "Pod settings", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
     pub pod: Pod,
 }
 
@@ -349,22 +346,22 @@ pub struct Brokers {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ProxyService {
-    /// From where clients reach the proxies. Clients inside the cluster use the same name whatever it is.
-    #[schemars(title = "Reached from")]
-    #[schemars(extend("x-title-zh" = "访问范围", "x-help-zh" = "客户端从何处访问代理。集群内的客户端始终使用同一名称。", "x-level" = "basic", "x-mutability" = "online"))]
+    /// Type of the proxy Service. Its in-cluster name is the same for every type.
+    #[schemars(title = "Service type")]
+    #[schemars(extend("x-title-zh" = "Service 类型", "x-help-zh" = "Proxy Service 的类型。各类型的集群内名称相同。", "x-level" = "basic", "x-mutability" = "online"))]
     #[serde(rename = "type")]
     pub kind: ServiceType,
-    /// The port of every node that leads to the proxies by gRPC, from 30000 to 32767. 0: the cluster chooses one.
-    #[schemars(title = "Node port for gRPC", range(min = 0, max = 32767))]
-    #[schemars(extend("x-visible-if" = ".type == NodePort", "x-title-zh" = "gRPC 节点端口", "x-help-zh" = "每个节点上通往代理 gRPC 端口的端口，30000 到 32767。0 表示由集群选择。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// gRPC `nodePort`, from 30000 to 32767, or 0 to let Kubernetes assign one.
+    #[schemars(title = "gRPC NodePort", range(min = 0, max = 32767))]
+    #[schemars(extend("x-visible-if" = ".type == NodePort", "x-title-zh" = "gRPC 节点端口", "x-help-zh" = "每个节点上通往 Proxy gRPC 端口的端口，30000 到 32767。0 表示由集群选择。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub grpc_node_port: u16,
-    /// The class of the load balancer. Empty: the cluster's own. It cannot be changed as long as the Service is balanced.
+    /// `loadBalancerClass` of the Service; leave empty for the cluster default. Immutable while the Service type is `LoadBalancer`.
     #[schemars(title = "Load balancer class", regex(pattern = KEY_OR_EMPTY_PATTERN), length(max = 317))]
-    #[schemars(extend("x-visible-if" = ".type == LoadBalancer", "x-title-zh" = "负载均衡器类", "x-help-zh" = "空表示集群默认。Service 使用负载均衡器期间不可更改。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": ".type == LoadBalancer", "mutability": "create-only" }))]
+    #[schemars(extend("x-visible-if" = ".type == LoadBalancer", "x-title-zh" = "负载均衡器类", "x-help-zh" = "留空表示集群默认。Service 使用负载均衡器期间不可更改。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": ".type == LoadBalancer", "mutability": "create-only" }))]
     pub load_balancer_class: String,
-    /// Annotations of the Service, by which load balancers are set up.
-    #[schemars(title = "Annotations", schema_with = "annotations_schema")]
-    #[schemars(extend("x-title-zh" = "注解", "x-help-zh" = "Service 的注解，负载均衡器由此设置。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Service annotations, for example to configure a cloud load balancer.
+    #[schemars(title = "Service annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "Service 注解", "x-help-zh" = "Service 的注解，例如用于配置云负载均衡器。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub annotations: BTreeMap<String, String>,
 }
 
@@ -372,40 +369,38 @@ pub struct ProxyService {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Proxy {
-    /// Whether the release has proxies, for clients that speak gRPC and for those that speak the remoting protocol. Clients that
-    /// use the name servers go on as before.
-    #[schemars(title = "Proxies")]
-    #[schemars(extend("x-title-zh" = "启用", "x-help-zh" = "是否部署代理，供 gRPC 和 remoting 协议的客户端使用；使用名称服务器的客户端不受影响。", "x-level" = "basic", "x-mutability" = "online"))]
+    /// Deploy RocketMQ Proxy for gRPC and remoting clients. Clients that use the name servers directly are unaffected.
+    #[schemars(title = "Enable proxy")]
+    #[schemars(extend("x-title-zh" = "启用 Proxy", "x-help-zh" = "是否部署 Proxy，供 gRPC 和 remoting 协议的客户端使用；使用 NameServer 的客户端不受影响。", "x-level" = "basic", "x-mutability" = "online"))]
     pub enabled: bool,
-    /// How many proxies there are.
-    #[schemars(title = "Number", range(min = 1, max = 32))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "数量", "x-help-zh" = "代理的数量。", "x-level" = "basic", "x-mutability" = "online"))]
+    /// Number of proxy pods.
+    #[schemars(title = "Replicas", range(min = 1, max = 32))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "副本数", "x-help-zh" = "Proxy 的数量。", "x-level" = "basic", "x-mutability" = "online"))]
     pub replicas: u32,
-    /// Keys of the proxy's configuration file in addition, such as `maxMessageSize: 8388608`. Keys that the chart sets itself are
-    /// refused.
-    #[schemars(title = "Configuration", schema_with = "configuration_schema")]
+    /// Additional `rmq-proxy.json` properties, such as `maxMessageSize: 8388608`. Properties managed by the chart are rejected.
+    #[schemars(title = "Extra configuration", schema_with = "configuration_schema")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "附加配置", "x-help-zh" = "rmq-proxy.json 的附加配置项；由 chart 设置的项会被拒绝。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub configuration: BTreeMap<String, ConfigurationValue>,
-    /// How clients reach the proxies.
-    #[schemars(title = "Service", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "服务", "x-help-zh" = "客户端如何访问代理。"))]
+    /// Service that exposes the proxies.
+    #[schemars(title = "Service", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Service", "x-help-zh" = "客户端如何访问 Proxy。"))]
     pub service: ProxyService,
-    /// The host that clients of the remoting protocol are told to connect to, at port 8080. Empty: the name of the proxies' Service,
-    /// which only the cluster knows. Clients of gRPC are told what they asked for themselves.
-    #[schemars(title = "Host for remoting", regex(pattern = HOST_OR_EMPTY_PATTERN), length(max = 253))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "remoting 主机", "x-help-zh" = "告知 remoting 客户端连接的主机（端口 8080）。空表示代理 Service 的名称，仅集群内可知。gRPC 客户端使用其自己请求的地址。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Host advertised to remoting clients, on port 8080 (`remotingAccessAddr`); gRPC clients are unaffected. Leave empty for the
+    /// in-cluster Service name.
+    #[schemars(title = "Advertised remoting host", regex(pattern = HOST_OR_EMPTY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Remoting 公布地址", "x-help-zh" = "告知 remoting 客户端连接的主机（端口 8080）（remotingAccessAddr）。留空表示 Proxy Service 的名称，仅集群内可知。gRPC 客户端使用其自己请求的地址。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub remoting_host: String,
     /// Image of the proxies.
-    #[schemars(title = "Image", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "镜像", "x-help-zh" = "代理的镜像。"))]
+    #[schemars(title = "Image", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "镜像", "x-help-zh" = "Proxy 的镜像。"))]
     pub image: Image,
     /// CPU and memory of each proxy.
-    #[schemars(title = "Resources", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "资源", "x-help-zh" = "每个代理的 CPU 和内存。"))]
+    #[schemars(title = "Resources", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "资源", "x-help-zh" = "每个 Proxy 的 CPU 和内存。"))]
     pub resources: Resources,
-    /// Java heap of each proxy. 0: two fifths of the memory limit. An eighth of the limit is its direct memory.
-    #[schemars(title = "Heap", range(min = 0, max = 65536))]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "堆", "x-help-zh" = "Java 堆大小。0 表示内存上限的五分之二；上限的八分之一用作直接内存。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// JVM heap (`-Xmx`); 0 means 40% of the memory limit. Direct memory is an eighth of the limit.
+    #[schemars(title = "JVM heap size", range(min = 0, max = 65536))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "JVM 堆大小", "x-help-zh" = "Java 堆大小（-Xmx）。0 表示内存上限的五分之二；上限的八分之一用作直接内存。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub heap_megabytes: u32,
-    /// The usual places to extend a pod.
-    #[schemars(title = "Pod", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod", "x-help-zh" = "扩展 Pod 的常用位置。"))]
+    /// Scheduling, metadata and other pod settings.
+    #[schemars(title = "Pod settings", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
     pub pod: Pod,
 }
 
@@ -413,35 +408,36 @@ pub struct Proxy {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Outside {
-    /// Whether the name servers together and each broker have an address of the cluster's load balancer.
-    #[schemars(title = "Load balancers")]
-    #[schemars(extend("x-title-zh" = "负载均衡器", "x-help-zh" = "名称服务器（共用）和每个 Broker 是否拥有负载均衡器的地址。", "x-level" = "basic", "x-mutability" = "online"))]
+    /// Create one `LoadBalancer` Service for the name servers and one per broker.
+    #[schemars(title = "Enable load balancers")]
+    #[schemars(extend("x-title-zh" = "启用负载均衡器", "x-help-zh" = "NameServer（共用）和每个 Broker 是否拥有负载均衡器的地址。", "x-level" = "basic", "x-mutability" = "online"))]
     pub load_balancers: bool,
-    /// The class of the load balancers. Empty: the cluster's own. It cannot be changed as long as there are any.
+    /// `loadBalancerClass` of the Services; leave empty for the cluster default. Immutable while load balancers are enabled.
     #[schemars(title = "Load balancer class", regex(pattern = KEY_OR_EMPTY_PATTERN), length(max = 317))]
-    #[schemars(extend("x-visible-if" = ".loadBalancers == true", "x-title-zh" = "负载均衡器类", "x-help-zh" = "空表示集群默认。有负载均衡器期间不可更改。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": ".loadBalancers == true", "mutability": "create-only" }))]
+    #[schemars(extend("x-visible-if" = ".loadBalancers == true", "x-title-zh" = "负载均衡器类", "x-help-zh" = "留空表示集群默认。有负载均衡器期间不可更改。", "x-level" = "advanced", "x-mutability" = "online", "x-mutability-while" = { "condition": ".loadBalancers == true", "mutability": "create-only" }))]
     pub load_balancer_class: String,
-    /// From where the load balancers let clients in, such as `192.0.2.0/24`. Empty: from everywhere. Ports of nodes are not guarded.
-    #[schemars(title = "Source ranges", inner(regex(pattern = RANGE_PATTERN), length(max = 49)), length(max = 64), extend("uniqueItems" = true))]
-    #[schemars(extend("x-visible-if" = ".loadBalancers == true", "x-title-zh" = "来源网段", "x-help-zh" = "负载均衡器允许的客户端网段，如 192.0.2.0/24。空表示不限。不限制节点端口。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Client CIDRs allowed by the load balancers, such as `192.0.2.0/24` (`loadBalancerSourceRanges`); leave empty to allow all.
+    /// Node ports are not restricted.
+    #[schemars(title = "Allowed source ranges", inner(regex(pattern = RANGE_PATTERN), length(max = 49)), length(max = 64), extend("uniqueItems" = true))]
+    #[schemars(extend("x-visible-if" = ".loadBalancers == true", "x-title-zh" = "允许的来源网段", "x-help-zh" = "负载均衡器允许的客户端网段，如 192.0.2.0/24（loadBalancerSourceRanges）。留空表示不限。不限制节点端口。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub source_ranges: Vec<String>,
-    /// Whether the name servers together and each broker have ports of every node. Brokers then listen at the ports that they
-    /// have there, so it is chosen when the release is installed.
-    #[schemars(title = "Node ports")]
-    #[schemars(extend("x-title-zh" = "节点端口", "x-help-zh" = "名称服务器（共用）和每个 Broker 是否拥有每个节点上的端口。Broker 也在该端口监听，因此安装时决定。", "x-level" = "basic", "x-mutability" = "create-only"))]
+    /// Create one `NodePort` Service for the name servers and one per broker. Each broker then listens on its node port number
+    /// (`listenPort`).
+    #[schemars(title = "Enable NodePorts")]
+    #[schemars(extend("x-title-zh" = "启用 NodePort", "x-help-zh" = "NameServer（共用）和每个 Broker 是否拥有每个节点上的端口（listenPort）。Broker 也在该端口监听，因此安装时决定。", "x-level" = "basic", "x-mutability" = "create-only"))]
     pub node_ports: bool,
-    /// The node port of the name servers. Each broker has the fourth port after that of the one before it, and the second below its own:
-    /// 20 ports for each group, whatever its replicas are.
-    #[schemars(title = "First node port", range(min = 1, max = 32767))]
-    #[schemars(extend("x-visible-if" = ".nodePorts == true", "x-title-zh" = "首个节点端口", "x-help-zh" = "名称服务器的节点端口。其后每四个端口对应一个 Broker（使用该端口及其减二的端口），每组占 20 个端口。", "x-level" = "advanced", "x-mutability" = "create-only"))]
+    /// `nodePort` of the name servers. Brokers use every fourth port after it and the port two below that; each group reserves 20
+    /// ports.
+    #[schemars(title = "First NodePort", range(min = 1, max = 32767))]
+    #[schemars(extend("x-visible-if" = ".nodePorts == true", "x-title-zh" = "首个节点端口", "x-help-zh" = "NameServer 的节点端口。其后每四个端口对应一个 Broker（使用该端口及其减二的端口），每组占 20 个端口。", "x-level" = "advanced", "x-mutability" = "create-only"))]
     pub first_node_port: u16,
-    /// Whether each of these Services tells `ExternalDNS`, by its annotation, the name that clients are given.
-    #[schemars(title = "External DNS")]
-    #[schemars(extend("x-title-zh" = "ExternalDNS", "x-help-zh" = "这些 Service 是否通过注解把客户端使用的名称告知 ExternalDNS。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Annotate each external Service with its advertised host name for `ExternalDNS`.
+    #[schemars(title = "ExternalDNS annotations")]
+    #[schemars(extend("x-title-zh" = "ExternalDNS 注解", "x-help-zh" = "这些 Service 是否通过注解把客户端使用的名称告知 ExternalDNS。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub external_dns: bool,
-    /// Annotations of these Services, by which load balancers are set up.
-    #[schemars(title = "Annotations", schema_with = "annotations_schema")]
-    #[schemars(extend("x-title-zh" = "注解", "x-help-zh" = "这些 Service 的注解，负载均衡器由此设置。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Service annotations, for example to configure a cloud load balancer.
+    #[schemars(title = "Service annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "Service 注解", "x-help-zh" = "Service 的注解，例如用于配置云负载均衡器。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub annotations: BTreeMap<String, String>,
 }
 
@@ -449,86 +445,86 @@ pub struct Outside {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Metrics {
-    /// Whether brokers and proxies serve metrics in the format of Prometheus, at port 5557. Since version 5.1.
-    #[schemars(title = "Metrics")]
-    #[schemars(extend("x-title-zh" = "启用", "x-help-zh" = "Broker 和代理是否在端口 5557 以 Prometheus 格式提供指标。自 5.1 起。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Serve Prometheus metrics from brokers and proxies on port 5557 (`metricsExporterType`). Requires RocketMQ 5.1 or later.
+    #[schemars(title = "Enable metrics")]
+    #[schemars(extend("x-title-zh" = "启用指标", "x-help-zh" = "Broker 和 Proxy 是否在端口 5557 以 Prometheus 格式提供指标（metricsExporterType）。自 5.1 起。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub enabled: bool,
-    /// How an operator of Prometheus finds the metrics.
-    #[schemars(title = "Service monitor", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "ServiceMonitor", "x-help-zh" = "Prometheus Operator 如何找到指标。"))]
+    /// Scrape configuration for the Prometheus Operator.
+    #[schemars(title = "ServiceMonitor", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "ServiceMonitor", "x-help-zh" = "Prometheus Operator 的抓取配置。"))]
     pub service_monitor: ServiceMonitor,
 }
 
-/// Every value of the chart `rocketmq`.
+/// Values of the `rocketmq` chart.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Values {
-    /// Registry that goes before each image's repository. Empty: the repositories stand as they are.
+    /// Registry prepended to each image repository. Leave empty to use the repositories unchanged.
     #[schemars(
         title = "Image registry",
         regex(pattern = IMAGE_REGISTRY_PATTERN),
         length(max = 255)
     )]
-    #[schemars(extend("x-title-zh" = "镜像服务器", "x-help-zh" = "加在每个镜像仓库之前的服务器地址。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "镜像仓库地址", "x-help-zh" = "添加在每个镜像仓库名之前的 Registry 地址。留空则不添加。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub image_registry: String,
-    /// Names of the Secrets with which images are pulled.
-    #[schemars(title = "Pull secrets", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
-    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "拉取密钥", "x-help-zh" = "拉取镜像所用 Secret 的名称。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    /// Names of the Secrets used to pull images (`imagePullSecrets`).
+    #[schemars(title = "Image pull Secrets", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "镜像拉取 Secret", "x-help-zh" = "拉取镜像所用 Secret 的名称（imagePullSecrets）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub image_pull_secrets: Vec<String>,
-    /// The domain of the cluster's DNS names.
+    /// DNS domain of the Kubernetes cluster.
     #[schemars(
         title = "Cluster domain",
         regex(pattern = r"^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$"),
         length(max = 60)
     )]
-    #[schemars(extend("x-title-zh" = "集群域名", "x-help-zh" = "集群 DNS 的域名。", "x-level" = "expert", "x-mutability" = "create-only"))]
+    #[schemars(extend("x-title-zh" = "集群域名", "x-help-zh" = "Kubernetes 集群的 DNS 域名。", "x-level" = "expert", "x-mutability" = "create-only"))]
     pub cluster_domain: String,
-    /// Labels that all objects get in addition, but not pods and volumes.
-    #[schemars(title = "Labels of objects", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "对象标签", "x-help-zh" = "所有对象（不含 Pod 与卷）的附加标签。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Additional labels for all objects except pods and PVCs.
+    #[schemars(title = "Common labels", schema_with = "labels_schema")]
+    #[schemars(extend("x-title-zh" = "通用标签", "x-help-zh" = "所有对象（不含 Pod 与卷）的附加标签。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub common_labels: BTreeMap<String, String>,
-    /// Annotations of all objects, but not of pods and volumes.
-    #[schemars(title = "Annotations of objects", schema_with = "annotations_schema")]
-    #[schemars(extend("x-title-zh" = "对象注解", "x-help-zh" = "所有对象（不含 Pod 与卷）的注解。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Annotations for all objects except pods and PVCs.
+    #[schemars(title = "Common annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "通用注解", "x-help-zh" = "所有对象（不含 Pod 与卷）的注解。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub common_annotations: BTreeMap<String, String>,
-    /// Who may connect to the servers.
-    #[schemars(title = "Network policy", extend("x-title-zh" = "网络策略", "x-help-zh" = "谁可以连接服务器。"))]
+    /// Restrict which pods can connect.
+    #[schemars(title = "Network policy", extend("x-title-zh" = "网络策略", "x-help-zh" = "限制可以连接的 Pod。"))]
     pub network_policy: NetworkPolicy,
-    /// The name servers.
-    #[schemars(title = "Name servers", extend("x-title-zh" = "名称服务器", "x-help-zh" = "名称服务器的设置。"))]
+    /// Name servers provide topic routes to clients.
+    #[schemars(title = "Name servers", extend("x-title-zh" = "NameServer", "x-help-zh" = "NameServer 的设置。"))]
     pub name_servers: NameServers,
-    /// The brokers.
+    /// Brokers store and deliver messages.
     #[schemars(title = "Brokers", extend("x-title-zh" = "Broker", "x-help-zh" = "Broker 的设置。"))]
     pub brokers: Brokers,
-    /// Servers that make a replica the master of its group when the master stops. Since version 5.2.0.
+    /// Automatic master failover. Requires RocketMQ 5.2.0 or later.
     #[schemars(transform = rolled_out)]
-    #[schemars(title = "Controllers", extend("x-title-zh" = "控制器", "x-help-zh" = "主节点停止时，将副本提升为组的主节点的服务器。自 5.2.0 起。"))]
+    #[schemars(title = "Controllers", extend("x-title-zh" = "Controller", "x-help-zh" = "主节点自动故障转移。需要 RocketMQ 5.2.0 或更高版本。"))]
     pub controllers: Controllers,
-    /// Servers without a state, through which clients reach all brokers over one address. Since version 5.1.1.
+    /// Stateless proxies that give clients one endpoint for all brokers. Requires RocketMQ 5.1.1 or later.
     #[schemars(transform = rolled_out)]
-    #[schemars(title = "Proxies", extend("x-title-zh" = "代理", "x-help-zh" = "无状态的服务器，客户端经由一个地址访问所有 Broker。自 5.1.1 起。"))]
+    #[schemars(title = "Proxy", extend("x-title-zh" = "Proxy", "x-help-zh" = "无状态的服务器，客户端经由一个地址访问所有 Broker。自 5.1.1 起。"))]
     pub proxy: Proxy,
-    /// The product's dashboard, on which people look at topics, groups and messages, and change them.
+    /// RocketMQ Dashboard, a web UI for topics, consumer groups and messages.
     #[schemars(transform = rolled_out)]
-    #[schemars(title = "Console", extend("x-title-zh" = "控制台", "x-help-zh" = "产品的 dashboard，供人查看和更改主题、消费组和消息。"))]
+    #[schemars(title = "Dashboard", extend("x-title-zh" = "Dashboard", "x-help-zh" = "RocketMQ Dashboard，用于管理主题、消费组和消息的 Web 界面。"))]
     pub console: Console,
-    /// How clients outside the cluster reach name servers and brokers, which they then know by the same names as those inside.
-    #[schemars(title = "Outside", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外的客户端如何访问名称服务器和 Broker；使用的名称与集群内相同。"))]
+    /// Access from outside the Kubernetes cluster. External clients use the same broker host names as in-cluster clients.
+    #[schemars(title = "External access", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外的客户端如何访问 NameServer 和 Broker；使用的名称与集群内相同。"))]
     pub outside: Outside,
-    /// Who may do what at brokers and proxies. Since version 5.3.3.
-    #[schemars(title = "Access control", extend("x-title-zh" = "访问控制", "x-help-zh" = "谁可以对 Broker 和代理做什么。自 5.3.3 起。"))]
+    /// Client authentication and authorization (ACL). Requires RocketMQ 4, or 5.3.3 or later.
+    #[schemars(title = "Access control", extend("x-title-zh" = "访问控制", "x-help-zh" = "客户端认证与授权（ACL）。需要 RocketMQ 4，或 5.3.3 及更高版本。"))]
     pub access_control: AccessControl,
-    /// How servers, clients and operations keep what they say to themselves.
-    #[schemars(title = "TLS", extend("x-title-zh" = "TLS", "x-help-zh" = "服务器、客户端和各项操作之间的加密。"))]
+    /// Encryption in transit between servers, clients and hook Jobs.
+    #[schemars(title = "TLS", extend("x-title-zh" = "TLS", "x-help-zh" = "服务器、客户端和 Hook Job 之间的加密。"))]
     pub tls: Tls,
-    /// What brokers and proxies tell Prometheus.
-    #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "Broker 和代理向 Prometheus 提供的指标。"))]
+    /// Prometheus metrics.
+    #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "Broker 和 Proxy 向 Prometheus 提供的指标。"))]
     pub metrics: Metrics,
     /// Scheduled repairs that need no Helm command.
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
     pub self_healing: SelfHealing,
-    /// The program that carries out operations before and after an upgrade.
-    #[schemars(title = "Hook program", extend("x-title-zh" = "钩子程序", "x-help-zh" = "升级前后执行操作的程序。"))]
+    /// Helm hook Jobs that run operations before and after an upgrade.
+    #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
     pub hook: Hook,
 }
 

@@ -165,14 +165,14 @@ pub const RULES: &[Rule<Values>] = &[
             let values = subject.values;
             let nothing =
                 !values.brokers.enabled && values.name_servers.source != NameServerSource::Own;
-            let found = "false without own name servers";
+            let found = "false with external name servers";
             because(
                 one_if(nothing, "brokers.enabled", found),
                 &["nameServers.source"],
             )
         },
         template: r#"{{- if and (not .Values.brokers.enabled) (ne .Values.nameServers.source "Own") }}
-brokers.enabled|false without own name servers
+brokers.enabled|false with external name servers
 {{- end }}"#,
         sections: &[""],
         examples: &[
@@ -186,15 +186,19 @@ brokers.enabled|false without own name servers
     Rule {
         id: "other-release-is-another",
         allowed: "the name of another release",
-        hint: "name the release that has the name servers, or set nameServers.source to Own",
+        hint: "set nameServers.release.name to the release that runs the name servers, or set nameServers.source to Own",
         check: |subject| {
             let release = &subject.values.name_servers.release;
             let wrong = is_own_release(subject, &release.name);
-            one_if(wrong, "nameServers.release.name", "this release itself")
+            one_if(
+                wrong,
+                "nameServers.release.name",
+                "the name of this release",
+            )
         },
         template: r"{{- $other := .Values.nameServers.release }}
 {{- if and (eq $other.name .Release.Name) (eq (default .Release.Namespace $other.namespace) .Release.Namespace) }}
-nameServers.release.name|this release itself
+nameServers.release.name|the name of this release
 {{- end }}",
         sections: &[""],
         examples: &[
@@ -211,8 +215,8 @@ nameServers.release.name|this release itself
     },
     Rule {
         id: "addresses-are-distinct",
-        allowed: "each name server once, in capitals or not",
-        hint: "remove the address that is named again",
+        allowed: "each name server once, ignoring case",
+        hint: "remove the duplicate address",
         check: |subject| {
             let mut seen = BTreeMap::new();
             let addresses = subject.values.name_servers.addresses.iter().enumerate();
@@ -244,7 +248,7 @@ nameServers.addresses[{{ $index }}]|{{ $address }}
     Rule {
         id: "key-value-namespaces-are-additional",
         allowed: "namespaces other than ORDER_TOPIC_CONFIG",
-        hint: "remove the entry: the order configuration is always copied",
+        hint: "remove the entry; ORDER_TOPIC_CONFIG is always copied",
         check: |subject| {
             let namespaces = &subject.values.name_servers.key_value_namespaces;
             let numbered = namespaces.iter().enumerate();
@@ -272,7 +276,7 @@ nameServers.keyValueNamespaces[{{ $index }}]|{{ $namespace }}
     },
     Rule {
         id: "name-server-heap-fits",
-        allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit less 72 MB",
+        allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 72 MB",
         hint: "raise nameServers.resources.limits.memory or lower nameServers.heapMegabytes",
         check: |subject| {
             let name_servers = &subject.values.name_servers;
@@ -311,7 +315,7 @@ nameServers.keyValueNamespaces[{{ $index }}]|{{ $namespace }}
     },
     Rule {
         id: "broker-memory-fits",
-        allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit less 160 MB",
+        allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 160 MB",
         hint: "raise brokers.resources.limits.memory, or lower brokers.heapMegabytes or brokers.directMemoryMegabytes",
         check: |subject| {
             let brokers = &subject.values.brokers;
@@ -372,7 +376,7 @@ nameServers.keyValueNamespaces[{{ $index }}]|{{ $namespace }}
     },
     Rule {
         id: "proxy-memory-fits",
-        allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit less 160 MB",
+        allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 160 MB",
         hint: "raise proxy.resources.limits.memory or lower proxy.heapMegabytes",
         check: |subject| {
             let proxy = &subject.values.proxy;
@@ -417,8 +421,8 @@ nameServers.keyValueNamespaces[{{ $index }}]|{{ $namespace }}
     },
     Rule {
         id: "proxy-serves-brokers-of-version-5",
-        allowed: "brokers of this release with an image of version 5.0 or newer, and proxies with one of 5.1.1 or newer",
-        hint: "set brokers.enabled to true and the tags to such versions, or proxy.enabled to false",
+        allowed: "brokers in this release at version 5.0 or newer, and proxies at 5.1.1 or newer",
+        hint: "set brokers.enabled to true and raise brokers.image.tag and proxy.image.tag, or set proxy.enabled to false",
         check: |subject| {
             let values = subject.values;
             if !values.proxy.enabled {
@@ -471,8 +475,8 @@ brokers.image.tag|{{ .Values.brokers.image.tag }}
     },
     Rule {
         id: "metrics-are-of-version-5-1",
-        allowed: "brokers with an image of version 5.1 or newer",
-        hint: "set metrics.enabled to false, or the tag to a version that serves metrics",
+        allowed: "broker version 5.1 or newer while metrics.enabled is true",
+        hint: "raise brokers.image.tag, or set metrics.enabled to false",
         check: |subject| {
             let values = subject.values;
             let tag = &values.brokers.image.tag;
@@ -500,8 +504,8 @@ brokers.image.tag|{{ $tag }}
     },
     Rule {
         id: "metrics-are-set-once",
-        allowed: "no keys of metrics while metrics.enabled is true",
-        hint: "remove the key, or set metrics.enabled to false to set up an exporter of another kind",
+        allowed: "no metrics exporter keys while metrics.enabled is true",
+        hint: "remove the key, or set metrics.enabled to false to configure a different exporter",
         check: |subject| {
             let values = subject.values;
             let is_set = |key: &str| values.metrics.enabled && METRICS_CONFIGURATION.contains(&key);
@@ -524,7 +528,7 @@ brokers.image.tag|{{ $tag }}
     Rule {
         id: "node-port-is-one",
         allowed: "0, or a port from 30000 to 32767",
-        hint: "set proxy.service.grpcNodePort to 0: the cluster then chooses one",
+        hint: "set proxy.service.grpcNodePort to 0 to let Kubernetes assign a port",
         check: |subject| {
             let service = &subject.values.proxy.service;
             let port = service.grpc_node_port;
@@ -553,7 +557,7 @@ proxy.service.grpcNodePort|{{ $port }}
     },
     Rule {
         id: "node-ports-reach-the-last-broker",
-        allowed: "from 30000, and so that the last broker's port is at most 32767",
+        allowed: "a port range that starts at 30000 or higher and whose last port is at most 32767",
         hint: "set outside.firstNodePort to 30000, or lower brokers.groups",
         check: |subject| {
             let values = subject.values;
@@ -594,8 +598,8 @@ outside.firstNodePort|{{ $first }} to {{ $last }}
     },
     Rule {
         id: "node-ports-are-not-taken",
-        allowed: "0, or a port outside of those from outside.firstNodePort to the last broker's",
-        hint: "set proxy.service.grpcNodePort to 0: the cluster then chooses one",
+        allowed: "0, or a port outside the broker range that starts at outside.firstNodePort",
+        hint: "set proxy.service.grpcNodePort to 0 to let Kubernetes assign a port",
         check: |subject| {
             let values = subject.values;
             let (outside, service) = (&values.outside, &values.proxy.service);
@@ -634,7 +638,7 @@ proxy.service.grpcNodePort|{{ $port }}
     Rule {
         id: "proxy-grace-period-covers-its-stop",
         allowed: "0, or at least 60 seconds",
-        hint: "set proxy.pod.terminationGracePeriodSeconds to 0: it is then derived",
+        hint: "set proxy.pod.terminationGracePeriodSeconds to 0 to derive it automatically",
         check: |subject| {
             let set = subject.values.proxy.pod.termination_grace_period_seconds;
             one_if(
@@ -658,7 +662,7 @@ proxy.pod.terminationGracePeriodSeconds|{{ $set }}
     },
     Rule {
         id: "controller-memory-fits",
-        allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit less 96 MB",
+        allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 96 MB",
         hint: "raise controllers.resources.limits.memory or lower controllers.heapMegabytes",
         check: |subject| {
             let controllers = &subject.values.controllers;
@@ -691,7 +695,7 @@ proxy.pod.terminationGracePeriodSeconds|{{ $set }}
     Rule {
         id: "controllers-are-odd",
         allowed: "an odd number: 1, 3, 5 or 7",
-        hint: "set controllers.count to 3: with one more than an odd number no more of them may be away",
+        hint: "set controllers.count to 3; an even count tolerates no additional failure",
         check: |subject| {
             let count = subject.values.controllers.count;
             one_if(count.is_multiple_of(2), "controllers.count", count)
@@ -712,7 +716,7 @@ controllers.count|{{ $count }}
     },
     Rule {
         id: "controllers-have-somebody-to-elect",
-        allowed: "brokers of this release, with at least one replica per group",
+        allowed: "brokers in this release, with at least one replica per group",
         hint: "set brokers.enabled to true and brokers.replicasPerGroup to at least 1, or controllers.enabled to false",
         check: |subject| {
             let values = subject.values;
@@ -751,8 +755,8 @@ controllers.enabled|no replicas
     },
     Rule {
         id: "controllers-are-of-version-5-2",
-        allowed: "brokers and controllers with an image of version 5.2.0 or newer",
-        hint: "set the tag to such a version, or controllers.enabled to false",
+        allowed: "broker and controller version 5.2.0 or newer",
+        hint: "raise brokers.image.tag and controllers.image.tag, or set controllers.enabled to false",
         check: |subject| {
             let values = subject.values;
             let old = [
@@ -787,8 +791,8 @@ controllers.enabled|no replicas
     },
     Rule {
         id: "elected-brokers-know-how-far-consumers-are",
-        allowed: "another version than 5.5.0 while controllers.enabled is true",
-        hint: "set the tag to 5.4.0, or to 5.5.1: replicas of 5.5.0 do not learn how far consumers are, who may then miss messages after an election",
+        allowed: "a version other than 5.5.0 while controllers.enabled is true",
+        hint: "set brokers.image.tag to 5.4.0 or 5.5.1; 5.5.0 does not replicate consumer offsets, so consumers can miss messages after a failover",
         check: |subject| {
             let values = subject.values;
             let tag = &values.brokers.image.tag;
@@ -815,7 +819,7 @@ brokers.image.tag|{{ $tag }}
     Rule {
         id: "elected-brokers-keep-their-identity",
         allowed: "StorageClass or HostPath while controllers.enabled is true",
-        hint: "set the mode to StorageClass: who one is, and what one has agreed to, must outlive the pod",
+        hint: "set the storage mode to StorageClass; broker IDs and the Raft log must survive pod recreation",
         check: |subject| {
             let values = subject.values;
             let lost = [
@@ -847,7 +851,7 @@ brokers.image.tag|{{ $tag }}
     Rule {
         id: "controllers-are-kept-like-brokers",
         allowed: "the same as brokers.storage.onUninstall",
-        hint: "ids of brokers are on both sides, and either without the other elects nobody: set both to Retain or both to Delete",
+        hint: "set controllers.storage.onUninstall and brokers.storage.onUninstall to the same value; elections need the broker IDs on both sets of volumes",
         check: |subject| {
             let values = subject.values;
             let controllers = values.controllers.storage.on_uninstall;
@@ -880,7 +884,7 @@ controllers.storage.onUninstall|{{ $kept }}
     },
     Rule {
         id: "console-memory-fits",
-        allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit less 160 MB",
+        allowed: "a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 160 MB",
         hint: "raise console.resources.limits.memory or lower console.heapMegabytes",
         check: |subject| {
             let console = &subject.values.console;
@@ -956,7 +960,7 @@ controllers.storage.onUninstall|{{ $kept }}
     Rule {
         id: "broker-volumes-are-kept-alike",
         allowed: "the same as brokers.storage.onUninstall",
-        hint: "a broker that leaves is a StatefulSet that Helm deletes, as on uninstall: set both to Retain or both to Delete",
+        hint: "set brokers.storage.onScaleIn and brokers.storage.onUninstall to the same value; scale-in deletes a broker's StatefulSet, just as uninstall does",
         check: |subject| {
             let storage = &subject.values.brokers.storage;
             let wrong = storage.on_scale_in != storage.on_uninstall;
@@ -1013,8 +1017,8 @@ brokers.commitLogFileMegabytes|{{ int .Values.brokers.commitLogFileMegabytes }} 
     },
     Rule {
         id: "synchronous-replication-has-replicas",
-        allowed: "Synchronous with at least one replica per group, else Asynchronous",
-        hint: "set brokers.replicasPerGroup to at least 1: without a replica every send would answer that no replica has it",
+        allowed: "Synchronous only with at least one replica per group",
+        hint: "set brokers.replicasPerGroup to at least 1, or brokers.replication to Asynchronous; otherwise no send succeeds",
         check: |subject| {
             let brokers = &subject.values.brokers;
             let wrong =
@@ -1041,7 +1045,7 @@ brokers.replication|Synchronous without replicas
     Rule {
         id: "source-group-exists",
         allowed: "less than brokers.groups",
-        hint: "set brokers.newGroupsFrom to the number of a group, counted from 0",
+        hint: "set brokers.newGroupsFrom to the index of an existing group, starting at 0",
         check: |subject| {
             let brokers = &subject.values.brokers;
             let (from, groups) = (brokers.new_groups_from, brokers.groups);
@@ -1070,8 +1074,8 @@ brokers.newGroupsFrom|{{ int .Values.brokers.newGroupsFrom }} with {{ int .Value
     },
     Rule {
         id: "grace-period-covers-drain",
-        allowed: "0, or at least the clients' route refresh and 105 seconds",
-        hint: "set brokers.pod.terminationGracePeriodSeconds to 0: it is then derived",
+        allowed: "0, or at least brokers.clientRouteRefreshSeconds plus 105 seconds",
+        hint: "set brokers.pod.terminationGracePeriodSeconds to 0 to derive it automatically",
         check: |subject| {
             let brokers = &subject.values.brokers;
             let set = brokers.pod.termination_grace_period_seconds;
@@ -1096,8 +1100,8 @@ brokers.pod.terminationGracePeriodSeconds|{{ $set }}
     },
     Rule {
         id: "deadline-covers-estimate",
-        allowed: "0, or at least as long as a change takes by the longest estimate of the release's notes",
-        hint: "set hook.deadlineSeconds to 0: it is then derived",
+        allowed: "0, or at least the estimated duration of the longest operation",
+        hint: "set hook.deadlineSeconds to 0 to derive it automatically",
         check: |subject| {
             let set = subject.values.hook.deadline_seconds;
             let estimate = subject.values.removal_seconds();
@@ -1141,8 +1145,8 @@ hook.deadlineSeconds|{{ $set }} s with an estimate of {{ $estimate }} s
     ]),
     Rule {
         id: "names-fit",
-        allowed: "StatefulSets with names of at most 52 characters",
-        hint: "choose a shorter release name; one that contains rocketmq gets no suffix",
+        allowed: "StatefulSet names of at most 52 characters",
+        hint: "choose a shorter release name; the suffix -rocketmq is omitted if the name already contains rocketmq",
         check: |subject| {
             let Some(release) = subject.release else {
                 return Vec::new();
@@ -1205,8 +1209,8 @@ Release.Name|{{ $longest }} with {{ len $longest }} characters
     },
     Rule {
         id: "configuration-is-not-owned",
-        allowed: "keys that the chart does not set itself",
-        hint: "remove the key; what it sets has a field of its own or follows from the release",
+        allowed: "keys that the chart does not manage",
+        hint: "remove the key; the chart does not support overriding it",
         check: |subject| {
             let configuration = &subject.values.brokers.configuration;
             refused_keys("brokers", configuration, is_owned_key)
@@ -1233,8 +1237,8 @@ brokers.configuration.{{ $key }}|{{ $key }}
     },
     Rule {
         id: "proxy-configuration-is-not-owned",
-        allowed: "keys that the chart neither sets itself nor leaves to the proxy",
-        hint: "remove the key; what it sets has a field of its own or follows from the release",
+        allowed: "keys that the chart does not manage",
+        hint: "remove the key; the chart does not support overriding it",
         check: |subject| {
             refused_keys("proxy", &subject.values.proxy.configuration, |key| {
                 OWNED_PROXY_CONFIGURATION.contains(&key)
@@ -1260,8 +1264,8 @@ proxy.configuration.{{ $key }}|{{ $key }}
     },
     Rule {
         id: "access-control-has-credentials",
-        allowed: "a Secret, with whose credentials servers and operations sign",
-        hint: "name the Secret, or set accessControl.enforced to false",
+        allowed: "a Secret with administrator credentials while accessControl.enforced is true",
+        hint: "set accessControl.secretName, or set accessControl.enforced to false",
         check: |subject| {
             let access = &subject.values.access_control;
             enforced_without(&access.secret_name, "accessControl", access.enforced)
@@ -1281,8 +1285,8 @@ accessControl.secretName|no Secret
     },
     Rule {
         id: "access-control-is-of-version-4-or-5-3-3",
-        allowed: "brokers with an image of version 4, or brokers and proxies with one of version 5.3.3 or newer",
-        hint: "set the tag to such a version, or accessControl.secretName to nothing",
+        allowed: "with ACL, brokers at version 4, or brokers and proxies at version 5.3.3 or newer",
+        hint: "raise the image tag to 5.3.3 or newer, or clear accessControl.secretName",
         check: |subject| {
             let values = subject.values;
             let signs = !values.access_control.secret_name.is_empty();
@@ -1327,8 +1331,8 @@ accessControl.secretName|no Secret
     },
     Rule {
         id: "access-control-of-version-4-has-no-replicas",
-        allowed: "0: replicas of version 4 do not sign what they ask of their masters, which would refuse them",
-        hint: "set brokers.replicasPerGroup to 0, brokers.image.tag to 5.3.3 or newer, or accessControl.secretName to nothing",
+        allowed: "0 with ACL on RocketMQ 4, whose replicas do not sign requests to their master",
+        hint: "set brokers.replicasPerGroup to 0, raise brokers.image.tag to 5.3.3 or newer, or clear accessControl.secretName",
         check: |subject| {
             let (access, brokers) = (&subject.values.access_control, &subject.values.brokers);
             let has_replicas = brokers.enabled && brokers.replicas_per_group > 0;
@@ -1359,7 +1363,7 @@ brokers.replicasPerGroup|{{ int $brokers.replicasPerGroup }}
     },
     Rule {
         id: "access-control-is-set-once",
-        allowed: "no keys of access control, which has fields of its own",
+        allowed: "keys other than ACL settings",
         hint: "remove the key; set accessControl.secretName and accessControl.enforced instead",
         check: |subject| {
             keys_refused_to_all(subject.values, |key| ACCESS_CONFIGURATION.contains(&key))
@@ -1493,7 +1497,7 @@ brokers.replicasPerGroup|{{ int $brokers.replicasPerGroup }}
                 repeated_variables(section, &pod.env, is_owned)
             })
         },
-        "each name once, none that begins with MIDSHIPS_ or that the console has itself, and not both value and valueFrom",
+        "each name once, no MIDSHIPS_ prefix, no JAVA_OPTS or SPRING_CONFIG_ADDITIONAL_LOCATION on the dashboard, and only one of value and valueFrom",
         r#" (and (eq "<< section >>" "console") (has $variable.name (list "JAVA_OPTS" "SPRING_CONFIG_ADDITIONAL_LOCATION")))"#,
         &["nameServers", "brokers", "controllers", "proxy", "console"],
         &[
@@ -1706,10 +1710,10 @@ mod tests {
             (
                 r#"{"nameServers":{"source":"Addresses"},"brokers":{"storage":{"mode":"HostPath"}}}"#,
                 vec![
-                    "brokers.storage.hostPath: found nothing; allowed: a value, while brokers.enabled == true && \
-                     brokers.storage.mode == HostPath; fill in the field, or change brokers.storage.mode",
-                    "nameServers.addresses: found nothing; allowed: a value, while nameServers.source == Addresses; \
-                     fill in the field, or change nameServers.source",
+                    "brokers.storage.hostPath: found no value; allowed: a value when brokers.enabled == true && \
+                     brokers.storage.mode == HostPath; set the field, or change brokers.storage.mode",
+                    "nameServers.addresses: found no value; allowed: a value when nameServers.source == Addresses; \
+                     set the field, or change nameServers.source",
                 ],
             ),
         ] {

@@ -41,21 +41,21 @@ pub const DEADLINE_MARGIN_SECONDS: u32 = 600;
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Side {
-    /// A release of the chart `rocketmq`. Empty: `cluster` says which brokers.
-    #[schemars(title = "Release", regex(pattern = RELEASE_PATTERN), length(max = 53))]
-    #[schemars(extend("x-title-zh" = "发布名", "x-help-zh" = "chart rocketmq 的一个发布。空表示由 cluster 指定。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
+    /// Release of the `rocketmq` chart. Leave empty to select brokers by `cluster`.
+    #[schemars(title = "Release name", regex(pattern = RELEASE_PATTERN), length(max = 53))]
+    #[schemars(extend("x-title-zh" = "Release 名称", "x-help-zh" = "chart rocketmq 的一个 Release。留空表示由 cluster 指定。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
     pub release: String,
-    /// Namespace of that release. Empty: the same one.
+    /// Namespace of that release. Leave empty for the current namespace.
     #[schemars(title = "Namespace", regex(pattern = NAMESPACE_PATTERN), length(max = 63))]
-    #[schemars(extend("x-widget" = "namespace", "x-title-zh" = "命名空间", "x-help-zh" = "该发布所在的命名空间，空表示相同。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
+    #[schemars(extend("x-widget" = "namespace", "x-title-zh" = "命名空间", "x-help-zh" = "该 Release 所在的命名空间，留空表示相同。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
     pub namespace: String,
-    /// Name of a cluster, as its brokers register it (`brokerClusterName`), whoever runs it.
-    #[schemars(title = "Cluster", regex(pattern = CLUSTER_PATTERN), length(max = 64))]
+    /// RocketMQ cluster name (`brokerClusterName`). The cluster need not be managed by midships.
+    #[schemars(title = "Cluster name", regex(pattern = CLUSTER_PATTERN), length(max = 64))]
     #[schemars(extend("x-title-zh" = "集群名", "x-help-zh" = "集群的名称，即 Broker 注册的 brokerClusterName，不限由谁运行。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
     pub cluster: String,
-    /// Names of groups (`brokerName`), where not all of them are meant.
-    #[schemars(title = "Groups", inner(regex(pattern = CLUSTER_PATTERN), length(min = 1, max = 255)), length(max = 64), extend("uniqueItems" = true))]
-    #[schemars(extend("x-title-zh" = "组", "x-help-zh" = "组的名称 brokerName。空表示全部。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
+    /// Broker group names (`brokerName`). Leave empty for all groups.
+    #[schemars(title = "Broker groups", inner(regex(pattern = CLUSTER_PATTERN), length(min = 1, max = 255)), length(max = 64), extend("uniqueItems" = true))]
+    #[schemars(extend("x-title-zh" = "Broker 组", "x-help-zh" = "组的名称 brokerName。留空表示全部。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
     pub groups: Vec<String>,
 }
 
@@ -63,31 +63,31 @@ pub struct Side {
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct NameServers {
-    /// Addresses `host:port`. One is enough, since the brokers name the others. Empty: the first name server of the source's
-    /// release.
+    /// Name server addresses as `host:port`; one is enough to discover the rest. Leave empty for the first name server of the
+    /// source release.
     #[schemars(title = "Addresses", length(max = 32), extend("uniqueItems" = true))]
-    #[schemars(extend("x-title-zh" = "地址", "x-help-zh" = "host:port 列表，一个即可，其余由 Broker 告知。空表示源发布的第一个名称服务器。", "x-level" = "advanced", "x-mutability" = "online"))]
+    #[schemars(extend("x-title-zh" = "地址", "x-help-zh" = "host:port 列表，一个即可，其余由 Broker 告知。留空表示源 Release 的第一个 NameServer。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub addresses: Vec<Address>,
 }
 
 /// What is wanted.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Action {
-    /// The topic goes to the target.
-    #[schemars(extend("x-help-zh" = "将主题转移到目标"))]
+    /// Transfer the topic to the target.
+    #[schemars(extend("x-help-zh" = "将主题迁移到目标"))]
     Transfer,
-    /// What an unfinished transfer has done is taken back, if it still can be.
-    #[schemars(extend("x-help-zh" = "撤回尚未完成的转移（若仍可撤回）"))]
+    /// Roll back an unfinished transfer, if that is still possible.
+    #[schemars(extend("x-help-zh" = "回滚尚未完成的迁移（若仍可回滚）"))]
     TakeBack,
 }
 
 /// What becomes of the topic at the source.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Afterwards {
-    /// It is deleted there, with the groups that nothing else uses.
+    /// Delete the source topic and the consumer groups that nothing else uses.
     #[schemars(extend("x-help-zh" = "在源端删除主题及不再使用的消费组"))]
     Delete,
-    /// It stays there, closed for writing.
+    /// Keep the source topic, read-only.
     #[schemars(extend("x-help-zh" = "在源端保留为只读"))]
     KeepReadOnly,
 }
@@ -95,24 +95,24 @@ pub enum Afterwards {
 /// What is done about an ordered topic.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Ordered {
-    /// It is not moved.
-    #[schemars(extend("x-help-zh" = "拒绝转移"))]
+    /// Refuse to transfer an ordered topic.
+    #[schemars(extend("x-help-zh" = "拒绝迁移"))]
     Refuse,
-    /// It is moved. Messages of one key that are sent before and after lie in two places for a while.
-    #[schemars(extend("x-help-zh" = "转移；前后发送的同一键的消息会暂时位于两处"))]
+    /// Transfer it. Messages with the same key are temporarily split between source and target.
+    #[schemars(extend("x-help-zh" = "迁移；前后发送的同一键的消息会暂时位于两处"))]
     Move,
 }
 
 /// What is done about messages that nobody has got yet.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Pending {
-    /// They are waited for.
+    /// Wait until they are delivered.
     #[schemars(extend("x-help-zh" = "等待"))]
     Wait,
-    /// While there are any, no transfer begins; those that come later are waited for.
-    #[schemars(extend("x-help-zh" = "存在时不开始转移，之后出现的则等待"))]
+    /// Refuse to start while any exist, and wait for those that arrive later.
+    #[schemars(extend("x-help-zh" = "存在时不开始迁移，之后出现的则等待"))]
     Refuse,
-    /// They go with the topic.
+    /// Discard them with the source topic.
     #[schemars(extend("x-help-zh" = "随主题丢弃"))]
     Discard,
 }
@@ -120,10 +120,10 @@ pub enum Pending {
 /// What is done about messages that a group tries again, where the group leaves the source.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Retried {
-    /// They are waited for.
+    /// Wait until they are delivered.
     #[schemars(extend("x-help-zh" = "等待"))]
     Wait,
-    /// They go with the group.
+    /// Discard them with the consumer group.
     #[schemars(extend("x-help-zh" = "随消费组丢弃"))]
     Discard,
 }
@@ -131,13 +131,13 @@ pub enum Retried {
 /// What is done about messages that a group has given up, where the group leaves the source.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum DeadLetters {
-    /// Their topic stays at the source.
+    /// Keep the dead-letter topic on the source.
     #[schemars(extend("x-help-zh" = "死信主题保留在源端"))]
     Keep,
-    /// While there are any, no transfer begins.
-    #[schemars(extend("x-help-zh" = "存在时不开始转移"))]
+    /// Refuse to start while any exist.
+    #[schemars(extend("x-help-zh" = "存在时不开始迁移"))]
     Refuse,
-    /// They go with the group.
+    /// Discard them with the consumer group.
     #[schemars(extend("x-help-zh" = "随消费组丢弃"))]
     Discard,
 }
@@ -145,10 +145,10 @@ pub enum DeadLetters {
 /// What is done about groups whose members each get all messages.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Broadcasting {
-    /// While a member is there, no transfer begins.
-    #[schemars(extend("x-help-zh" = "有成员在线时不开始转移"))]
+    /// Refuse to start while such a consumer is connected.
+    #[schemars(extend("x-help-zh" = "有成员在线时不开始迁移"))]
     Refuse,
-    /// They are not waited for: only their members know how far they are.
+    /// Do not wait for them; only the consumers store their offsets.
     #[schemars(extend("x-help-zh" = "不等待；只有成员自己知道进度"))]
     Ignore,
 }
@@ -156,11 +156,11 @@ pub enum Broadcasting {
 /// What is done about groups that consume by POP.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Popping {
-    /// What was handed out and may have to be handed out again is waited for.
+    /// Wait for in-flight messages that may be redelivered.
     #[schemars(extend("x-help-zh" = "等待已取出、可能需重新投递的消息"))]
     Wait,
-    /// While a member is there, no transfer begins.
-    #[schemars(extend("x-help-zh" = "有成员在线时不开始转移"))]
+    /// Refuse to start while such a consumer is connected.
+    #[schemars(extend("x-help-zh" = "有成员在线时不开始迁移"))]
     Refuse,
 }
 
@@ -168,21 +168,21 @@ pub enum Popping {
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Messages {
-    /// Messages with a delay or a time. Brokers do not tell of which topic those with a delay are.
+    /// How to handle delayed and scheduled messages. Brokers do not report delayed messages per topic.
     #[schemars(title = "Delayed messages")]
     #[schemars(extend("x-title-zh" = "延迟消息", "x-help-zh" = "延迟或定时消息。Broker 不会说明延迟消息属于哪个主题。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
     pub delayed: Pending,
-    /// Halves of transactions that are open. Brokers do not tell of which topic they are.
+    /// How to handle half messages of open transactions. Brokers do not report them per topic.
     #[schemars(title = "Half messages")]
     #[schemars(extend("x-title-zh" = "半消息", "x-help-zh" = "未结束事务的半消息。Broker 不会说明其所属主题。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
     pub half: Pending,
-    /// Messages that a group tries again, where the group leaves the source.
-    #[schemars(title = "Messages tried again")]
-    #[schemars(extend("x-title-zh" = "重试消息", "x-help-zh" = "离开源端的消费组正在重试的消息。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
+    /// How to handle retry messages (`%RETRY%`) of consumer groups that are removed from the source.
+    #[schemars(title = "Retry messages")]
+    #[schemars(extend("x-title-zh" = "重试消息", "x-help-zh" = "如何处理将从源端移除的消费组的重试消息（%RETRY%）。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
     pub retry: Retried,
-    /// Messages that a group has given up, where the group leaves the source.
+    /// How to handle dead-letter messages (`%DLQ%`) of consumer groups that are removed from the source.
     #[schemars(title = "Dead letters")]
-    #[schemars(extend("x-title-zh" = "死信", "x-help-zh" = "离开源端的消费组放弃的消息。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
+    #[schemars(extend("x-title-zh" = "死信", "x-help-zh" = "如何处理将从源端移除的消费组的死信（%DLQ%）。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
     pub dead_letters: DeadLetters,
 }
 
@@ -190,13 +190,13 @@ pub struct Messages {
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Consumers {
-    /// Groups whose members each get all messages.
-    #[schemars(title = "Broadcasting groups")]
-    #[schemars(extend("x-title-zh" = "广播消费组", "x-help-zh" = "每个成员都获得全部消息的消费组。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
+    /// How to handle consumer groups in `BROADCASTING` mode.
+    #[schemars(title = "Broadcasting consumers")]
+    #[schemars(extend("x-title-zh" = "广播消费组", "x-help-zh" = "如何处理广播模式的消费组。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
     pub broadcasting: Broadcasting,
-    /// Groups that consume by POP.
-    #[schemars(title = "POP groups")]
-    #[schemars(extend("x-title-zh" = "POP 消费组", "x-help-zh" = "以 POP 方式消费的消费组。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
+    /// How to handle consumer groups in POP mode.
+    #[schemars(title = "POP consumers")]
+    #[schemars(extend("x-title-zh" = "POP 消费组", "x-help-zh" = "如何处理 POP 模式的消费组。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
     pub pop: Popping,
 }
 
@@ -204,10 +204,9 @@ pub struct Consumers {
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct AccessControl {
-    /// Name of the Secret with the keys `accessKey` and `secretKey` of an administrator of all these brokers. Empty: requests are not
-    /// signed.
-    #[schemars(title = "Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
-    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "密钥", "x-help-zh" = "Secret 的名称，其键 accessKey 和 secretKey 为所有这些 Broker 的管理员凭据。空表示请求不签名。", "x-level" = "basic", "x-mutability" = "online"))]
+    /// Secret with the `accessKey` and `secretKey` of an administrator of both source and target. Leave empty if ACL is disabled.
+    #[schemars(title = "Credentials Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "凭据 Secret", "x-help-zh" = "Secret 的名称，其键 accessKey 和 secretKey 为所有这些 Broker 的管理员凭据。留空表示请求不签名。", "x-level" = "basic", "x-mutability" = "online"))]
     pub secret_name: String,
 }
 
@@ -215,97 +214,97 @@ pub struct AccessControl {
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Tls {
-    /// Name of the Secret whose key `ca.crt` has the authorities of the certificates of all these servers. Empty: plain text is
-    /// spoken.
-    #[schemars(title = "Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
-    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "密钥", "x-help-zh" = "Secret 的名称，其键 ca.crt 为所有这些服务器证书的颁发机构。空表示使用明文。", "x-level" = "basic", "x-mutability" = "online"))]
+    /// Secret whose `ca.crt` holds the CAs of all source and target servers. Leave empty for plaintext connections.
+    #[schemars(title = "CA Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "CA Secret", "x-help-zh" = "Secret 的名称，其键 ca.crt 为所有这些服务器证书的 CA。留空表示使用明文。", "x-level" = "basic", "x-mutability" = "online"))]
     pub secret_name: String,
 }
 
-/// Every value of the chart `rocketmq-topic-transfer`.
+/// Values of the `rocketmq-topic-transfer` chart.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Values {
-    /// What is wanted.
+    /// Run the transfer, or roll back an unfinished one.
     #[schemars(title = "Action")]
-    #[schemars(extend("x-title-zh" = "动作", "x-help-zh" = "要做什么。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
+    #[schemars(extend("x-title-zh" = "动作", "x-help-zh" = "执行迁移，或回滚尚未完成的迁移。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
     pub action: Action,
-    /// The topic that is moved.
+    /// Name of the topic to transfer.
     #[schemars(title = "Topic", regex(pattern = TOPIC_PATTERN), length(max = 127))]
-    #[schemars(extend("x-required" = true, "x-title-zh" = "主题", "x-help-zh" = "要转移的主题。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
+    #[schemars(extend("x-required" = true, "x-title-zh" = "主题", "x-help-zh" = "要迁移的主题。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
     pub topic: String,
-    /// The groups of brokers that the topic leaves.
-    #[schemars(title = "Source", extend("x-title-zh" = "源", "x-help-zh" = "主题离开的 Broker 组。"))]
+    /// Broker groups that currently host the topic.
+    #[schemars(title = "Source", extend("x-title-zh" = "源", "x-help-zh" = "当前承载该主题的 Broker 组。"))]
     pub source: Side,
-    /// The groups of brokers that the topic goes to. They share their name servers with the source.
-    #[schemars(title = "Target", extend("x-title-zh" = "目标", "x-help-zh" = "主题转移到的 Broker 组，须与源共用名称服务器。"))]
+    /// Broker groups that receive the topic. They must use the same name servers as the source.
+    #[schemars(title = "Target", extend("x-title-zh" = "目标", "x-help-zh" = "主题迁移到的 Broker 组，须与源共用 NameServer。"))]
     pub target: Side,
-    /// The name servers by which both sides are found.
-    #[schemars(title = "Name servers", extend("x-title-zh" = "名称服务器", "x-help-zh" = "用于找到两端的名称服务器。"))]
+    /// Name servers shared by source and target.
+    #[schemars(title = "Name servers", extend("x-title-zh" = "NameServer", "x-help-zh" = "用于找到两端的 NameServer。"))]
     pub name_servers: NameServers,
-    /// With whose credentials the brokers are asked, where they have access control.
-    #[schemars(title = "Access control", extend("x-title-zh" = "访问控制", "x-help-zh" = "Broker 启用访问控制时，以谁的凭据访问。"))]
+    /// Credentials for brokers with ACL enabled.
+    #[schemars(title = "Access control", extend("x-title-zh" = "访问控制", "x-help-zh" = "用于访问已启用 ACL 的 Broker 的凭据。"))]
     pub access_control: AccessControl,
-    /// With whose certificates servers must speak TLS, where they do.
-    #[schemars(title = "TLS", extend("x-title-zh" = "TLS", "x-help-zh" = "服务器使用 TLS 时，须具有谁颁发的证书。"))]
+    /// CAs for servers that use TLS.
+    #[schemars(title = "TLS", extend("x-title-zh" = "TLS", "x-help-zh" = "用于验证 TLS 服务器的 CA。"))]
     pub tls: Tls,
-    /// What becomes of the topic at the source.
-    #[schemars(title = "Afterwards")]
-    #[schemars(extend("x-title-zh" = "转移之后", "x-help-zh" = "源端的主题如何处理。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
+    /// Whether to delete the source topic after the transfer or keep it read-only.
+    #[schemars(title = "Source topic cleanup")]
+    #[schemars(extend("x-title-zh" = "源主题清理", "x-help-zh" = "迁移完成后删除源主题，还是保留为只读。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
     pub afterwards: Afterwards,
-    /// Allow the transfer to delete messages that no consumer group has read. When false, such messages block the transfer.
+    /// Allow the transfer to delete messages that no connected consumer group is reading. When false, such messages block the
+    /// transfer.
     #[serde(default)]
     #[schemars(title = "Discard unread messages")]
-    #[schemars(extend("x-title-zh" = "丢弃未读消息", "x-help-zh" = "允许迁移时删除尚未被任何消费组读取的消息。关闭时，此类消息会阻止迁移。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
+    #[schemars(extend("x-title-zh" = "丢弃未读消息", "x-help-zh" = "允许迁移时删除没有在线消费组读取的消息。关闭时，此类消息会阻止迁移。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
     pub discard_unread_messages: bool,
-    /// What is done about an ordered topic.
+    /// Whether an ordered topic may be transferred.
     #[schemars(title = "Ordered topics")]
     #[schemars(extend("x-title-zh" = "顺序主题", "x-help-zh" = "如何处理顺序主题。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
     pub ordered_topics: Ordered,
-    /// What is done about messages of kinds that brokers keep for themselves or for a group.
-    #[schemars(title = "Messages", extend("x-title-zh" = "消息", "x-help-zh" = "如何处理 Broker 或消费组另外保存的消息。"))]
+    /// Handling of delayed, transactional, retry and dead-letter messages.
+    #[schemars(title = "Pending messages", extend("x-title-zh" = "待处理消息", "x-help-zh" = "延迟、事务、重试和死信消息的处理方式。"))]
     pub messages: Messages,
-    /// What is done about groups that consume in special ways.
-    #[schemars(title = "Consumers", extend("x-title-zh" = "消费者", "x-help-zh" = "如何处理以特殊方式消费的消费组。"))]
+    /// Handling of broadcasting and POP consumer groups.
+    #[schemars(title = "Consumers", extend("x-title-zh" = "消费者", "x-help-zh" = "广播和 POP 消费组的处理方式。"))]
     pub consumers: Consumers,
-    /// How often clients look at the routes (`pollNameServerInterval` of theirs).
-    #[schemars(title = "Clients' route refresh", range(min = LEAST_ROUTE_REFRESH_SECONDS, max = 600))]
-    #[schemars(extend("x-title-zh" = "客户端路由刷新", "x-help-zh" = "客户端刷新路由的间隔。", "x-unit" = "s", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// How often your clients refresh topic routes (`pollNameServerInterval`). Drain waits are derived from it.
+    #[schemars(title = "Client route refresh interval", range(min = LEAST_ROUTE_REFRESH_SECONDS, max = 600))]
+    #[schemars(extend("x-title-zh" = "客户端路由刷新间隔", "x-help-zh" = "客户端刷新主题路由的间隔（pollNameServerInterval）。排空的等待时间由它得出。", "x-unit" = "s", "x-level" = "advanced", "x-mutability" = "online"))]
     pub client_route_refresh_seconds: u32,
-    /// How long consumers may take for what lies at the source, or at the target where a transfer is taken back.
-    #[schemars(title = "Drain", range(min = 1, max = 10_080))]
-    #[schemars(extend("x-title-zh" = "消费时限", "x-help-zh" = "消费者消费源端（撤回时为目标端）剩余消息的时限。", "x-unit" = "min", "x-level" = "basic", "x-mutability" = "online"))]
+    /// How long to wait for consumers to read the remaining messages on the source, or on the target during a rollback.
+    #[schemars(title = "Drain timeout", range(min = 1, max = 10_080))]
+    #[schemars(extend("x-title-zh" = "排空超时", "x-help-zh" = "消费者消费源端（撤回时为目标端）剩余消息的时限。", "x-unit" = "min", "x-level" = "basic", "x-mutability" = "online"))]
     pub drain_minutes: u32,
-    /// Registry that goes before each image's repository. Empty: the repositories stand as they are.
+    /// Registry prepended to each image repository. Leave empty to use the repositories unchanged.
     #[schemars(
         title = "Image registry",
         regex(pattern = IMAGE_REGISTRY_PATTERN),
         length(max = 255)
     )]
-    #[schemars(extend("x-title-zh" = "镜像服务器", "x-help-zh" = "加在每个镜像仓库之前的服务器地址。", "x-level" = "basic", "x-mutability" = "online"))]
+    #[schemars(extend("x-title-zh" = "镜像仓库地址", "x-help-zh" = "添加在每个镜像仓库名之前的 Registry 地址。留空则不添加。", "x-level" = "basic", "x-mutability" = "online"))]
     pub image_registry: String,
-    /// Names of the Secrets with which images are pulled.
-    #[schemars(title = "Pull secrets", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
-    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "拉取密钥", "x-help-zh" = "拉取镜像所用 Secret 的名称。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Names of the Secrets used to pull images (`imagePullSecrets`).
+    #[schemars(title = "Image pull Secrets", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "镜像拉取 Secret", "x-help-zh" = "拉取镜像所用 Secret 的名称（imagePullSecrets）。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub image_pull_secrets: Vec<String>,
-    /// The domain of the cluster's DNS names.
+    /// DNS domain of the Kubernetes cluster.
     #[schemars(
         title = "Cluster domain",
         regex(pattern = r"^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$"),
         length(max = 60)
     )]
-    #[schemars(extend("x-title-zh" = "集群域名", "x-help-zh" = "集群 DNS 的域名。", "x-level" = "expert", "x-mutability" = "online"))]
+    #[schemars(extend("x-title-zh" = "集群域名", "x-help-zh" = "Kubernetes 集群的 DNS 域名。", "x-level" = "expert", "x-mutability" = "online"))]
     pub cluster_domain: String,
-    /// Labels that all objects get in addition, but not pods.
-    #[schemars(title = "Labels of objects", schema_with = "labels_schema")]
-    #[schemars(extend("x-title-zh" = "对象标签", "x-help-zh" = "所有对象（不含 Pod）的附加标签。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Additional labels for all objects except pods.
+    #[schemars(title = "Common labels", schema_with = "labels_schema")]
+    #[schemars(extend("x-title-zh" = "通用标签", "x-help-zh" = "所有对象（不含 Pod）的附加标签。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub common_labels: BTreeMap<String, String>,
-    /// Annotations of all objects, but not of pods.
-    #[schemars(title = "Annotations of objects", schema_with = "annotations_schema")]
-    #[schemars(extend("x-title-zh" = "对象注解", "x-help-zh" = "所有对象（不含 Pod）的注解。", "x-level" = "advanced", "x-mutability" = "online"))]
+    /// Annotations for all objects except pods.
+    #[schemars(title = "Common annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "通用注解", "x-help-zh" = "所有对象（不含 Pod）的注解。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub common_annotations: BTreeMap<String, String>,
-    /// The program that carries the transfer out.
-    #[schemars(title = "Hook program", extend("x-title-zh" = "钩子程序", "x-help-zh" = "执行转移的程序。"))]
+    /// Helm hook Job that runs the transfer.
+    #[schemars(title = "Hook Job", extend("x-title-zh" = "Hook Job", "x-help-zh" = "执行迁移的 Helm Hook Job。"))]
     pub hook: Hook,
 }
 

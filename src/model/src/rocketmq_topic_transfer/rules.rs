@@ -36,19 +36,20 @@ fn sides(values: &Values) -> [(&'static str, &Side); 2] {
 pub const RULES: &[Rule<Values>] = &[
     Rule {
         id: "sides-are-named",
-        allowed: "a release or a cluster",
-        hint: "set release to a release of the chart rocketmq, or cluster to the name that its brokers register",
+        allowed: "a release name or a cluster name",
+        hint: "set release to a release of the rocketmq chart, or set cluster to a brokerClusterName",
         check: |subject| {
             sides(subject.values)
                 .into_iter()
                 .flat_map(|(path, side)| {
-                    let violations = one_if(side.is_empty(), &format!("{path}.release"), "nothing");
+                    let violations =
+                        one_if(side.is_empty(), &format!("{path}.release"), "no value");
                     because(violations, &[&format!("{path}.cluster")])
                 })
                 .collect()
         },
         template: r"{{- if not (or .Values.<< section >>.release .Values.<< section >>.cluster) }}
-<< section >>.release|nothing
+<< section >>.release|no value
 {{- end }}",
         sections: &["source", "target"],
         examples: &[
@@ -65,18 +66,18 @@ pub const RULES: &[Rule<Values>] = &[
     Rule {
         id: "name-servers-are-found",
         allowed: "at least one address while source.release is empty",
-        hint: "name a name server that both sides use, such as shop-rocketmq-name-server-0.shop-rocketmq-name-server:9876",
+        hint: "add a name server shared by source and target to nameServers.addresses, such as shop-rocketmq-name-server-0.shop-rocketmq-name-server:9876",
         check: |subject| {
             let values = subject.values;
             let wrong =
                 values.source.release.is_empty() && values.name_servers.addresses.is_empty();
             because(
-                one_if(wrong, "nameServers.addresses", "none"),
+                one_if(wrong, "nameServers.addresses", "no address"),
                 &["source.release"],
             )
         },
         template: r"{{- if not (or .Values.source.release .Values.nameServers.addresses) }}
-nameServers.addresses|none
+nameServers.addresses|no address
 {{- end }}",
         sections: &[""],
         examples: &[
@@ -89,8 +90,8 @@ nameServers.addresses|none
     },
     Rule {
         id: "sides-differ",
-        allowed: "another release, cluster or groups than those of the source",
-        hint: "name the release, the cluster or the groups that the topic goes to",
+        allowed: "a target that differs from the source",
+        hint: "change target.release, target.cluster or target.groups",
         check: |subject| {
             let values = subject.values;
             let wrong = values.source == values.target && !values.source.is_empty();
@@ -117,8 +118,8 @@ target.release|{{ .Values.target.release }}
     },
     Rule {
         id: "deadline-covers-estimate",
-        allowed: "0, or at least as long as a transfer takes by the estimate of the release's notes",
-        hint: "set hook.deadlineSeconds to 0: it is then derived",
+        allowed: "0, or at least the estimated duration of the longest operation",
+        hint: "set hook.deadlineSeconds to 0 to derive it automatically",
         check: |subject| {
             let set = subject.values.hook.deadline_seconds;
             let estimate = subject.values.estimate_seconds();
@@ -204,7 +205,7 @@ hook.deadlineSeconds|{{ $set }} s with an estimate of {{ $estimate }} s
     Rule {
         id: "names-fit",
         allowed: "a full name of at most 63 characters",
-        hint: "choose a shorter release name; one that contains rocketmq-topic-transfer gets no suffix",
+        hint: "choose a shorter release name; the suffix -rocketmq-topic-transfer is omitted if the name already contains rocketmq-topic-transfer",
         check: |subject| {
             let Some(release) = subject.release else {
                 return Vec::new();

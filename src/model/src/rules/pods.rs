@@ -37,7 +37,7 @@ macro_rules! volumes_are_distinct {
     ($check:expr, [$first:literal $(, $name:literal)* $(,)?], $sections:expr, $examples:expr $(,)?) => {
         $crate::rules::Rule {
             id: "volumes-are-distinct",
-            allowed: concat!("each name once, none of ", $first $(, ", ", $name)*),
+            allowed: concat!("each name once, and none of the reserved names ", $first $(, ", ", $name)*),
             hint: "rename the volume and its mounts",
             check: $check,
             template: concat!(
@@ -62,7 +62,7 @@ macro_rules! mounted_volumes_exist {
     ($check:expr, $sections:expr, $examples:expr $(,)?) => {
         $crate::rules::Rule {
             id: "mounted-volumes-exist",
-            allowed: "the name of one of the pod's additional volumes",
+            allowed: "the name of a volume in pod.volumes",
             hint: "add the volume to pod.volumes",
             check: $check,
             template: r"{{- $known := dict }}
@@ -86,7 +86,7 @@ macro_rules! mounts_are_not_owned {
         $crate::rules::Rule {
             id: "mounts-are-not-owned",
             allowed: concat!("directories other than ", $first $(, ", ", $path)*, " and ", $last),
-            hint: "mount the volume elsewhere; the chart has a volume of its own there",
+            hint: "change mountPath; the chart already mounts a volume there",
             check: $check,
             template: concat!(
                 "{{- $owned := list \"", $first, "\"",

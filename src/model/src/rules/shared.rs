@@ -124,7 +124,7 @@ pub const fn labels_are_not_owned<V>(
 ) -> Rule<V> {
     Rule {
         id: "labels-are-not-owned",
-        allowed: "keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/",
+        allowed: "keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*",
         hint: "remove the label; the chart sets it",
         check,
         template: r#"{{- range $key, $_ := .Values.<< section >> }}
@@ -153,7 +153,7 @@ pub const fn annotations_are_not_hooks<V>(
     Rule {
         id: "annotations-are-not-hooks",
         allowed: "keys that do not begin with helm.sh/ or argocd.argoproj.io/hook",
-        hint: "remove the annotation: the object would be taken for a hook",
+        hint: "remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle",
         check,
         template: r#"{{- range $key, $_ := .Values.<< section >> }}
 {{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
@@ -176,8 +176,8 @@ pub fn hook_annotations(fields: &[(&str, &BTreeMap<String, String>)]) -> Vec<Vio
 pub const fn tls_has_certificates<V>(check: Check<V>, examples: &'static [Example]) -> Rule<V> {
     Rule {
         id: "tls-has-certificates",
-        allowed: "a Secret, with whose certificate servers speak TLS",
-        hint: "name the Secret, or set tls.enforced to false",
+        allowed: "a Secret with a certificate while tls.enforced is true",
+        hint: "set tls.secretName, or set tls.enforced to false",
         check,
         template: r"{{- if and .Values.tls.enforced (empty .Values.tls.secretName) }}
 tls.secretName|no Secret
@@ -192,8 +192,8 @@ tls.secretName|no Secret
 pub const fn network_clients_select<V>(check: Check<V>, examples: &'static [Example]) -> Rule<V> {
     Rule {
         id: "network-clients-select",
-        allowed: "labels of namespaces, of pods or of both",
-        hint: "name labels, or remove the entry; an empty list lets all pods of the cluster connect",
+        allowed: "namespace labels, pod labels or both",
+        hint: "add labels under namespaces or pods, or remove the entry; an empty networkPolicy.clients allows all pods in the cluster",
         check,
         template: r"{{- range $index, $client := .Values.networkPolicy.clients }}
 {{- if and (empty $client.namespaces) (empty $client.pods) }}
@@ -221,7 +221,7 @@ pub const fn release_name_makes_services<V>(examples: &'static [Example]) -> Rul
     Rule {
         id: "release-name-makes-services",
         allowed: "lower-case letters, digits and dashes, beginning with a letter",
-        hint: "choose another release name: Services cannot be named after this one",
+        hint: "choose another release name; it must be valid as a Service name",
         check: |subject| {
             let Some(release) = subject.release else {
                 return Vec::new();

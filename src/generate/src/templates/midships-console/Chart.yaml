@@ -5,7 +5,7 @@
 <% if not isOffering %>
   artifacthub.io/changes: |
     - kind: added
-      description: Releases of midships charts, their operations, logs and forms over HTTP, with the rights of whoever asks
+      description: Web console and HTTP API for releases, operations, logs and forms, using the caller's RBAC permissions
 <% endif %>
   artifacthub.io/images: |
     - name: console

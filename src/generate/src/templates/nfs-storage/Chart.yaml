@@ -5,11 +5,11 @@
 <% if not isOffering %>
   artifacthub.io/changes: |
     - kind: added
-      description: A storage class over a directory of an NFS server, and the provisioner that makes a directory for each claim
+      description: StorageClass and provisioner that create a directory per PVC on an NFS export
     - kind: added
-      description: Data stay on the server, whatever is deleted in the cluster, unless a value says otherwise
+      description: Data is retained on the NFS server by default
     - kind: added
-      description: A provisioner that meets the pod security standard `restricted`, with a role that has exactly the verbs that it uses
+      description: The provisioner meets the `restricted` Pod Security Standard and has least-privilege RBAC
 <% endif %>
   artifacthub.io/images: |
     - name: nfs-subdir-external-provisioner
@@ -18,6 +18,6 @@
         - linux/amd64
         - linux/arm64
   artifacthub.io/links: |
-    - name: Sources of the provisioner
+    - name: Provisioner source code
       url: https://github.com/kubernetes-sigs/nfs-subdir-external-provisioner
 <% include "shared/chart-tail" %>

@@ -5,9 +5,9 @@
 <% if not isOffering %>
   artifacthub.io/changes: |
     - kind: added
-      description: Clusters of Redis 5.0.6 to 8.0 or Valkey 8.1 and 9.1, with the official images
+      description: Cluster mode for Redis 5.0.6 to 8.0 or Valkey 8.1 and 9.1, with the official images
     - kind: added
-      description: Servers find each other again by themselves when all of them have got new addresses
+      description: The cluster recovers automatically when all pod IPs change
 <% endif %>
   artifacthub.io/images: |
     - name: server

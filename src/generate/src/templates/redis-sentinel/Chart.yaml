@@ -5,9 +5,9 @@
 <% if not isOffering %>
   artifacthub.io/changes: |
     - kind: added
-      description: Masters of Redis 5.0.6 to 8.0 or Valkey 8.1 and 9.1 with replicas and Sentinels, with the official images
+      description: Replication and Sentinel failover for Redis 5.0.6 to 8.0 or Valkey 8.1 and 9.1, with the official images
     - kind: added
-      description: All pods may start at once in any order, and the server with the newest data becomes the master
+      description: After a full restart, the server with the newest data becomes the master
 <% endif %>
   artifacthub.io/images: |
     - name: server

@@ -5,11 +5,11 @@
 <% if not isOffering %>
   artifacthub.io/changes: |
     - kind: added
-      description: One server of Redis 5.0.6 to 8.0 or Valkey 8.1 and 9.1, with the official images
+      description: Standalone Redis 5.0.6 to 8.0 or Valkey 8.1 and 9.1, with the official images
     - kind: added
-      description: What is kept may change between snapshots and an append-only file, and the data are carried over
+      description: Data is converted when persistence switches between RDB and AOF
     - kind: added
-      description: The damaged end of an append-only file is repaired at the start, and the file as it was is kept
+      description: A truncated AOF is backed up and repaired at startup
 <% endif %>
   artifacthub.io/images: |
     - name: server

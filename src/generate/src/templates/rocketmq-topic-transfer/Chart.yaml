@@ -5,11 +5,11 @@
 <% if not isOffering %>
   artifacthub.io/changes: |
     - kind: added
-      description: A topic of RocketMQ moves to another cluster, or to other groups of brokers, while producers and consumers go on
+      description: Online transfer of a RocketMQ topic to another cluster or other broker groups
     - kind: added
-      description: Until the topic is removed at its source all of it can be taken back, by a failure, by `helm uninstall` or by asking
+      description: Rollback on failure, on `helm uninstall` or on request, until the source topic is deleted
     - kind: added
-      description: Consumer groups are found, and get an offset of each queue before the first message
+      description: Consumer groups are discovered and get offsets on the target before it becomes writable
 <% endif %>
   artifacthub.io/images: |
     # For the platform that the hook program was built for.

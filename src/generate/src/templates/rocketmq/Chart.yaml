@@ -5,13 +5,13 @@
 <% if not isOffering %>
   artifacthub.io/changes: |
     - kind: added
-      description: Name servers and brokers of RocketMQ 4.5.0 to 5.5.0, each with a volume, a budget and an address that outlives its pod
+      description: RocketMQ 4.5.0 to 5.5.0 name servers and brokers with volumes, PodDisruptionBudgets and stable addresses
     - kind: added
-      description: The number and the place of name servers change under load, with every broker told before clients notice
+      description: Online scaling and replacement of name servers
     - kind: added
       description: "`helm test` sends a message to every master and reads it back"
     - kind: added
-      description: The same under Argo CD and Flux
+      description: Hooks designed for Helm, Argo CD and Flux
 <% endif %>
   artifacthub.io/images: |
     - name: rocketmq
@@ -25,6 +25,6 @@
   artifacthub.io/links: |
     - name: RocketMQ
       url: https://rocketmq.apache.org
-    - name: Sources of RocketMQ
+    - name: RocketMQ source code
       url: https://github.com/apache/rocketmq
 <% include "shared/chart-tail" %>
