@@ -1,6 +1,7 @@
 //! What a change of values takes, for the command and for those who show a form for an upgrade.
 
-use midships_model::change::{Change, Effect, changes};
+use midships_model::change::{Change, Effect};
+use midships_model::risk::{Assessment, Risk};
 use midships_model::rules::Finding;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -30,7 +31,7 @@ pub enum Side {
     New,
 }
 
-/// A change of values that makes sense: every field that changes, and what it takes.
+/// A preview of an upgrade: every changed field, its effect and the risks.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Changes {
@@ -38,8 +39,10 @@ pub struct Changes {
     pub changes: Vec<Change>,
     /// The operations that the upgrade runs, each once.
     pub operations: Vec<String>,
-    /// Seconds to give to Helm as its timeout where an operation runs; an estimate from above.
+    /// Recommended Helm timeout in seconds, an upper estimate. Null if no operation runs.
     pub timeout_seconds: Option<u32>,
+    /// Data loss, downtime and preconditions of the upgrade, in that order.
+    pub risks: Vec<Risk>,
 }
 
 impl Changes {
@@ -85,8 +88,12 @@ pub(crate) fn between(target: &Target<'_>, old: &str, new: &str) -> Result<Answe
         let values = validate::laid_over(target.described(), text);
         sides.push(target.complete(&values));
     }
+    let findings = validate::advisories::introduced(target, &sides[0], new);
+    if !findings.is_empty() {
+        return Ok(Answer::Refused(Side::New, findings));
+    }
     let (old, new) = (&sides[0], &sides[1]);
-    let changes = changes(target.base, old, new);
+    let Assessment { changes, risks } = target.entry.model.assess(old, new, target.base);
     let mut operations = Vec::new();
     for change in &changes {
         if let Effect::Operation(name) = &change.effect
@@ -104,6 +111,7 @@ pub(crate) fn between(target: &Target<'_>, old: &str, new: &str) -> Result<Answe
         changes,
         operations,
         timeout_seconds,
+        risks,
     }))
 }
 
@@ -112,6 +120,9 @@ pub(crate) fn between(target: &Target<'_>, old: &str, new: &str) -> Result<Answe
 pub fn shown(value: &Value) -> String {
     crate::yaml::scalar(value)
 }
+
+#[cfg(test)]
+mod risk_tests;
 
 #[cfg(test)]
 mod tests {
@@ -161,7 +172,7 @@ brokers: {groups: 2, allowRestart: true, image: {tag: 5.5.0}, storage: {size: 40
         let new = "brokers: {groups: 4, storage: {mode: EmptyDir, size: 9Gi, className: fast}}\n";
         insta::assert_snapshot!(told(old, new), @r#"
         brokers.groups: 2 to 4: {"effect":"operation","operation":"add_brokers"}
-        brokers.storage.size: "20Gi" to "9Gi": {"effect":"restart"}
+        brokers.storage.size: "20Gi" to "9Gi": {"effect":"refused"}
         brokers.storage.className: "" to fast: {"effect":"nothing"}
         ["add_brokers"] Some(2520)
         "#);

@@ -1,6 +1,7 @@
 //! The charts: every file of each, as bytes.
 
 use std::collections::BTreeMap;
+use std::fmt::Write;
 use std::panic::resume_unwind;
 use std::thread;
 
@@ -8,7 +9,8 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use midships_model::condition::{Condition, word};
 use midships_model::description::{Description, DescriptionError, Field};
 use midships_model::desired::ANNOTATION;
-use midships_model::rules::Finding;
+use midships_model::rules::text::breaks_yaml;
+use midships_model::rules::{Finding, RuleText};
 use serde_json::{Map, Value, json};
 use snafu::{ResultExt, Snafu, ensure};
 
@@ -359,7 +361,8 @@ fn context(renderer: &Renderer, plan: &Plan<'_>) -> Result<Value, Error> {
         "icon": plan.icon.clone().unwrap_or_else(
             || format!("data:image/svg+xml;base64,{}", BASE64_STANDARD.encode(plan.entry.icon))
         ),
-        "rules": rules(renderer, plan.entry)?,
+        "rules": rules(renderer, plan.entry, &plan.entry.model.rules())?,
+        "advisories": rules(renderer, plan.entry, &plan.entry.model.advisories())?,
         "required": required(plan),
         "conditions": conditions,
         "desiredAnnotation": ANNOTATION,
@@ -385,10 +388,10 @@ fn own_images(defaults: &Value) -> String {
 }
 
 /// The rules of a chart as named templates, with what is said of what they refuse.
-fn rules(renderer: &Renderer, entry: &Entry) -> Result<Vec<Value>, Error> {
+fn rules(renderer: &Renderer, entry: &Entry, table: &[RuleText]) -> Result<Vec<Value>, Error> {
     let chart = entry.model.chart;
     let mut rules = Vec::new();
-    for rule in entry.model.rules() {
+    for rule in table {
         for section in rule.sections {
             let text = renderer
                 .text(rule.template, json!({ "chart": chart, "section": section }))
@@ -399,7 +402,16 @@ fn rules(renderer: &Renderer, entry: &Entry) -> Result<Vec<Value>, Error> {
                 format!("{chart}.rule.{}.{section}", rule.id)
             };
             let advice = format!("; allowed: {}; {}", rule.allowed, rule.hint);
-            rules.push(json!({ "name": name, "text": text, "advice": in_quotes(&advice) }));
+            let hints = entry.model.hints(rule.id).into_iter();
+            let specific: Vec<_> = hints
+                .map(|(path, hint)| {
+                    (
+                        path,
+                        in_quotes(&format!("; allowed: {}; {hint}", rule.allowed)),
+                    )
+                })
+                .collect();
+            rules.push(json!({ "name": name, "text": text, "advice": in_quotes(&advice), "specific": specific }));
         }
     }
     Ok(rules)
@@ -423,7 +435,16 @@ fn required(plan: &Plan<'_>) -> Vec<Value> {
 
 /// Text as a string of Helm's templates: a JSON string is one.
 fn in_quotes(text: &str) -> String {
-    Value::String(text.to_owned()).to_string()
+    let mut quoted = String::new();
+    for character in Value::from(text).to_string().chars() {
+        if breaks_yaml(character) {
+            // Writing to a String cannot fail.
+            let _ = write!(quoted, "\\u{:04x}", u32::from(character));
+        } else {
+            quoted.push(character);
+        }
+    }
+    quoted
 }
 
 /// A condition as an expression of Helm's templates.
@@ -448,6 +469,11 @@ fn in_helm(condition: &Condition) -> String {
 mod tests {
     use super::*;
     use crate::registry;
+
+    #[test]
+    fn quoted_text_has_no_yaml_line_breaks() {
+        assert_eq!(in_quotes("a\u{85}名\u{2028}\n"), r#""a\u0085名\u2028\n""#);
+    }
 
     #[test]
     fn the_same_input_gives_the_same_bytes() {

@@ -26,6 +26,7 @@ pub use disk::{Difference, DiskError, OutputPlan, check, check_files, write, wri
 pub use lint::{LintError, lint};
 pub use midships_model::change::{Change, Effect};
 pub use midships_model::model::Model;
+pub use midships_model::risk::{Risk, RiskKind};
 pub use midships_model::rules::{Finding, Place, Related, Release, Severity, Suggestion};
 pub use offering::{Icon, Offering, OfferingError, Reading, icon_of, offering_schema};
 pub use registry::models;

@@ -1,5 +1,6 @@
 //! Renders template sources: minijinja with the delimiters `<% %>`, `<< >>` and `<# #>`, so that Helm's pass through.
 
+use midships_model::rocketmq::properties;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Serde;
 use minijinja::{Environment, UndefinedBehavior};
@@ -38,6 +39,9 @@ impl Renderer {
         );
         environment.set_undefined_behavior(UndefinedBehavior::Strict);
         environment.set_auto_escape_callback(|_| minijinja::AutoEscape::None);
+        environment.add_function("rocketmq_properties", |section: &str| {
+            minijinja::Value::from(Serde(properties::of_section(section).collect::<Vec<_>>()))
+        });
         for (name, source) in sources {
             environment.add_template(name, source)?;
         }

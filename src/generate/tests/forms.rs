@@ -18,6 +18,11 @@ use serde_json::{Value, json};
 const TREES: usize = 10_000;
 const TREES_OF_OFFERING: usize = 1_000;
 
+/// `MIDSHIPS_TREES_DIVISOR` shrinks the sample for a quick run.
+fn divisor() -> usize {
+    std::env::var("MIDSHIPS_TREES_DIVISOR").map_or(1, |text| text.parse().unwrap())
+}
+
 fn directory() -> PathBuf {
     let name = std::env::var("MIDSHIPS_TREES");
     PathBuf::from(name.expect("set MIDSHIPS_TREES to the directory to write to"))
@@ -87,7 +92,7 @@ fn the_values_schema_accepts_random_values_as_the_model_does() {
         let (chart, description) = (model.chart, model.description().unwrap());
         let judge = Judge {
             name: chart,
-            count: TREES,
+            count: TREES / divisor(),
             schema: &outputs[&format!("schemas/{chart}.values.json")],
             described: &description,
             form: &description,
@@ -107,7 +112,7 @@ fn the_values_schema_of_each_offering_accepts_random_values_as_the_model_does() 
         write_files(&directory(), name, &outputs).unwrap();
         let judge = Judge {
             name,
-            count: TREES_OF_OFFERING,
+            count: TREES_OF_OFFERING / divisor(),
             schema: &outputs[&format!("schemas/{name}.values.json")],
             described: offering.description(),
             form: offering.form(),

@@ -7,13 +7,17 @@
 )]
 mod catalogue;
 mod examples;
+mod existing_releases;
 mod trees;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::{Command, Output};
+use std::sync::LazyLock;
 
-use midships_generate::{Model, Offering, Release, merged, models, validate, write, write_files};
+use midships_generate::{
+    Chart, Model, Offering, Release, charts, merged, models, validate, write_files,
+};
 use midships_model::redis::servers::Servers;
 use midships_model::redis::version::Version;
 use midships_model::redis::{self, settings};
@@ -48,8 +52,15 @@ fn least(model: &Model) -> &'static str {
 }
 
 fn checkout() -> tempfile::TempDir {
+    static CHARTS: LazyLock<Vec<Chart>> = LazyLock::new(|| charts().unwrap());
     let root = tempfile::tempdir().unwrap();
-    write(root.path(), None).unwrap();
+    for chart in &*CHARTS {
+        for (path, bytes) in &chart.files {
+            let path = root.path().join("charts").join(&chart.name).join(path);
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            std::fs::write(path, bytes).unwrap();
+        }
+    }
     root
 }
 
@@ -73,6 +84,9 @@ fn helm_on(
         .args(["--kube-version", "1.34.0", "--values"])
         .arg(&file)
         .env("HELM_NAMESPACE", NAMESPACE)
+        // Each Helm lives for a fraction of a second, so garbage collection only costs CPU time.
+        .env("GOGC", "off")
+        .env("GOMAXPROCS", "1")
         .output()
         .unwrap()
 }
@@ -465,7 +479,7 @@ fn helm_takes_what_a_check_takes_and_says_what_the_catalogue_says() {
             let words = if output.status.success() {
                 String::new()
             } else {
-                words(&String::from_utf8_lossy(&output.stderr), root.path())
+                words(&String::from_utf8_lossy(&output.stderr), mistake.path)
             };
             Answer {
                 is_taken: output.status.success(),
@@ -483,19 +497,21 @@ fn helm_takes_what_a_check_takes_and_says_what_the_catalogue_says() {
     catalogue::is_current(ANSWERS, &format!("{text}\n"));
 }
 
-/// Helm's words, the same everywhere and every time: it names the errors of a schema in any order.
-fn words(text: &str, root: &Path) -> String {
-    let text = text.replace(&root.display().to_string(), "");
-    let text = text.replace("/given.yaml", "values.yaml");
-    let mut lines: Vec<&str> = text
-        .lines()
-        .map(str::trim_end)
-        .filter(|line| !line.is_empty() && !line.contains("Use --debug flag"))
-        .collect();
-    if let Some(first) = lines.iter().position(|line| line.starts_with("- at ")) {
-        lines[first..].sort_unstable();
+/// The chart's own message, or the stage that failed: Helm's wording differs between versions.
+fn words(text: &str, path: &str) -> String {
+    if let Some((_, message)) = text.split_once("invalid values:\n") {
+        let lines = message.lines().take_while(|line| !line.is_empty());
+        return lines.collect::<Vec<_>>().join("\n");
     }
-    lines.join("\n")
+    if text.contains("failed to parse") {
+        return "(YAML error)".to_owned();
+    }
+    let field = path.rsplit('.').next().unwrap().split('[').next().unwrap();
+    assert!(
+        text.contains("schema") && text.contains(field),
+        "{path}: {text}"
+    );
+    "(schema error)".to_owned()
 }
 
 #[test]
@@ -840,6 +856,22 @@ fn words_that_yaml_would_take_for_numbers_stay_words() {
     }
 }
 
+fn checkout_with_notes() -> tempfile::TempDir {
+    let root = checkout();
+    // Helm prints notes only when it installs, so they are rendered as a template here.
+    for model in models() {
+        let templates = root
+            .path()
+            .join(format!("charts/{}/templates", model.chart));
+        let notes = std::fs::read_to_string(templates.join("NOTES.txt")).unwrap();
+        let notes = format!(
+            "{{{{- define \"notes\" }}}}{notes}{{{{ end }}}}\nnotes: |\n{{{{ include \"notes\" . | indent 2 }}}}\n"
+        );
+        std::fs::write(templates.join("notes.yaml"), notes).unwrap();
+    }
+    root
+}
+
 /// Charts with values, and two parts of what their notes say then.
 const NOTES: [(&str, &str, &str, &str); 16] = [
     (
@@ -943,18 +975,7 @@ const NOTES: [(&str, &str, &str, &str); 16] = [
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn notes_say_what_the_release_can_do() {
-    let root = checkout();
-    // Helm prints notes only when it installs, so they are rendered as a template here.
-    for model in models() {
-        let templates = root
-            .path()
-            .join(format!("charts/{}/templates", model.chart));
-        let notes = std::fs::read_to_string(templates.join("NOTES.txt")).unwrap();
-        let notes = format!(
-            "{{{{- define \"notes\" }}}}{notes}{{{{ end }}}}\nnotes: |\n{{{{ include \"notes\" . | indent 2 }}}}\n"
-        );
-        std::fs::write(templates.join("notes.yaml"), notes).unwrap();
-    }
+    let root = checkout_with_notes();
     for program in helms() {
         for (chart, values, first, second) in NOTES {
             let rendered = made(chart, &program, root.path(), values, &[]);

@@ -3,14 +3,15 @@
 
 mod catalogue;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-use catalogue::{Answer, MISTAKES, Mistake};
+use catalogue::{MISTAKES, Mistake};
 use midships_generate::{
-    CHECKS, Finding, Release, Report, decode, forbidden_changes, models, render, report_schema,
-    validate, without_effect,
+    CHECKS, Finding, Model, Release, Report, decode, forbidden_changes, models, render,
+    report_schema, validate, without_effect,
 };
+use midships_model::rules::RuleText;
 
 const DOCUMENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs");
 
@@ -54,7 +55,7 @@ fn a_check_names_rule_path_line_and_what_is_allowed() {
                 && line(finding) == mistake.line
                 && finding.allowed.contains(mistake.allowed)
         });
-        assert!(is_named, "{}:\n{}", mistake.name, shown(mistake));
+        assert!(is_named, "{}:\n{}", mistake.title, shown(mistake));
         // A suggestion is worth its name: with it, the finding is gone.
         let suggestion = found
             .iter()
@@ -86,7 +87,7 @@ fn the_catalogue_has_every_check_and_each_name_once() {
     }
     let mut all = BTreeSet::new();
     for model in models() {
-        let rules = model.rules();
+        let rules = [model.rules(), model.advisories()].concat();
         let checks = CHECKS.iter().map(|(check, _)| *check);
         let known: BTreeSet<&str> = checks.chain(rules.iter().map(|rule| rule.id)).collect();
         let count = CHECKS.len() + rules.len();
@@ -123,15 +124,14 @@ fn helm_refuses_the_same_unless_it_is_said_why() {
 
 #[test]
 fn the_documents_are_current() {
-    catalogue::is_current(&format!("{DOCUMENTS}/mistakes.md"), &document());
-
-    let path = format!("{DOCUMENTS}/checking-values.md");
-    let text = std::fs::read_to_string(&path).unwrap();
-    let (before, rest) = text.split_once("<!-- rules -->\n").unwrap();
-    let (_, after) = rest.split_once("<!-- end of rules -->\n").unwrap();
-    let rules = rules();
-    let wanted = format!("{before}<!-- rules -->\n{rules}<!-- end of rules -->\n{after}");
-    catalogue::is_current(&path, &wanted);
+    catalogue::is_current(
+        &format!("{DOCUMENTS}/reference/validation-errors.md"),
+        &errors_page(),
+    );
+    catalogue::is_current(
+        &format!("{DOCUMENTS}/reference/validation-rules.md"),
+        &rules_page(),
+    );
 
     let schema = serde_json::to_string_pretty(&report_schema()).unwrap();
     catalogue::is_current(
@@ -154,78 +154,97 @@ fn reports_are_as_their_schema_says() {
     }
 }
 
-fn document() -> String {
-    let mut text = "# Mistakes in values, and what is said about them\n\n\
-        Generated from the catalogue of the tests. Each mistake with the words of Helm 3 and Helm 4, which render the chart with\n\
-        it, and with the words of [`midships check`](checking-values.md).\n"
-        .to_owned();
-    let answers = catalogue::answers();
-    for (kind, mistakes) in MISTAKES {
-        write!(text, "\n## {kind}\n").unwrap();
+const GENERATED: &str =
+    "<!-- Generated: MIDSHIPS_UPDATE=1 cargo test -p midships-generate --test mistakes -->";
+
+/// One example per rule and section. Rules between fields are left to the other page, which has their full messages.
+fn errors_page() -> String {
+    let mut text = format!(
+        "# Validation errors\n\n{GENERATED}\n\n\
+        Example messages of [`midships check`](../platform/validation.md) for the `rocketmq` chart. Helm also rejects each input\n\
+        unless noted. For conflicts between fields, see [validation rules](validation-rules.md).\n"
+    );
+    for (section, mistakes) in MISTAKES {
+        write!(
+            text,
+            "\n## {section}\n\n| Rule | Example message | Note |\n| --- | --- | --- |\n"
+        )
+        .unwrap();
+        let mut seen = BTreeSet::new();
         for mistake in *mistakes {
-            write!(text, "\n### {}\n\n", mistake.title).unwrap();
-            if let Some(before) = mistake.before {
-                block(&mut text, "Before:\n\n", "yaml", before);
-            }
-            if mistake.release != "orders" {
-                write!(text, "The release is called `{}`.\n\n", mistake.release).unwrap();
-            }
-            if !mistake.values.is_empty() {
-                block(
-                    &mut text,
-                    "",
-                    "yaml",
-                    &String::from_utf8_lossy(mistake.values),
+            let is_general = CHECKS.iter().any(|(rule, _)| *rule == mistake.rule);
+            if (is_general || mistake.taken_by_helm.is_some())
+                && seen.insert((mistake.rule, mistake.taken_by_helm.is_some()))
+            {
+                let found = findings(mistake);
+                let finding = found
+                    .iter()
+                    .find(|finding| finding.rule == mistake.rule)
+                    .unwrap();
+                let (message, note) = (
+                    cell(&finding.to_string()),
+                    mistake.taken_by_helm.unwrap_or("-"),
                 );
+                writeln!(text, "| `{}` | {message} | {note} |", mistake.rule).unwrap();
             }
-            match answers.get(mistake.name) {
-                Some([three, four]) if three == four => {
-                    said(&mut text, "Helm 3 and Helm 4", three, mistake);
-                }
-                Some([three, four]) => {
-                    said(&mut text, "Helm 3", three, mistake);
-                    said(&mut text, "Helm 4", four, mistake);
-                }
-                None => {}
-            }
-            block(&mut text, "midships:\n\n", "text", &shown(mistake));
-            text.truncate(text.trim_end().len());
-            text.push('\n');
         }
     }
     text
 }
 
-fn said(text: &mut String, who: &str, answer: &Answer, mistake: &Mistake) {
-    match mistake.taken_by_helm.filter(|_| answer.is_taken) {
-        Some(why) => write!(text, "{who}: nothing. {why}\n\n").unwrap(),
-        None => block(text, &format!("{who}:\n\n"), "text", &answer.words),
-    }
+fn cell(text: &str) -> String {
+    text.replace('|', "\\|").replace('*', "\\*")
 }
 
-fn block(text: &mut String, title: &str, language: &str, lines: &str) {
-    let lines = lines.replace('\0', "").replace('\t', "→   ");
-    let lines = lines.trim_end();
-    write!(text, "{title}```{language}\n{lines}\n```\n\n").unwrap();
+fn rules_page() -> String {
+    let mut text = format!(
+        "# Validation rules\n\n{GENERATED}\n\n\
+        The rule IDs that [`midships check`](../platform/validation.md) reports. See also the\n\
+        [example messages](validation-errors.md).\n\n\
+        ## Fields and YAML\n\n| Rule | Reports |\n| --- | --- |\n"
+    );
+    for (check, reports) in CHECKS {
+        writeln!(text, "| `{check}` | {reports} |").unwrap();
+    }
+    text += "\n## Chart rules\n\nThe charts enforce these rules too, with the same messages.\n";
+    text += &rule_table(Model::rules);
+    text += "\n## Advisories\n\n\
+        `helm install` and `helm upgrade` refuse a new violation of these rules, as do `midships change` and\n\
+        `midships check --before`. A field that already violates one gets a warning in NOTES. Plain `midships check` always\n\
+        warns. `helm template` and Argo CD cannot see the existing release and accept the value.\n";
+    text + &rule_table(Model::advisories)
 }
 
-fn rules() -> String {
-    let mut text = "\n| rule | refuses |\n| --- | --- |\n".to_owned();
-    for (check, refuses) in CHECKS {
-        writeln!(text, "| `{check}` | {refuses} |").unwrap();
-    }
+/// A table in which charts that share a rule share its row.
+fn rule_table(rules_of: fn(&Model) -> Vec<RuleText>) -> String {
+    let mut rows = BTreeMap::<_, Vec<_>>::new();
     for model in models() {
-        let chart = model.chart;
-        write!(
-            text,
-            "\n| rule of the chart {chart} | allows | what to do |\n"
-        )
-        .unwrap();
-        text += "| --- | --- | --- |\n";
-        for rule in model.rules() {
-            writeln!(text, "| `{}` | {} | {} |", rule.id, rule.allowed, rule.hint).unwrap();
+        for rule in rules_of(model) {
+            rows.entry((rule.id, rule.allowed, rule.hint))
+                .or_default()
+                .push(model.chart);
         }
     }
-    text.push('\n');
+    let mut text = "\n| Rule | Charts | Allowed | Fix |\n| --- | --- | --- | --- |\n".to_owned();
+    for ((id, allowed, hint), charts) in rows {
+        let is_specific = models().any(|model| !model.hints(id).is_empty());
+        let hint = if is_specific {
+            "remove the key; if a field replaces it, the message names that field"
+        } else {
+            hint
+        };
+        let charts = if charts.len() == models().count() {
+            "all".to_owned()
+        } else {
+            charts.join(", ")
+        };
+        writeln!(
+            text,
+            "| `{id}` | {charts} | {} | {} |",
+            cell(allowed),
+            cell(hint)
+        )
+        .unwrap();
+    }
     text
 }

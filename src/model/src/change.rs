@@ -21,21 +21,21 @@ use crate::fields::Bytes;
 /// The operation of that name, whose field only grows.
 pub const GROW_VOLUMES: &str = "grow_volumes";
 
-/// What a change of a field takes.
+/// The effect of changing a field.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "effect", content = "operation")]
 pub enum Effect {
-    /// It is refused.
+    /// The upgrade is refused.
     Refused,
-    /// It takes effect with the upgrade, and restarts nothing.
+    /// Applied without a restart.
     Online,
     /// Pods are restarted one at a time during the upgrade.
     Restart,
-    /// It takes effect with the upgrade, which replaces the pods.
+    /// Kubernetes replaces the pods in a rolling update.
     Rollout,
-    /// The operation of this name carries it out.
+    /// The named operation applies the change.
     Operation(String),
-    /// Nothing: the field does not matter before and after.
+    /// No effect: the field is unused with both the old and the new values.
     Nothing,
 }
 
@@ -47,14 +47,14 @@ pub struct Change {
     pub path: String,
     /// Its title in English.
     pub title: String,
-    /// The value before.
+    /// The old value.
     pub old: Value,
-    /// The value after.
+    /// The new value.
     pub new: Value,
-    /// What it takes.
+    /// The effect of the change.
     #[serde(flatten)]
     pub effect: Effect,
-    /// What it takes, in the words that forms show beside the field.
+    /// The effect in English, or the reason for a refusal.
     pub text: String,
     /// The same in Chinese.
     pub text_zh: String,
@@ -80,6 +80,7 @@ pub fn changes(description: &Description, old: &Value, new: &Value) -> Vec<Chang
             };
             let (text, text_zh) = match effect {
                 Effect::Nothing => NOTHING,
+                Effect::Restart => RESTARTS,
                 _ => words(mutability),
             };
             Change {
@@ -142,65 +143,100 @@ fn is_less(one: &Value, other: &Value) -> bool {
 }
 
 const NOTHING: (&str, &str) = (
-    "The field does not matter with these values.",
+    "This field has no effect with these values.",
     "在当前取值下该字段不起作用。",
 );
+
+/// The text of a restart with known values. [`crate::risk`] adds the consequences.
+pub(crate) const RESTARTS: (&str, &str) = (
+    "Restarts the affected pods one at a time, closing their client connections.",
+    "逐个重启受影响的 Pod，其客户端连接会断开。",
+);
+
+/// The effect of changing a field, for forms, which do not know the other values: in English and in Chinese.
+#[must_use]
+pub fn field_words(schema: &Value) -> (&'static str, &'static str) {
+    match schema["x-restarts"].as_str().unwrap_or_default() {
+        "redis-standalone" => (
+            "Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost.",
+            "更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。",
+        ),
+        "redis-replicated" => (
+            "Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost.",
+            "更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。",
+        ),
+        "sentinels" => (
+            "Changing this triggers a rolling restart of the Sentinels only.",
+            "更改只会触发 Sentinel 的滚动重启。",
+        ),
+        "name-servers" => (
+            "Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients.",
+            "更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。",
+        ),
+        "brokers" => (
+            "Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss.",
+            "更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。",
+        ),
+        "brokers-with-tls" => (
+            "With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas.",
+            "启用 TLS 时，更改会触发 Broker 和 Proxy 的滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。",
+        ),
+        _ => words(schema["x-mutability"].as_str().unwrap_or_default()),
+    }
+}
 
 /// What a change of a field of some mutability takes: in English and in Chinese.
 #[must_use]
 pub fn words(mutability: &str) -> (&'static str, &'static str) {
     match mutability {
-        "create-only" => (
-            "Cannot be changed after the installation.",
-            "安装后不能更改。",
+        "create-only" => ("Cannot be changed after installation.", "安装后不能更改。"),
+        "increase-only" => (
+            "Can only be increased after installation.",
+            "安装后只能增大。",
         ),
-        "increase-only" => ("Can only grow after the installation.", "安装后只能增大。"),
         "online" => (
-            "A change takes effect with the upgrade and restarts nothing.",
+            "Changes apply without a restart.",
             "更改随升级生效，不重启任何 Pod。",
         ),
         "restart" => (
-            "A change restarts pods one at a time during the upgrade, while clients go on.",
-            "更改会在升级期间逐个重启 Pod，客户端不中断。",
+            "Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused.",
+            "更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。",
         ),
         "rollout" => (
-            "A change takes effect with the upgrade, which replaces the pods.",
-            "更改随升级生效，升级会替换 Pod。",
+            "Changing this replaces the pods in a rolling update, closing their connections.",
+            "更改会以滚动更新的方式替换 Pod，其连接会断开。",
         ),
         "change_name_servers" => (
-            "A change runs the operation change_name_servers, while clients go on.",
-            "更改会执行操作 change_name_servers，期间客户端不中断。",
+            "Changing this updates the name server list of every broker (change_name_servers). Brokers before 4.9.4 need a rolling restart.",
+            "更改会更新每个 Broker 的 NameServer 列表（change_name_servers）。4.9.4 之前的 Broker 需要滚动重启。",
         ),
         "add_brokers/remove_brokers" => (
-            "A change runs an operation while clients go on: add_brokers fills groups that are new, remove_brokers drains \
-             groups that leave.",
-            "更改会执行操作，期间客户端不中断：增加时由 add_brokers 填充新组，减少时由 remove_brokers 排空离开的组。",
+            "Scale-out copies topics to the new groups (add_brokers). Scale-in drains groups, then removes them (remove_brokers).",
+            "扩容会将主题复制到新组（add_brokers）。缩容会先排空再移除组（remove_brokers）。",
         ),
         "online/remove_brokers" => (
-            "More take effect with the upgrade and restart nothing; fewer run the operation remove_brokers, which looks \
-             whether masters have all messages.",
-            "增加随升级生效，不重启任何 Pod；减少会执行操作 remove_brokers，先确认主节点拥有全部消息。",
+            "Replicas are added without a restart. Before replicas are removed, remove_brokers verifies that the masters have all messages.",
+            "增加副本无需重启。移除副本之前，remove_brokers 会确认主节点拥有全部消息。",
         ),
         "rebalance_slots/drain_shards" => (
-            "A change runs an operation while clients go on: rebalance_slots gives new shards their share of the slots, \
-             drain_shards takes the slots of shards that leave to the others.",
-            "更改会执行操作，期间客户端不中断：增加时由 rebalance_slots 将槽分给新分片，减少时由 drain_shards 将离开的分片的槽迁到其他分片。",
+            "Changing this migrates slots online: to new shards (rebalance_slots), or off the shards being removed (drain_shards).",
+            "更改会在线迁移槽：迁入新分片（rebalance_slots），或迁出将被移除的分片（drain_shards）。",
         ),
         "change_replicas" => (
-            "A change runs the operation change_replicas, while clients go on.",
-            "更改会执行操作 change_replicas，期间客户端不中断。",
+            "Changing this adds or removes replicas (change_replicas), with a switchover if a removed pod is a master.",
+            "更改会增加或移除副本（change_replicas）；被移除的 Pod 若为主节点，会先进行主从切换。",
         ),
         "change_sentinels" => (
-            "A change adds Sentinels, or takes some away, which the others then forget; the master stays.",
-            "更改会增加或移除 Sentinel，其余 Sentinel 随后忘记离开者；主节点不变。",
+            "Changing this adds or removes Sentinels (change_sentinels) without a failover.",
+            "更改会增加或移除 Sentinel（change_sentinels），不触发故障转移。",
         ),
         "transfer_topic" => (
-            "A change plans the transfer anew; one that is under way is settled before.",
-            "更改会重新规划转移；正在进行的转移会先了结。",
+            "Changing this plans a new transfer. An unfinished transfer is first completed or rolled back.",
+            "更改会重新规划迁移。未完成的迁移会先完成或回滚。",
         ),
         GROW_VOLUMES => (
-            "A change runs the operation grow_volumes: volumes grow while their pods go on. They never become smaller.",
-            "更改会执行操作 grow_volumes：卷在 Pod 运行时扩容；卷不能缩小。",
+            "Increasing this expands the PVCs online (grow_volumes). Volumes cannot shrink.",
+            "增大会在线扩容 PVC（grow_volumes）。卷不能缩小。",
         ),
         _ => ("", ""),
     }

@@ -67,7 +67,6 @@ impl<V: Serialize> Desired<V> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use crate::rocketmq;
 
     #[test]

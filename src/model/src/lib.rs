@@ -14,6 +14,7 @@ pub mod nfs_storage;
 pub mod redis;
 pub mod redis_cluster;
 pub mod redis_sentinel;
+pub mod risk;
 pub mod rocketmq;
 pub mod rocketmq_topic_transfer;
 pub mod rules;

@@ -1,12 +1,16 @@
 //! The model of a chart, whatever the type of its values is: what can be asked of any chart by its name.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use crate::change::changes;
 use crate::description::{Description, DescriptionError};
-use crate::rules::{self, Finding, Release, Rule, RuleText, Subject};
+use crate::risk::Assessment;
+use crate::rules::{self, Finding, Release, Rule, RuleText, Severity, Subject};
 
 /// The values of a chart, as their type tells of them. The defaults are those of the type.
 pub trait ChartValues: Default + DeserializeOwned + JsonSchema + Serialize + 'static {
@@ -14,6 +18,18 @@ pub trait ChartValues: Default + DeserializeOwned + JsonSchema + Serialize + 'st
     const CHART: &'static str;
     /// The chart's rules.
     const RULES: &'static [Rule<Self>];
+    /// Rules that running releases may already violate. An existing violation is a warning; only a new one is refused. Their
+    /// templates read nothing but `.Values`, and skip disabled components themselves.
+    const ADVISORIES: &'static [Rule<Self>] = &[];
+
+    /// The paths of configuration keys that the chart derives from a field, each with the path of that field.
+    #[must_use]
+    fn managed_keys() -> Vec<(String, String)> {
+        Vec::new()
+    }
+
+    /// Adds the downtime, data loss and refusals of an upgrade from these values to new ones.
+    fn assess(&self, _new: &Self, _assessment: &mut Assessment) {}
 
     /// How many seconds these operations of the chart take at most with these values, as an estimate; none where the chart has
     /// no operation.
@@ -40,6 +56,10 @@ pub struct Model {
     describe: fn() -> Result<Description, DescriptionError>,
     rules: fn() -> Vec<RuleText>,
     check: Check,
+    advisories: fn() -> Vec<RuleText>,
+    advise: Check,
+    managed_keys: fn() -> Vec<(String, String)>,
+    assess: fn(&Value, &Value, &mut Assessment),
     estimate: fn(&Value, &[String]) -> Option<u32>,
 }
 
@@ -53,7 +73,17 @@ impl Model {
             chart: V::CHART,
             describe: || Description::of::<V>(V::CHART),
             rules: || V::RULES.iter().map(Rule::text).collect(),
-            check: check::<V>,
+            check: |values, release, description| check(V::RULES, values, release, description),
+            advisories: || V::ADVISORIES.iter().map(Rule::text).collect(),
+            advise: |values, release, description| {
+                check(V::ADVISORIES, values, release, description)
+            },
+            managed_keys: V::managed_keys,
+            assess: |old, new, assessment| {
+                if let (Some(old), Some(new)) = (read::<V>(old), read::<V>(new)) {
+                    old.assess(&new, assessment);
+                }
+            },
             estimate: |values, operations| read::<V>(values)?.estimate(operations),
         }
     }
@@ -83,7 +113,66 @@ impl Model {
         release: Option<&Release>,
         description: &Description,
     ) -> Result<Vec<Finding>, serde_json::Error> {
-        (self.check)(values, release, description)
+        let mut findings = (self.check)(values, release, description)?;
+        for finding in &mut findings {
+            if let Some(hint) = self.hints(&finding.rule).remove(&finding.path) {
+                finding.hint = hint;
+            }
+        }
+        Ok(findings)
+    }
+
+    /// The hints that replace a rule's general one at specific paths.
+    #[must_use]
+    pub fn hints(&self, rule: &str) -> BTreeMap<String, String> {
+        if !rule.ends_with("configuration-is-not-owned") {
+            return BTreeMap::new();
+        }
+        let keys = (self.managed_keys)().into_iter();
+        keys.map(|(path, field)| (path, format!("remove the key and set {field} instead")))
+            .collect()
+    }
+
+    /// The rules of [`ChartValues::ADVISORIES`].
+    #[must_use]
+    pub fn advisories(&self) -> Vec<RuleText> {
+        (self.advisories)()
+    }
+
+    /// The advisories that values violate, as warnings. Values that are not this chart's have none.
+    #[must_use]
+    pub fn advise(&self, values: &Value, description: &Description) -> Vec<Finding> {
+        let mut findings = (self.advise)(values, None, description).unwrap_or_default();
+        findings.retain(|finding| finding.rule != rules::REQUIRED);
+        for finding in &mut findings {
+            finding.severity = Severity::Warning;
+        }
+        findings
+    }
+
+    /// The advisories that an upgrade newly violates, as errors.
+    #[must_use]
+    pub fn new_violations(
+        &self,
+        old: &Value,
+        new: &Value,
+        description: &Description,
+    ) -> Vec<Finding> {
+        let existing = self.advise(old, description);
+        let mut findings = self.advise(new, description);
+        findings.retain(|finding| existing.iter().all(|other| other.path != finding.path));
+        for finding in &mut findings {
+            finding.severity = Severity::Error;
+        }
+        findings
+    }
+
+    /// The changes between two sets of complete values, with their risks.
+    #[must_use]
+    pub fn assess(&self, old: &Value, new: &Value, description: &Description) -> Assessment {
+        Assessment::of(changes(description, old, new), |assessment| {
+            (self.assess)(old, new, assessment)
+        })
     }
 
     /// How many seconds operations take at most with some values, as [`ChartValues::estimate`] does.
@@ -94,6 +183,7 @@ impl Model {
 }
 
 fn check<V: ChartValues>(
+    table: &[Rule<V>],
     values: &Value,
     release: Option<&Release>,
     description: &Description,
@@ -105,7 +195,7 @@ fn check<V: ChartValues>(
         values: &values,
         release,
     };
-    rules::check(V::RULES, &subject, description)
+    rules::check(table, &subject, description)
 }
 
 fn read<V: ChartValues>(values: &Value) -> Option<V> {

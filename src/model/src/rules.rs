@@ -1,7 +1,9 @@
 //! What a schema cannot say: rules between fields, written once for the generator, the charts and the hook program.
 
 pub mod pods;
+pub(crate) mod schedule;
 pub mod shared;
+pub mod text;
 
 use std::fmt;
 
@@ -298,7 +300,7 @@ pub(crate) mod tests {
     /// Each rule of a chart names the paths of its examples, and no other rule does.
     pub(crate) fn examples_hold<V: ChartValues>() {
         let description = Model::of::<V>().description().unwrap();
-        for rule in V::RULES {
+        for rule in V::RULES.iter().chain(V::ADVISORIES) {
             assert!(
                 rule.examples.iter().any(|example| example.paths.is_empty()),
                 "{}",
@@ -323,7 +325,10 @@ pub(crate) mod tests {
                     values: &values,
                     release: Some(&release),
                 };
-                let findings = check(V::RULES, &subject, &description).unwrap();
+                let mut findings = check(V::RULES, &subject, &description).unwrap();
+                if V::ADVISORIES.iter().any(|advisory| advisory.id == rule.id) {
+                    findings.extend(check(V::ADVISORIES, &subject, &description).unwrap());
+                }
                 let found: Vec<(&str, &str)> = findings
                     .iter()
                     .map(|finding| (finding.rule.as_str(), finding.path.as_str()))

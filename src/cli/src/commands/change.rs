@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use midships_generate::{Answer, Changes, Effect, Side, render, shown};
+use midships_generate::{Answer, Changes, Effect, RiskKind, Side, render, shown};
 use snafu::{ResultExt, ensure};
 
 use super::offering::Target;
@@ -35,7 +35,7 @@ pub fn run(options: &arguments::Change, printer: &mut Printer<'_>) -> Result<Ver
                 .context(OutputSnafu)?;
             let chart = target.chart();
             printer.note(format_args!(
-                "error: {file}: the chart {chart} would refuse these values"
+                "error: {file}: invalid values for chart {chart}"
             ));
             Ok(Verdict::Refused)
         }
@@ -74,15 +74,29 @@ fn tell(changes: &Changes, printer: &mut Printer<'_>) -> Result<(), Error> {
             .data(format_args!("    {refused}{}", change.text))
             .context(OutputSnafu)?;
     }
+    for risk in &changes.risks {
+        let label = match risk.kind {
+            RiskKind::DataLoss => "DATA LOSS",
+            RiskKind::Downtime => "DOWNTIME",
+            RiskKind::Precondition => "PRECONDITION",
+        };
+        printer
+            .data(format_args!(
+                "{label} ({}): {}",
+                risk.paths.join(", "),
+                risk.text
+            ))
+            .context(OutputSnafu)?;
+    }
     if changes.changes.is_empty() {
-        printer.note("nothing changes");
+        printer.note("no changes");
     }
     if let Some(seconds) = changes.timeout_seconds {
         let operations = changes.operations.join(", ");
         let minutes = seconds.div_ceil(60);
         printer
             .data(format_args!(
-                "the upgrade runs {operations}: give Helm --timeout {minutes}m"
+                "the upgrade runs {operations}; pass --timeout {minutes}m to Helm"
             ))
             .context(OutputSnafu)?;
     }

@@ -1,6 +1,6 @@
 //! What forms say of a field: title, help, choices, and what a change takes, in English and in Chinese.
 
-use midships_model::change::words;
+use midships_model::change::{field_words, words};
 use midships_model::description::{Description, GENERAL};
 use serde_json::Value;
 
@@ -52,13 +52,14 @@ impl Language {
             let (english, chinese) = words(mutability);
             self.choose(english, chinese)
         };
-        let usual = told(text(schema, "x-mutability"));
+        let (english, chinese) = field_words(schema);
+        let usual = self.choose(english, chinese);
         let other = &schema["x-mutability-while"];
         match other["condition"].as_str() {
             Some(condition) => {
                 let other = told(text(other, "mutability"));
                 match self {
-                    Self::English => format!("{usual} While {condition}: {other}"),
+                    Self::English => format!("{usual} When {condition}: {other}"),
                     Self::Chinese => format!("{usual}当 {condition} 时：{other}"),
                 }
             }
@@ -142,7 +143,7 @@ mod tests {
         assert_eq!(Language::English.title(&schema), "Size (MB)");
         assert_eq!(
             Language::English.help_and_change(&schema),
-            "How large. Deprecated since 0.3.0: use storage.size. A change takes effect with the upgrade and restarts nothing."
+            "How large. Deprecated since 0.3.0: use storage.size. Changes apply without a restart."
         );
         assert_eq!(
             Language::Chinese.help_and_change(&schema),

@@ -109,6 +109,10 @@ pub(crate) const SHARED: &[Source] = &[
         "shared/operations",
         include_str!("../templates/shared/operations"),
     ),
+    (
+        "shared/advisories",
+        include_str!("../templates/shared/advisories"),
+    ),
     ("shared/notes", include_str!("../templates/shared/notes")),
     ("shared/rules", include_str!("../templates/shared/rules")),
     (

@@ -1,5 +1,6 @@
 //! Checks a user's values: YAML, then the schema and the rules of the model, everything at once.
 
+pub(crate) mod advisories;
 mod nearest;
 mod refusals;
 mod unit;
@@ -8,7 +9,7 @@ use std::sync::OnceLock;
 
 use jsonschema::Validator;
 use jsonschema::error::ValidationErrorKind;
-use midships_model::change::{Effect, GROW_VOLUMES, changes};
+use midships_model::change::{Effect, GROW_VOLUMES, field_words};
 use midships_model::condition::at;
 use midships_model::description::{Description, DescriptionError, OF_PARENTS};
 use midships_model::rules::{self, Finding, Place, Related, Release, Severity};
@@ -202,7 +203,8 @@ pub(crate) fn check(
     Ok(sorted(findings))
 }
 
-/// Finds the values of a file that have no effect: of fields that do not matter with the others. They are taken.
+/// Finds the values of a file that have no effect: of fields that do not matter with the others, and those that violate an
+/// advisory, such as configuration that the product ignores. All are warnings.
 ///
 /// # Errors
 /// When no chart has that name.
@@ -240,7 +242,7 @@ pub(crate) fn idle(target: &Target<'_>, text: &str) -> Vec<Finding> {
         };
         placed(finding, &root, target.described().defaults())
     });
-    sorted(findings.collect())
+    sorted(findings.chain(advisories::warnings(target, text)).collect())
 }
 
 /// Finds the changes from old values of a release to new ones that would be refused, in the text of the new ones.
@@ -258,7 +260,11 @@ pub(crate) fn forbidden(target: &Target<'_>, old: &str, new: &str) -> Vec<Findin
     let before = target.complete(&laid_over(target.described(), old));
     let wanted = laid_over(target.described(), new);
     let refused = |wanted: &Value| {
-        let mut changes = changes(target.base, &before, &target.complete(wanted));
+        let mut changes = target
+            .entry
+            .model
+            .assess(&before, &target.complete(wanted), target.base)
+            .changes;
         changes.retain(|change| change.effect == Effect::Refused);
         changes
     };
@@ -270,6 +276,8 @@ pub(crate) fn forbidden(target: &Target<'_>, old: &str, new: &str) -> Vec<Findin
                 .iter()
                 .any(|word| field["x-mutability"] == *word)
         });
+        // A size can also be refused for the restart that it causes.
+        let can_grow = can_grow && field.is_some_and(|field| field_words(field).0 == change.text);
         let mut finding = Finding {
             path: change.path.clone(),
             rule: FORBIDDEN_CHANGE.to_owned(),
@@ -299,7 +307,11 @@ pub(crate) fn forbidden(target: &Target<'_>, old: &str, new: &str) -> Vec<Findin
         }
         placed(finding, &root, target.described().defaults())
     });
-    sorted(findings.collect())
+    sorted(
+        findings
+            .chain(advisories::introduced(target, &before, new))
+            .collect(),
+    )
 }
 
 /// The rule about values of fields that do not matter.
@@ -646,9 +658,9 @@ replica: 1
         brokers.groups: found 0; allowed: 1 to 32; the nearest allowed value is 1; the default is 2
         brokers.heapMegabytes: found a heap of 9000 MB and 512 MB of direct memory with a limit of 2Gi; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 160 MB; raise brokers.resources.limits.memory, or lower brokers.heapMegabytes or brokers.directMemoryMegabytes
         brokers.image.tag: found 5.4 without quotes, which Helm reads as the number 5.4; allowed: a tag with an optional @sha256: digest; write it in quotes: "5.4"
-        brokers.configuration.namesrvAddr: found namesrvAddr; allowed: keys that the chart does not set itself; remove the key; what it sets has a field of its own or follows from the release
+        brokers.configuration.namesrvAddr: found namesrvAddr; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead
         brokers.configuration.brokerName: found {}, a mapping; allowed: a single-line string
-        replica: found an unknown field; allowed: imageRegistry, imagePullSecrets, clusterDomain, commonLabels, commonAnnotations, networkPolicy, nameServers, brokers, controllers, proxy, console, outside, accessControl, tls, metrics, hook; remove the field
+        replica: found an unknown field; allowed: imageRegistry, imagePullSecrets, clusterDomain, commonLabels, commonAnnotations, networkPolicy, nameServers, brokers, controllers, proxy, console, outside, accessControl, tls, metrics, selfHealing, hook; remove the field
         "#);
     }
 
@@ -770,6 +782,60 @@ provisioner: {replicas: 0, runAsUser: 0}
         for wrong in ["b", "/b/", "/b/../c", "/.b", "//b", "/b c"] {
             let found = found(&format!("nfs: {{server: a, path: '{wrong}'}}"));
             assert!(found.starts_with("nfs.path: "), "{found}");
+        }
+    }
+
+    #[test]
+    fn a_managed_key_names_a_field_that_exists() {
+        for model in registry::models() {
+            let description = model.description().unwrap();
+            for (path, hint) in model.hints("configuration-is-not-owned") {
+                let field = hint.split(' ').nth_back(1).unwrap();
+                assert!(description.schema_at(field).is_some(), "{hint}");
+                let (section, key) = path.split_once(".configuration.").unwrap();
+                let enabled = if section == "proxy" {
+                    "enabled: true,"
+                } else {
+                    ""
+                };
+                let text = format!("{section}: {{{enabled} configuration: {{{key}: 1}}}}");
+                let findings = validate(model.chart, &text, None).unwrap();
+                assert!(
+                    findings.iter().any(|finding| finding.hint == hint),
+                    "{path}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn schedules_are_those_that_a_cron_job_accepts() {
+        let errors = |schedule| {
+            found(&format!(
+                "selfHealing: {{enabled: true, schedule: '{schedule}'}}"
+            ))
+            .len()
+        };
+        for schedule in [
+            "* * * * *",
+            "0,30 1-5/2 ? JAN mon-fri",
+            "@hourly",
+            "@every 1h30m",
+        ] {
+            assert_eq!(errors(schedule), 0, "{schedule}");
+        }
+        for schedule in [
+            "",
+            "5m",
+            "* * * *",
+            "0 * * * * *",
+            "60 * * * *",
+            "*/0 * * * *",
+            "0 0 0 * *",
+            "0 0 * * 7",
+            "TZ=UTC 0 * * * *",
+        ] {
+            assert_eq!(errors(schedule), 1, "{schedule}");
         }
     }
 

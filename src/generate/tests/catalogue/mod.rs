@@ -72,23 +72,50 @@ const AMOUNT: &str = "Mi, Gi or Ti";
 
 /// The mistakes, kind by kind.
 pub const MISTAKES: &[(&str, &[Mistake])] = &[
-    ("Names and places of fields", FIELDS),
+    ("Field names and nesting", FIELDS),
     ("Types", TYPES),
     ("Units", UNITS),
-    ("Bounds, choices and forms", BOUNDS),
-    ("Traps of YAML", YAML),
-    ("Files that cannot be read", FILES),
-    ("Fields that do not go together", PAIRS),
-    ("Values without effect", IDLE),
-    ("Changes that a release cannot make", CHANGES),
+    ("Ranges, choices and formats", BOUNDS),
+    ("YAML pitfalls", YAML),
+    ("Unreadable files", FILES),
+    ("Conflicting fields", PAIRS),
+    ("Ineffective values", IDLE),
+    ("Forbidden changes", CHANGES),
 ];
 
 /// Why Helm takes a value that has no effect.
-const NO_EFFECT: &str = "The value stays in the release and has no effect.";
+const NO_EFFECT: &str = "Helm accepts it.";
 /// Why Helm takes a change that is refused.
-const LATE: &str = "Helm does not know what cannot change; the Job before the upgrade refuses it, or Kubernetes does.";
+const LATE: &str = "The pre-upgrade Job or Kubernetes refuses it later.";
+
+/// Why rendering accepts a violated advisory.
+const ADVISORY: &str = "Helm refuses it only when it can query the cluster.";
 
 const IDLE: &[Mistake] = &[
+    mistake(
+        "misspelled-property",
+        "A misspelled broker property",
+        b"brokers:\n  configuration:\n    autoCreateTopicEnabled: true\n",
+        (
+            "configuration-key-is-known",
+            "brokers.configuration.autoCreateTopicEnabled",
+            3,
+            "RocketMQ property names",
+        ),
+    )
+    .taken_by_helm(ADVISORY),
+    mistake(
+        "property-with-unit",
+        "A broker property with a unit",
+        b"brokers:\n  configuration:\n    fileReservedTime: 7d\n",
+        (
+            "configuration-value-parses",
+            "brokers.configuration.fileReservedTime",
+            3,
+            "without a unit",
+        ),
+    )
+    .taken_by_helm(ADVISORY),
     mistake(
         "directory-without-host-path",
         "A directory of the node, but another place for data",
@@ -559,14 +586,14 @@ const YAML: &[Mistake] = &[
         b"brokers:\n  groups: 010\n",
         ("yaml-number", "brokers.groups", 2, "plain decimal numbers"),
     )
-    .taken_by_helm("Helm takes it for 8, other readers for 10."),
+    .taken_by_helm("Helm reads 8; other parsers read 10."),
     mistake(
         "octal",
         "An octal number",
         b"brokers:\n  groups: 0o10\n",
         ("yaml-number", "brokers.groups", 2, "plain decimal numbers"),
     )
-    .taken_by_helm("Helm takes it for 8, readers of YAML 1.1 for text."),
+    .taken_by_helm("Helm reads 8; YAML 1.1 parsers read a string."),
     mistake(
         "underscores",
         "A number with an underscore",
@@ -578,7 +605,7 @@ const YAML: &[Mistake] = &[
             "plain decimal numbers",
         ),
     )
-    .taken_by_helm("Helm takes it for 1024, readers of YAML 1.2 for text."),
+    .taken_by_helm("Helm reads 1024; YAML 1.2 parsers read a string."),
     mistake(
         "minutes-and-seconds",
         "Minutes and seconds where seconds are wanted",
@@ -608,14 +635,14 @@ const YAML: &[Mistake] = &[
         b"brokers:\n  groups: 3\n  replicasPerGroup: 2\n  groups: 4\n",
         ("yaml-duplicate-key", "brokers.groups", 4, "each key once"),
     )
-    .taken_by_helm("Helm takes the last one and says nothing."),
+    .taken_by_helm("Helm silently uses the last value."),
     mistake(
         "group-twice",
         "A group twice, so that its first fields are lost",
         b"brokers:\n  groups: 3\nnameServers:\n  count: 3\nbrokers:\n  flush: Synchronous\n",
         ("yaml-duplicate-key", "brokers", 5, "each key once"),
     )
-    .taken_by_helm("Helm takes the last one and says nothing: there would be two groups."),
+    .taken_by_helm("Helm silently drops the first mapping."),
     mistake(
         "two-documents",
         "Two documents in a file",
@@ -966,7 +993,7 @@ pub fn all() -> impl Iterator<Item = &'static Mistake> {
 pub struct Answer {
     /// Whether it would install the chart with these values.
     pub is_taken: bool,
-    /// Its words.
+    /// The chart's own message, or the stage at which Helm failed.
     pub words: String,
 }
 

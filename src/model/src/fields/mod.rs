@@ -6,6 +6,7 @@ pub mod deployment;
 pub mod hook;
 pub mod monitoring;
 pub mod network;
+pub(crate) mod restarts;
 pub mod self_healing;
 
 use std::collections::BTreeMap;

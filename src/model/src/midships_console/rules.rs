@@ -9,6 +9,7 @@ use crate::rules::Rule;
 use crate::rules::shared::{
     self, above_limits, accepted, hook_annotations, named, one_if, owned_labels, refused,
 };
+use crate::rules::text::text_is_printable;
 
 /// The most characters of the full name, which is the value of a label.
 pub const LONGEST_FULL_NAME: usize = 63;
@@ -105,6 +106,13 @@ Release.Name|{{ $name }} with {{ len $name }} characters
             ),
         ],
     },
+    text_is_printable(&[
+        accepted(r#"{"commonAnnotations":{"a":"订单\n\tb\\u0085"}}"#),
+        refused(
+            r#"{"commonAnnotations":{"a":"x\n\u2028b: c"}}"#,
+            &["commonAnnotations.a"],
+        ),
+    ]),
 ];
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use crate::model::full_name;
 use crate::rules::shared::{
     self, above_limits, accepted, because, hook_annotations, named, one_if, owned_labels, refused,
 };
+use crate::rules::text::text_is_printable;
 use crate::rules::{Rule, Violation};
 
 /// The most characters of the full name, which is the value of a label.
@@ -235,6 +236,15 @@ Release.Name|{{ $name }} with {{ len $name }} characters
             ),
         ],
     },
+    text_is_printable(&[
+        accepted(with_server!(
+            r#""commonAnnotations":{"a":"订单\n\tb\\u0085"}"#
+        )),
+        refused(
+            with_server!(r#""commonAnnotations":{"a":"x\n\u2028b: c"}"#),
+            &["commonAnnotations.a"],
+        ),
+    ]),
 ];
 
 #[cfg(test)]

@@ -3,9 +3,11 @@
 
 pub mod authentication;
 pub mod haproxy;
+pub(crate) mod image_rules;
 pub mod metrics;
 pub mod outside;
 pub mod persistence;
+pub(crate) mod risks;
 pub mod rules;
 pub mod rules_of_servers;
 pub mod server;
@@ -23,6 +25,7 @@ use serde_json::Value;
 
 use self::authentication::Authentication;
 use self::haproxy::Haproxy;
+use self::image_rules::image_matches_version;
 use self::metrics::Metrics;
 use self::outside::Outside;
 use self::persistence::{Flush, Persistence, PersistenceMode, SavePoint};
@@ -34,6 +37,7 @@ use self::version::Version;
 use crate::fields::hook::{Hook, OutputLogs};
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::NetworkPolicy;
+use crate::fields::restarts;
 use crate::fields::self_healing::SelfHealing;
 use crate::fields::{
     AccessMode, Bytes, Cpu, IMAGE_REGISTRY_PATTERN, Image, Limits, NAME_PATTERN, PullPolicy,
@@ -41,6 +45,7 @@ use crate::fields::{
     reword,
 };
 use crate::model::ChartValues;
+use crate::risk::Assessment;
 use crate::rules::Rule;
 
 /// The chart's name.
@@ -64,6 +69,7 @@ pub const DEADLINE_MARGIN_SECONDS: u32 = 600;
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(transform = reworded)]
+#[schemars(transform = restarts::redis_standalone)]
 pub struct Values {
     /// Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused.
     #[schemars(title = "Version")]
@@ -115,6 +121,7 @@ pub struct Values {
     pub outside: Outside,
     /// Optional proxy for clients that should not connect to Redis directly.
     #[schemars(title = "HAProxy", extend("x-title-zh" = "HAProxy", "x-help-zh" = "服务器之前的 HAProxy，供不应直接访问服务器的客户端使用。"))]
+    #[schemars(transform = crate::fields::rolled_out)]
     pub haproxy: Haproxy<Outside>,
     /// Prometheus metrics.
     #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "向 Prometheus 提供的服务器指标。"))]
@@ -125,6 +132,7 @@ pub struct Values {
     pub self_healing: SelfHealing,
     /// Helm hook Jobs that run operations before and after an upgrade.
     #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
+    #[schemars(transform = restarts::nothing)]
     pub hook: Hook,
 }
 
@@ -326,6 +334,16 @@ impl Servers for Values {
 impl ChartValues for Values {
     const CHART: &'static str = CHART;
     const RULES: &'static [Rule<Self>] = rules::RULES;
+    const ADVISORIES: &'static [Rule<Self>] = &[image_matches_version()];
+
+    fn managed_keys() -> Vec<(String, String)> {
+        settings::managed_keys(Self::default().online_settings())
+    }
+
+    fn assess(&self, new: &Self, assessment: &mut Assessment) {
+        risks::servers(self, new, 0, assessment);
+        risks::password(&new.authentication, assessment);
+    }
 
     fn estimate(&self, _: &[String]) -> Option<u32> {
         Some(self.estimate_seconds())

@@ -9,10 +9,12 @@ use crate::fields::StorageMode;
 use crate::fields::network::{FIRST_NODE_PORT, ServiceType};
 use crate::model::full_name;
 use crate::rules::Rule;
+use crate::rules::schedule;
 use crate::rules::shared::{
     self, LONGEST_STATEFUL_SET, above_limits, accepted, because, hook_annotations, named, one_if,
     owned_labels, refused,
 };
+use crate::rules::text::text_is_printable;
 
 /// The ports of nodes that are asked for, with their fields.
 fn node_ports(values: &Values) -> Vec<(&'static str, u16)> {
@@ -308,6 +310,14 @@ Release.Name|{{ $name }} with {{ len $name }} characters
     rules_of_servers::mounted_volumes_exist(),
     rules_of_servers::mounts_are_not_owned(),
     rules_of_servers::network_clients_select(),
+    text_is_printable(&[
+        accepted(r#"{"commonAnnotations":{"a":"订单\n\tb\\u0085"}}"#),
+        refused(
+            r#"{"commonAnnotations":{"a":"x\n\u2028b: c"},"tuning":{"configuration":{"hz":"10\u0085    port 1"}}}"#,
+            &["commonAnnotations.a", "tuning.configuration.hz"],
+        ),
+    ]),
+    schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
 ];
 
 #[cfg(test)]

@@ -81,6 +81,42 @@ pub fn field(setting: &str) -> String {
     field.to_owned()
 }
 
+/// For each directive that the chart derives from a field: its path in `tuning.configuration`, and that field.
+pub(crate) fn managed_keys(online: BTreeMap<String, String>) -> Vec<(String, String)> {
+    let at_startup = [
+        ("appendonly", "persistence.mode"),
+        ("databases", "tuning.databases"),
+        ("dir", "persistence.storage"),
+        ("io-threads", "tuning.threads"),
+        ("masterauth", "authentication.source"),
+        ("primaryauth", "authentication.source"),
+        ("requirepass", "authentication.source"),
+        ("tls-ca-cert-file", "tls.secretName"),
+        ("tls-cert-file", "tls.secretName"),
+        ("tls-key-file", "tls.secretName"),
+        ("tls-port", "tls.secretName"),
+    ];
+    let mut fields: BTreeMap<_, _> = at_startup
+        .map(|(key, field)| (key.to_owned(), field.to_owned()))
+        .into();
+    for key in online.into_keys() {
+        let field = field(&key);
+        if !field.starts_with("tuning.configuration.") {
+            // Redis has two names for these directives.
+            fields.insert(
+                key.replace("ziplist", "listpack")
+                    .replace("replica", "slave"),
+                field.clone(),
+            );
+            fields.insert(key, field);
+        }
+    }
+    let paths = fields.into_iter();
+    paths
+        .map(|(key, field)| (format!("tuning.configuration.{key}"), field))
+        .collect()
+}
+
 /// A value as the server's configuration has it.
 #[must_use]
 pub fn word(value: &ConfigurationValue) -> String {

@@ -2,6 +2,7 @@
 //! `redis`.
 
 pub mod outside;
+mod risks;
 pub mod rules;
 pub mod shards;
 
@@ -14,12 +15,14 @@ use self::outside::Outside;
 use self::shards::Shards;
 use crate::fields::hook::Hook;
 use crate::fields::network::NetworkPolicy;
+use crate::fields::restarts;
 use crate::fields::self_healing::SelfHealing;
 use crate::fields::{
     IMAGE_REGISTRY_PATTERN, NAME_PATTERN, annotations_schema, labels_schema, reword,
 };
 use crate::model::ChartValues;
 use crate::redis::authentication::Authentication;
+use crate::redis::image_rules::image_matches_version;
 use crate::redis::metrics::Metrics;
 use crate::redis::persistence::Persistence;
 use crate::redis::server::{Memory, Server};
@@ -28,6 +31,7 @@ use crate::redis::tls::Tls;
 use crate::redis::tuning::Tuning;
 use crate::redis::version::Version;
 use crate::redis::{OPERATION_SECONDS, hook, settings};
+use crate::risk::Assessment;
 use crate::rules::Rule;
 
 /// The chart's name.
@@ -43,6 +47,7 @@ pub const MEGABYTES_MOVED_A_SECOND: u64 = 4;
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(transform = reworded)]
+#[schemars(transform = restarts::redis_replicated)]
 pub struct Values {
     /// Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused.
     #[schemars(title = "Version")]
@@ -112,6 +117,7 @@ pub struct Values {
     pub self_healing: SelfHealing,
     /// Helm hook Jobs that run operations before and after an upgrade.
     #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
+    #[schemars(transform = restarts::nothing)]
     pub hook: Hook,
 }
 
@@ -271,6 +277,15 @@ impl Servers for Values {
 impl ChartValues for Values {
     const CHART: &'static str = CHART;
     const RULES: &'static [Rule<Self>] = rules::RULES;
+    const ADVISORIES: &'static [Rule<Self>] = &[image_matches_version()];
+
+    fn managed_keys() -> Vec<(String, String)> {
+        settings::managed_keys(Self::default().online_settings())
+    }
+
+    fn assess(&self, new: &Self, assessment: &mut Assessment) {
+        risks::assess(self, new, assessment);
+    }
 
     fn estimate(&self, _: &[String]) -> Option<u32> {
         Some(Servers::estimate_seconds(self))

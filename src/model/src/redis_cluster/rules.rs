@@ -11,10 +11,12 @@ use crate::fields::{AntiAffinity, StorageMode};
 use crate::model::full_name;
 use crate::redis::rules_of_servers;
 use crate::rules::Rule;
+use crate::rules::schedule;
 use crate::rules::shared::{
     self, LONGEST_STATEFUL_SET, NODE_LABEL, accepted, because, hook_annotations, named, one_if,
     refused,
 };
+use crate::rules::text::text_is_printable;
 
 /// The rules.
 pub const RULES: &[Rule<Values>] = &[
@@ -369,6 +371,14 @@ Release.Name|{{ $name }} with {{ len $name }} characters
     rules_of_servers::mounted_volumes_exist(),
     rules_of_servers::mounts_are_not_owned(),
     rules_of_servers::network_clients_select(),
+    text_is_printable(&[
+        accepted(r#"{"commonAnnotations":{"a":"订单\n\tb\\u0085"}}"#),
+        refused(
+            r#"{"commonAnnotations":{"a":"x\n\u2028b: c"},"tuning":{"configuration":{"hz":"10\u0085    port 1"}}}"#,
+            &["commonAnnotations.a", "tuning.configuration.hz"],
+        ),
+    ]),
+    schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
 ];
 
 #[cfg(test)]

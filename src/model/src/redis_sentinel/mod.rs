@@ -3,6 +3,7 @@
 
 pub mod haproxy;
 pub mod outside;
+mod risks;
 pub mod rules;
 pub mod sentinels;
 pub mod servers;
@@ -18,6 +19,7 @@ use self::sentinels::Sentinels;
 use self::servers::SentinelServers;
 use crate::fields::hook::Hook;
 use crate::fields::network::NetworkPolicy;
+use crate::fields::restarts;
 use crate::fields::self_healing::SelfHealing;
 use crate::fields::{
     IMAGE_REGISTRY_PATTERN, NAME_PATTERN, annotations_schema, labels_schema, reword,
@@ -25,6 +27,7 @@ use crate::fields::{
 use crate::model::ChartValues;
 use crate::redis::authentication::Authentication;
 use crate::redis::haproxy::Haproxy;
+use crate::redis::image_rules::image_matches_version;
 use crate::redis::metrics::Metrics;
 use crate::redis::persistence::Persistence;
 use crate::redis::server::{Memory, Server};
@@ -33,6 +36,7 @@ use crate::redis::tls::Tls;
 use crate::redis::tuning::Tuning;
 use crate::redis::version::Version;
 use crate::redis::{OPERATION_SECONDS, hook, settings};
+use crate::risk::Assessment;
 use crate::rules::Rule;
 
 /// The chart's name.
@@ -50,6 +54,7 @@ pub const MASTER_NAME_PATTERN: &str = "^[A-Za-z0-9._-]+$";
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(transform = reworded)]
+#[schemars(transform = restarts::redis_replicated)]
 pub struct Values {
     /// Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused.
     #[schemars(title = "Version")]
@@ -119,6 +124,7 @@ pub struct Values {
     pub outside: Outside,
     /// A single endpoint for clients without Sentinel support, inside or outside the cluster.
     #[schemars(title = "HAProxy", extend("x-title-zh" = "HAProxy", "x-help-zh" = "供不查询 Sentinel 的客户端使用的统一地址，也可对集群外开放。"))]
+    #[schemars(transform = crate::fields::rolled_out)]
     pub haproxy: Haproxy<HaproxyService>,
     /// Prometheus metrics.
     #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "向 Prometheus 提供的服务器指标。"))]
@@ -129,6 +135,7 @@ pub struct Values {
     pub self_healing: SelfHealing,
     /// Helm hook Jobs that run operations before and after an upgrade.
     #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
+    #[schemars(transform = restarts::nothing)]
     pub hook: Hook,
 }
 
@@ -267,6 +274,15 @@ impl Servers for Values {
 impl ChartValues for Values {
     const CHART: &'static str = CHART;
     const RULES: &'static [Rule<Self>] = rules::RULES;
+    const ADVISORIES: &'static [Rule<Self>] = &[image_matches_version()];
+
+    fn managed_keys() -> Vec<(String, String)> {
+        settings::managed_keys(Self::default().online_settings())
+    }
+
+    fn assess(&self, new: &Self, assessment: &mut Assessment) {
+        risks::assess(self, new, assessment);
+    }
 
     fn estimate(&self, _: &[String]) -> Option<u32> {
         Some(Servers::estimate_seconds(self))

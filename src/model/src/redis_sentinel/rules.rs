@@ -11,10 +11,12 @@ use crate::fields::{AntiAffinity, StorageMode};
 use crate::model::full_name;
 use crate::redis::haproxy::Haproxy;
 use crate::redis::rules_of_servers;
+use crate::rules::schedule;
 use crate::rules::shared::{
     self, LONGEST_STATEFUL_SET, NODE_LABEL, above_limits, accepted, because, hook_annotations,
     named, one_if, owned_labels, refused,
 };
+use crate::rules::text::text_is_printable;
 use crate::rules::{Rule, Violation};
 
 /// The ports of nodes that are asked for by HAProxy, with their fields; none where it has none.
@@ -466,6 +468,14 @@ haproxy.service.<< section >>|{{ $port }}
     rules_of_servers::mounted_volumes_exist(),
     rules_of_servers::mounts_are_not_owned(),
     rules_of_servers::network_clients_select(),
+    text_is_printable(&[
+        accepted(r#"{"commonAnnotations":{"a":"订单\n\tb\\u0085"}}"#),
+        refused(
+            r#"{"commonAnnotations":{"a":"x\n\u2028b: c"},"tuning":{"configuration":{"hz":"10\u0085    port 1"}}}"#,
+            &["commonAnnotations.a", "tuning.configuration.hz"],
+        ),
+    ]),
+    schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
 ];
 
 #[cfg(test)]

@@ -4,6 +4,8 @@ pub mod access_control;
 pub mod console;
 pub mod controllers;
 pub mod names;
+pub mod properties;
+mod risks;
 pub mod rules;
 pub mod settings;
 pub mod tls;
@@ -25,6 +27,7 @@ use crate::fields::network::{
     FIRST_NODE_PORT, HOST_OR_EMPTY_PATTERN, KEY_OR_EMPTY_PATTERN, NetworkPolicy, RANGE_PATTERN,
     ServiceType,
 };
+use crate::fields::restarts;
 use crate::fields::self_healing::SelfHealing;
 use crate::fields::{
     AccessMode, AntiAffinity, Bytes, Cpu, IMAGE_REGISTRY_PATTERN, Image, Limits, NAME_PATTERN, Pod,
@@ -32,6 +35,7 @@ use crate::fields::{
     labels_schema, rolled_out,
 };
 use crate::model::ChartValues;
+use crate::risk::Assessment;
 use crate::rules::Rule;
 
 /// The chart's name.
@@ -457,6 +461,7 @@ pub struct Metrics {
 /// Values of the `rocketmq` chart.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[schemars(transform = restarts::rocketmq)]
 pub struct Values {
     /// Registry prepended to each image repository. Leave empty to use the repositories unchanged.
     #[schemars(
@@ -798,6 +803,15 @@ impl Proxy {
 impl ChartValues for Values {
     const CHART: &'static str = CHART;
     const RULES: &'static [Rule<Self>] = rules::RULES;
+    const ADVISORIES: &'static [Rule<Self>] = properties::ADVISORIES;
+
+    fn managed_keys() -> Vec<(String, String)> {
+        properties::managed_keys()
+    }
+
+    fn assess(&self, new: &Self, assessment: &mut Assessment) {
+        risks::assess(self, new, assessment);
+    }
 
     fn estimate(&self, operations: &[String]) -> Option<u32> {
         let removes = operations.iter().any(|name| name == REMOVE_BROKERS);

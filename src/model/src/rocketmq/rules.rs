@@ -18,10 +18,12 @@ use crate::rules::pods::{
     environment_is_distinct, mounted_volumes_exist, mounts_are_not_owned, mounts_of_nothing,
     owned_mounts, repeated_variables, repeated_volumes, volumes_are_distinct,
 };
+use crate::rules::schedule;
 use crate::rules::shared::{
     self, LONGEST_STATEFUL_SET, above_limits, accepted, because, clients_without_labels,
     enforced_without, hook_annotations, named, one_if, owned_labels, refused, refused_keys,
 };
+use crate::rules::text::text_is_printable;
 use crate::rules::{Release, Rule, Subject, Violation};
 
 /// Keys of the broker's configuration file that the chart sets itself, beside those that begin with `storePath`.
@@ -1589,6 +1591,26 @@ brokers.replicasPerGroup|{{ int $brokers.replicasPerGroup }}
             ),
         ],
     ),
+    text_is_printable(&[
+        accepted(r#"{"commonAnnotations":{"a":"订单\n\tb\\u0085"}}"#),
+        refused(
+            r#"{"commonAnnotations":{"a":"x\n\u2028b: c"}}"#,
+            &["commonAnnotations.a"],
+        ),
+        refused(
+            r#"{"brokers":{"configuration":{"a":"1\u0085    brokerId=1","b":"\u0000","c":"\f","d":"\t"}}}"#,
+            &[
+                "brokers.configuration.a",
+                "brokers.configuration.b",
+                "brokers.configuration.c",
+            ],
+        ),
+        refused(
+            r#"{"brokers":{"pod":{"env":[{"name":"A","value":"\u007f"}],"tolerations":[{"a\u2029":"b"}]}}}"#,
+            &["brokers.pod.env[0].value", "brokers.pod.tolerations[0]"],
+        ),
+    ]),
+    schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
 ];
 
 /// What is wrong with the heap and the direct memory of servers of a section, which need so much memory beside: a heap as set, else half

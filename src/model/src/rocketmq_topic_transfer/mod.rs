@@ -305,6 +305,7 @@ pub struct Values {
     pub common_annotations: BTreeMap<String, String>,
     /// Helm hook Job that runs the transfer.
     #[schemars(title = "Hook Job", extend("x-title-zh" = "Hook Job", "x-help-zh" = "执行迁移的 Helm Hook Job。"))]
+    #[schemars(transform = crate::fields::restarts::nothing)]
     pub hook: Hook,
 }
 

@@ -11,4 +11,15 @@
 {{- define "rocketmq.accessConfiguration" -}}
 << accessConfiguration >>
 {{- end }}
+<% for section in ["brokers", "proxy"] %>
+
+{{/* The Java type of a key of << section >>.configuration. Empty if RocketMQ has no such property. */}}
+{{- define "rocketmq.propertyType.<< section >>" -}}
+{{- regexFind (printf "(?m)^%s [a-z]+" (regexQuoteMeta .)) `
+<% for key, type in rocketmq_properties(section) %>
+<< key >> << type >>
+<% endfor %>
+` | splitList " " | last }}
+{{- end }}
+<% endfor %>
 <% include "shared/rules" %>

@@ -1,0 +1,55 @@
+//! Applies a chart's advisories to a values file: warnings for an existing release, errors when an upgrade introduces them.
+
+use midships_model::rocketmq::properties;
+use midships_model::rules::{Finding, Suggestion};
+use serde_json::Value;
+
+use super::{BYTE_ORDER_MARK, Target, laid_over, nearest, placed};
+use crate::yaml;
+
+/// All violations, as warnings: a values file does not say whether its release exists.
+pub(super) fn warnings(target: &Target<'_>, text: &str) -> Vec<Finding> {
+    let mut findings = locate(target, text, |values| {
+        target.entry.model.advise(values, target.base)
+    });
+    for finding in &mut findings {
+        finding.allowed += " (Helm refuses this value unless the release already has it)";
+    }
+    findings
+}
+
+/// The violations that the complete old values do not have, as errors.
+pub(crate) fn introduced(target: &Target<'_>, old: &Value, text: &str) -> Vec<Finding> {
+    locate(target, text, |new| {
+        target.entry.model.new_violations(old, new, target.base)
+    })
+}
+
+fn locate(target: &Target<'_>, text: &str, find: impl Fn(&Value) -> Vec<Finding>) -> Vec<Finding> {
+    let findings = find(&target.complete(&laid_over(target.described(), text)));
+    if findings.is_empty() {
+        return findings;
+    }
+    let root = yaml::compose(text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text)).root;
+    let located = findings.into_iter().map(|finding| {
+        let mut finding = placed(finding, &root, target.described().defaults());
+        if finding.rule == properties::KEY_IS_KNOWN
+            && let Some((section, key)) = finding.path.split_once(".configuration.")
+        {
+            let entry = root.at_path(&finding.path).and_then(|found| found.entry);
+            finding.place = entry.map(|entry| entry.place);
+            let known: Vec<&str> = properties::of_section(section)
+                .map(|(name, _)| name)
+                .collect();
+            if let Some(name) = nearest(key, &known) {
+                finding.hint = format!("did you mean `{name}`?");
+                finding.suggestion = finding.place.map(|place| Suggestion {
+                    place,
+                    text: name.to_owned(),
+                });
+            }
+        }
+        finding
+    });
+    located.collect()
+}

@@ -1,0 +1,51 @@
+//! Schema transforms that record which pods a field restarts (`x-restarts`), so that forms can state the consequences.
+
+use schemars::Schema;
+use serde_json::Value;
+
+/// For the `redis` chart.
+pub(crate) fn redis_standalone(schema: &mut Schema) {
+    mark(schema, "x-restarts", |_| "redis-standalone");
+}
+
+/// For the Sentinel and Cluster charts.
+pub(crate) fn redis_replicated(schema: &mut Schema) {
+    mark(schema, "x-restarts", |group| match group {
+        "sentinels" => "sentinels",
+        _ => "redis-replicated",
+    });
+}
+
+/// For the `rocketmq` chart.
+pub(crate) fn rocketmq(schema: &mut Schema) {
+    mark(schema, "x-restarts", |group| match group {
+        "nameServers" => "name-servers",
+        "hook" => "brokers-with-tls",
+        _ => "brokers",
+    });
+}
+
+/// For a group that configures only Jobs, which are created for each run.
+pub(crate) fn nothing(schema: &mut Schema) {
+    mark(schema, "x-mutability", |_| "online");
+}
+
+/// Sets a key on every field that restarts pods, to a value chosen by its top-level group.
+fn mark(schema: &mut Schema, key: &str, value_of: fn(&str) -> &'static str) {
+    if let Some(Value::Object(groups)) = schema.get_mut("properties") {
+        for (name, group) in groups {
+            mark_field(group, key, value_of(name));
+        }
+    }
+}
+
+fn mark_field(field: &mut Value, key: &str, value: &str) {
+    if field["x-mutability"] == "restart" {
+        field[key] = value.into();
+    }
+    if let Some(Value::Object(fields)) = field.get_mut("properties") {
+        for field in fields.values_mut() {
+            mark_field(field, key, value);
+        }
+    }
+}

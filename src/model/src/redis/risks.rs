@@ -1,0 +1,109 @@
+//! Downtime, data loss and refusals of an upgrade of the Redis charts. The refusals mirror those of the pre-upgrade Job.
+
+use super::authentication::{Authentication, PasswordSource};
+use super::persistence::PersistenceMode;
+use super::server::Eviction;
+use super::servers::Servers;
+use crate::fields::StorageMode;
+use crate::risk::Assessment;
+use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
+
+const MEMORY_LIMIT: &str = "server.resources.limits.memory";
+
+/// Assesses the servers. `replicas` is the number of replicas that each master has throughout the upgrade.
+pub(crate) fn servers<V: Servers>(old: &V, new: &V, replicas: u32, assessment: &mut Assessment) {
+    let (before, after) = (old.groups(), new.groups());
+    // Correcting `version` to match a pinned image downgrades nothing.
+    let keeps_image =
+        !after.server.image.tag.is_empty() && before.server.image == after.server.image;
+    if !keeps_image && !after.version.reads_append_only_files_of(before.version) {
+        let (from, to) = (before.version.name(), after.version.name());
+        let english = format!(
+            "{to} cannot read the RDB snapshots and AOF of {from}. To downgrade, copy the data to a new release."
+        );
+        let chinese = format!(
+            "{to} 无法读取 {from} 的 RDB 快照和 AOF。如需降级，请将数据复制到新的 Release。"
+        );
+        assessment.refuse(&["version"], (&english, &chinese));
+    }
+    if after.tuning.databases < before.tuning.databases {
+        let first = after.tuning.databases;
+        let english = format!(
+            "Databases {first} and higher are removed. To prevent data loss, the upgrade is refused while they hold keys."
+        );
+        let chinese = format!(
+            "编号 {first} 及以上的数据库将被移除。为避免数据丢失，其中仍有键时升级会被拒绝。"
+        );
+        assessment.warn(Precondition, &["tuning.databases"], (&english, &chinese));
+    }
+
+    let restarts = assessment.restarts_outside("sentinels");
+    let starts_empty = [before, after].iter().any(|groups| {
+        groups.persistence.mode == PersistenceMode::None
+            || groups.persistence.storage.mode == StorageMode::EmptyDir
+    });
+    if replicas == 0 {
+        assessment.warn(Downtime, &restarts, ("There is no replica to fail over to. A server is unavailable until it has restarted and loaded its data.", "没有可供故障转移的副本。服务器在完成重启并加载数据之前不可用。"));
+    }
+    if starts_empty && replicas == 0 {
+        assessment.warn(DataLoss, &restarts, ("All data is lost: with EmptyDir storage or persistence.mode None, a recreated pod starts empty.", "全部数据将丢失：使用 EmptyDir 存储或 persistence.mode 为 None 时，重建的 Pod 没有数据。"));
+    } else if starts_empty {
+        assessment.warn(DataLoss, &restarts, ("With EmptyDir storage or persistence.mode None, each recreated pod starts empty and resynchronizes. Data is lost if the other copies fail meanwhile.", "使用 EmptyDir 存储或 persistence.mode 为 None 时，每个重建的 Pod 都以空数据启动并重新同步。期间若其他副本故障，数据将丢失。"));
+    } else if after.persistence.mode == PersistenceMode::Snapshots {
+        assessment.warn(DataLoss, &["persistence.mode"], ("Existing data is kept, but without AOF a crash loses all writes since the last snapshot.", "现有数据会保留，但没有 AOF 时，崩溃会丢失上次快照之后的所有写入。"));
+    }
+    memory(old, new, assessment);
+}
+
+fn memory<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
+    let evicts = |values: &V| values.groups().memory.policy != Eviction::Nothing;
+    let limit = |values: &V| values.groups().server.resources.limits.memory.mebibytes();
+    let shrinks = new.data_megabytes() < old.data_megabytes();
+    let paths = [MEMORY_LIMIT, "memory", "persistence.mode"];
+    if evicts(new) && (shrinks || !evicts(old)) {
+        assessment.warn(
+            DataLoss,
+            &paths,
+            (
+                "Keys are evicted as soon as the data exceeds the new maxmemory.",
+                "数据一旦超过新的 maxmemory，键就会被淘汰。",
+            ),
+        );
+    }
+    if limit(new) < limit(old) || (shrinks && !evicts(new)) {
+        assessment.warn(Precondition, &paths, ("Less memory is available. The upgrade is refused if the current data does not fit.", "可用内存将减少。若现有数据放不下，升级会被拒绝。"));
+    }
+}
+
+/// Assesses the password of a standalone server.
+pub(crate) fn password(new: &Authentication, assessment: &mut Assessment) {
+    if new.source != PasswordSource::None {
+        assessment.warn(
+            Downtime,
+            &["authentication"],
+            (
+                "Clients that do not have the new password are rejected.",
+                "没有新密码的客户端将被拒绝。",
+            ),
+        );
+    }
+}
+
+/// Assesses the password of servers that also authenticate to each other.
+pub(crate) fn shared_password(
+    old: &Authentication,
+    new: &Authentication,
+    can_enable: bool,
+    assessment: &mut Assessment,
+) {
+    let source = ["authentication.source"];
+    if new.source == PasswordSource::None {
+        assessment.refuse(&source, ("Authentication cannot be disabled on a running release, because replication would break during the rolling restart.", "不能在运行中的 Release 上关闭认证，否则滚动重启期间复制会中断。"));
+    } else if old.source != PasswordSource::None {
+        assessment.warn(Precondition, &["authentication"], ("If the password differs, the upgrade is refused unless the Secret also has the current one under previous-KEY.", "若密码不同，除非 Secret 的 previous-KEY 键中存有当前密码，否则升级会被拒绝。"));
+    } else if can_enable {
+        assessment.warn(Downtime, &source, ("Clients without the password are rejected. Enabling authentication cannot be rolled back.", "没有密码的客户端将被拒绝。启用认证后无法回滚。"));
+    } else {
+        assessment.refuse(&source, ("Enabling authentication with running replicas requires version 6.0, or 6.2 with Sentinel. Upgrade the version first.", "在有副本运行时启用认证需要 6.0 版本（Sentinel 需要 6.2），请先升级版本。"));
+    }
+}

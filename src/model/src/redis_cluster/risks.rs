@@ -1,0 +1,45 @@
+//! Downtime, data loss and refusals of an upgrade of Redis Cluster.
+
+use super::Values;
+use crate::redis::risks;
+use crate::risk::{Assessment, RiskKind};
+
+const NODE_PORTS: [&str; 4] = [
+    "outside.nodePorts",
+    "outside.firstNodePort",
+    "outside.firstTlsNodePort",
+    "outside.firstBusNodePort",
+];
+
+pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
+    if !new.version.has_hostnames() {
+        if old.outside.node_ports {
+            assessment.refuse(
+                &NODE_PORTS,
+                (
+                    "Before version 7.0, NodePorts cannot be changed or disabled once enabled.",
+                    "7.0 之前，NodePort 启用后不能更改或关闭。",
+                ),
+            );
+        } else {
+            assessment.mark_restart(&NODE_PORTS);
+        }
+    }
+    let replicas = old
+        .shards
+        .replicas_per_shard
+        .min(new.shards.replicas_per_shard);
+    risks::shared_password(
+        &old.authentication,
+        &new.authentication,
+        old.version.has_users() || replicas == 0,
+        assessment,
+    );
+    risks::servers(old, new, replicas, assessment);
+    if new.shards.count < old.shards.count {
+        assessment.warn(RiskKind::Precondition, &["shards.count"], ("The scale-in is refused if the remaining shards lack the memory for the migrated keys.", "若剩余分片的内存不足以容纳迁入的键，缩容会被拒绝。"));
+    }
+    if new.shards.replicas_per_shard == 0 {
+        assessment.warn(RiskKind::DataLoss, &["shards.replicasPerShard"], ("No replicas remain. From then on, a restart causes downtime and a lost volume loses the shard's keys.", "不再有副本。此后重启会造成服务中断，卷丢失则该分片的键丢失。"));
+    }
+}

@@ -1,0 +1,200 @@
+//! Downtime and data loss of an upgrade, as far as the old and new values reveal them.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::change::{Change, Effect, words};
+use crate::description::is_within;
+
+/// A message in English and in Chinese.
+pub(crate) type Text<'a> = (&'a str, &'a str);
+
+/// The kind of a risk, most severe first.
+#[derive(Clone, Copy, Debug, Eq, JsonSchema, Ord, PartialEq, PartialOrd, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RiskKind {
+    /// Data is lost or can be lost.
+    DataLoss,
+    /// Some or all client requests fail.
+    Downtime,
+    /// The pre-upgrade Job checks the running release and can refuse the upgrade.
+    Precondition,
+}
+
+/// A consequence of an upgrade to review before running it.
+#[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Risk {
+    /// The kind of risk.
+    pub kind: RiskKind,
+    /// The changed fields that cause it.
+    pub paths: Vec<String>,
+    /// The explanation in English.
+    pub text: String,
+    /// The explanation in Chinese.
+    pub text_zh: String,
+}
+
+/// The changes of an upgrade with their risks. Its methods select changes by the paths of fields or groups, and do nothing if
+/// none of those changed.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Assessment {
+    /// The changed fields, in the order of the model.
+    pub changes: Vec<Change>,
+    /// The risks, most severe first.
+    pub risks: Vec<Risk>,
+}
+
+impl Assessment {
+    /// Runs a chart's own assessment, then that of the fields that charts share.
+    pub(crate) fn of(changes: Vec<Change>, assess: impl FnOnce(&mut Self)) -> Self {
+        let mut assessment = Self {
+            changes,
+            risks: Vec::new(),
+        };
+        assess(&mut assessment);
+        for change in assessment.changes.clone() {
+            if let Some((kind, text)) = shared_risk(&change) {
+                assessment.warn(kind, &[change.path], text);
+            }
+        }
+        assessment.risks.sort_by_key(|risk| risk.kind);
+        assessment
+    }
+
+    /// The paths of the changes that restart pods, except those within a group.
+    pub(crate) fn restarts_outside(&self, group: &str) -> Vec<String> {
+        let restarts = self
+            .changes
+            .iter()
+            .filter(|change| change.effect == Effect::Restart && !is_within(&change.path, group));
+        restarts.map(|change| change.path.clone()).collect()
+    }
+
+    /// Marks changes that the upgrade would refuse.
+    pub(crate) fn refuse(&mut self, paths: &[impl AsRef<str>], reason: Text<'_>) {
+        self.replace(paths, &Effect::Refused, reason);
+    }
+
+    /// Marks changes that restart pods with these values, although they usually do not.
+    pub(crate) fn mark_restart(&mut self, paths: &[&str]) {
+        self.replace(paths, &Effect::Restart, crate::change::RESTARTS);
+    }
+
+    /// Marks changes that restart nothing with these values, although they can with others.
+    pub(crate) fn mark_online(&mut self, paths: &[&str]) {
+        self.replace(paths, &Effect::Online, words("online"));
+    }
+
+    /// Records a risk. Each affected change mentions it too, for clients that show only a change's text.
+    pub(crate) fn warn(&mut self, kind: RiskKind, paths: &[impl AsRef<str>], text: Text<'_>) {
+        let summary = match kind {
+            RiskKind::DataLoss => (" Risk of data loss.", "有数据丢失风险。"),
+            RiskKind::Downtime => (" Causes downtime.", "会造成服务中断。"),
+            RiskKind::Precondition => (
+                " The pre-upgrade Job can refuse it.",
+                "可能被升级前 Job 拒绝。",
+            ),
+        };
+        let mut affected = Vec::new();
+        for change in self.select(paths) {
+            if !change.text.contains(summary.0) {
+                change.text += summary.0;
+                change.text_zh += summary.1;
+            }
+            affected.push(change.path.clone());
+        }
+        if !affected.is_empty() {
+            self.risks.push(Risk {
+                kind,
+                paths: affected,
+                text: text.0.to_owned(),
+                text_zh: text.1.to_owned(),
+            });
+        }
+    }
+
+    fn replace(&mut self, paths: &[impl AsRef<str>], effect: &Effect, text: Text<'_>) {
+        for change in self.select(paths) {
+            change.effect = effect.clone();
+            text.0.clone_into(&mut change.text);
+            text.1.clone_into(&mut change.text_zh);
+        }
+    }
+
+    fn select(&mut self, paths: &[impl AsRef<str>]) -> impl Iterator<Item = &mut Change> {
+        self.changes.iter_mut().filter(move |change| {
+            !matches!(change.effect, Effect::Refused | Effect::Nothing)
+                && paths
+                    .iter()
+                    .any(|path| is_within(&change.path, path.as_ref()))
+        })
+    }
+}
+
+/// The risk of a field that means the same in every chart.
+fn shared_risk(change: &Change) -> Option<(RiskKind, Text<'static>)> {
+    let Change { path, old, new, .. } = change;
+    let (group, name) = path.rsplit_once('.').unwrap_or(("", path));
+    let removes_endpoint = match (group, name) {
+        ("proxy" | "haproxy" | "ingress" | "route", "enabled")
+        | ("outside", "loadBalancers" | "nodePorts") => *new == false,
+        (_, "type") => *new == "ClusterIP" || *old == "LoadBalancer",
+        _ => false,
+    };
+    if removes_endpoint {
+        return Some((
+            RiskKind::Downtime,
+            (
+                "An endpoint is removed. Clients that still use it cannot connect.",
+                "一个访问入口将被移除，仍在使用它的客户端将无法连接。",
+            ),
+        ));
+    }
+    if name == "enforced" && *new == true {
+        let text = match group {
+            "tls" => (
+                "Plaintext clients are rejected. Move all clients to TLS first.",
+                "明文客户端将被拒绝，请先将所有客户端迁到 TLS。",
+            ),
+            _ => (
+                "Clients without valid credentials are rejected. Configure all clients first.",
+                "没有有效凭据的客户端将被拒绝，请先配置所有客户端。",
+            ),
+        };
+        return Some((RiskKind::Downtime, text));
+    }
+    let text = match name {
+        "onScaleIn" if *new == "Delete" => (
+            "A scale-in will delete the PVCs of the removed pods.",
+            "缩容将删除被移除 Pod 的 PVC。",
+        ),
+        "onUninstall" if *new == "Delete" => (
+            "Uninstalling the release will delete its PVCs.",
+            "卸载 Release 将删除其 PVC。",
+        ),
+        "afterwards" if *new == "Delete" => (
+            "The source topic is deleted, so its messages cannot be replayed.",
+            "源主题将被删除，其消息无法再回溯。",
+        ),
+        "lostNodes" if !new.as_array()?.is_empty() => (
+            "Pods whose data is on the listed nodes start empty on another node.",
+            "数据位于所列节点上的 Pod 将在其他节点上以空数据启动。",
+        ),
+        "discardLostSlots" if *new == true => (
+            "A shard that has lost all its volumes comes back empty.",
+            "丢失全部卷的分片将以空数据恢复。",
+        ),
+        _ if (name.starts_with("discard") && *new == true)
+            || (group == "messages" && *new == "Discard")
+            || (group == "consumers" && *new == "Ignore") =>
+        {
+            (
+                "The selected messages no longer block a removal and are lost with it.",
+                "所选消息不再阻止移除操作，并将随之丢失。",
+            )
+        }
+        _ => return None,
+    };
+    Some((RiskKind::DataLoss, text))
+}

@@ -1,0 +1,64 @@
+//! The part of cron validation that a pattern cannot express.
+
+use super::shared::{accepted, one_if, refused};
+use super::{Rule, Subject, Violation};
+use crate::fields::self_healing::SelfHealing;
+
+/// Kubernetes rejects a CronJob with a descending range. The check is made of [`descending_range`].
+pub(crate) const fn ranges_ascend<V>(check: fn(&Subject<V>) -> Vec<Violation>) -> Rule<V> {
+    Rule {
+        id: "schedule-ranges-ascend",
+        allowed: "cron ranges from a lower to a higher value",
+        hint: "split a range that wraps around, such as 22-2, into 22-23,0-2",
+        check,
+        template: r#"{{- $schedule := (.Values.selfHealing).schedule | default "" }}
+{{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
+{{- $descends := false }}
+{{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
+{{- $ends := split "-" . }}
+{{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
+{{- end }}
+{{- if $descends }}
+selfHealing.schedule|{{ $schedule }}
+{{- end }}"#,
+        sections: &[""],
+        examples: const {
+            &[
+                accepted(
+                    r#"{"selfHealing":{"enabled":true,"schedule":"0-30/5 08-17 * feb-Apr SUN-FRI"}}"#,
+                ),
+                refused(
+                    r#"{"selfHealing":{"enabled":true,"schedule":"0 22-2 * * *"}}"#,
+                    &["selfHealing.schedule"],
+                ),
+                refused(
+                    r#"{"selfHealing":{"enabled":true,"schedule":"0 0 * * SAT-SUN"}}"#,
+                    &["selfHealing.schedule"],
+                ),
+            ]
+        },
+    }
+}
+
+/// A violation if the schedule has a range that ends before it starts.
+pub(crate) fn descending_range(self_healing: &SelfHealing) -> Vec<Violation> {
+    let number = |word: &str| {
+        let position = |names: &str| {
+            names
+                .split(' ')
+                .position(|name| name.eq_ignore_ascii_case(word))
+        };
+        position("sun mon tue wed thu fri sat")
+            .or_else(|| Some(position("jan feb mar apr may jun jul aug sep oct nov dec")? + 1))
+            .or_else(|| word.parse().ok())
+    };
+    let schedule = &self_healing.schedule;
+    let mut ranges = schedule
+        .split([' ', ',', '/'])
+        .filter_map(|item| item.split_once('-'));
+    one_if(
+        ranges.any(|(start, end)| number(start) > number(end)),
+        "selfHealing.schedule",
+        schedule,
+    )
+}
