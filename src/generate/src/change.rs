@@ -192,7 +192,7 @@ brokers: {groups: 2, allowRestart: true, image: {tag: 5.5.0}, storage: {size: 40
         assert_eq!(told("", "brokers: {groups: 0}"), refused);
         let refused = told("brokers: [", "");
         assert!(
-            refused.starts_with("Old: found text that is not YAML"),
+            refused.starts_with("Old: found invalid YAML"),
             "{refused}"
         );
     }

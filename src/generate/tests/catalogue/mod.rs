@@ -633,14 +633,14 @@ const YAML: &[Mistake] = &[
         "key-twice",
         "A key twice",
         b"brokers:\n  groups: 3\n  replicasPerGroup: 2\n  groups: 4\n",
-        ("yaml-duplicate-key", "brokers.groups", 4, "each key once"),
+        ("yaml-duplicate-key", "brokers.groups", 4, "unique keys"),
     )
     .taken_by_helm("Helm silently uses the last value."),
     mistake(
         "group-twice",
         "A group twice, so that its first fields are lost",
         b"brokers:\n  groups: 3\nnameServers:\n  count: 3\nbrokers:\n  flush: Synchronous\n",
-        ("yaml-duplicate-key", "brokers", 5, "each key once"),
+        ("yaml-duplicate-key", "brokers", 5, "unique keys"),
     )
     .taken_by_helm("Helm silently drops the first mapping."),
     mistake(
@@ -693,7 +693,7 @@ const FILES: &[Mistake] = &[
         "template-in-values",
         "A template in the values",
         b"brokers:\n  clusterName: {{ .Release.Name }}\n",
-        ("yaml-key", "brokers.clusterName", 2, "names as keys"),
+        ("yaml-key", "brokers.clusterName", 2, "string keys"),
     ),
     mistake(
         "unknown-alias",
