@@ -40,6 +40,7 @@ pub(crate) fn assess(
         return verdict.unwrap_or(Verdict::Done);
     }
     verdict
+        .or_else(|| foreign(&landscape))
         .or_else(|| reset_drained(&landscape))
         .or_else(|| forget(&landscape, discards_lost_slots))
         .or_else(|| assign_lost(&landscape).filter(|_| discards_lost_slots))
@@ -71,6 +72,28 @@ fn is_unreachable(id: &NodeId, landscape: &Landscape<'_>) -> bool {
         .servers()
         .filter_map(|one| one.nodes.others.get(id));
     opinions.any(|node| node.health != Health::Well || node.link == Link::Disconnected)
+}
+
+/// Whether a server is new or knows another one of the release. Meeting any other server could merge two clusters.
+fn belongs(server: &Standing<'_>, landscape: &Landscape<'_>) -> bool {
+    server.is_alone() || server.nodes.others.keys().any(|id| landscape.has(id))
+}
+
+/// Refuses a server that knows only foreign nodes, unless it is a master whose slots no other server claims.
+fn foreign(landscape: &Landscape<'_>) -> Option<Verdict<Command>> {
+    let overlaps = |one: &Standing<'_>| {
+        landscape.servers().any(|other| {
+            other.server != one.server && !other.myself().slots.and(&one.myself().slots).is_empty()
+        })
+    };
+    let one = landscape
+        .servers()
+        .find(|one| !belongs(one, landscape) && (!one.myself().is_master() || overlaps(one)))?;
+    Some(Verdict::Fail(Problem {
+object: format!("pod {}", one.server.pod),
+why: "it knows no other server of this release, so its volume seems to be from another cluster".to_owned(),
+remedy: "give this pod its own volume or an empty one, then run the upgrade again".to_owned(),
+}))
 }
 
 fn promote<'a>(
@@ -142,9 +165,7 @@ fn attach<'a>(
         let is_obsolete = is_complete
             && missing_master(one, landscape)
                 .is_some_and(|former| former.slots.without(&landscape.owned()).is_empty());
-        // A server that knows only foreign nodes would merge two clusters.
-        let belongs = one.is_alone() || one.nodes.others.keys().any(|id| landscape.has(id));
-        belongs && (is_obsolete || (is_empty && has_slots))
+        belongs(one, landscape) && (is_obsolete || (is_empty && has_slots))
     })?;
     let why = format!(
         "pod {} is rejoining as a replica of pod {}",

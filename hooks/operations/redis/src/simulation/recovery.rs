@@ -348,14 +348,15 @@ fn more_memory_fixes_a_scale_in_that_filled_its_target() {
         capacity: 50,
         ..masters_only(3)
     };
-    let mut helm = Helm::running(good);
-    for timeout in 1.. {
+    // Clients fill a slot after the check, when the first slots have moved.
+    let interrupted = (10..TIMEOUT).find_map(|timeout| {
+        let mut helm = Helm::running(good);
         helm.deploy(Values { shards: 2, ..good }, false, timeout)
             .unwrap_err();
-        if helm.ground().performed > 0 {
-            break;
-        }
-    }
+        let has_moved = helm.ground().performed > 0;
+        has_moved.then_some(helm)
+    });
+    let mut helm = interrupted.unwrap();
     helm.ground().simulation.skew(16_380, 60);
     helm.deploy(Values { shards: 2, ..good }, false, PATIENT)
         .unwrap_err();
@@ -414,6 +415,19 @@ fn a_shard_with_data_is_not_removed_while_it_is_down() {
     let said = helm.deploy(masters_only(2), false, PATIENT).unwrap_err();
     assert!(said.contains(departure::REMEDY), "{said}");
     assert_eq!(helm.ground().simulation.applied.shards, 3);
+}
+
+#[test]
+fn a_volume_of_another_cluster_is_not_merged_in() {
+    let mut platform = Platform::running(masters_only(3));
+    platform
+        .cluster
+        .change("shop-redis-cluster-shard-1-0", |one| {
+            one.known = [(named(998), one.as_known())].into();
+            (one.id, one.slots, one.epoch) = (named(999), Slots::all(), 0);
+            one.known.values_mut().for_each(|known| known.epoch = 0);
+        });
+    Helm::on(platform).refuse(masters_only(3), "from another cluster");
 }
 
 /// Plays random events, then good values.
