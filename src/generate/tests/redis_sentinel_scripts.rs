@@ -650,7 +650,7 @@ fn haproxy_is_told_of_a_new_password() {
     let told = said(&pod, &shell, "watch \"$first\" &", "watch former 2>&1");
     let login = pod.root.path().join("run/haproxy/login");
     let expected = format!(
-        "127.0.0.1 9999\nset map {} login {}\nHAProxy shows servers the passwords that the Secret has now\n",
+        "127.0.0.1 9999\nset map {} login {}\nHAProxy reloaded the passwords from the Secret\n",
         login.display(),
         spelt(&[SECRET])
     );

@@ -197,15 +197,18 @@ fn what_is_no_answer_of_a_cluster_is_refused() {
     let line = "874b99036737710df9e81796c9c9c446d277a850 127.0.0.1:7600@17600 myself,master - 0 0 1 connected 0-5460";
     assert!(line.parse::<Nodes>().is_ok());
     for (wrong, expected) in [
-        (String::new(), "0 lines say `myself`"),
-        (line.replace("myself,", ""), "0 lines say `myself`"),
+        (String::new(), "0 lines have the flag `myself`"),
+        (
+            line.replace("myself,", ""),
+            "0 lines have the flag `myself`",
+        ),
         (
             format!("{line}\n{}", line.replace("874b", "975b")),
-            "2 lines say `myself`",
+            "2 lines have the flag `myself`",
         ),
         (
             format!("{line}\n{}", line.replace("myself,", "")),
-            "two lines are about",
+            "is listed twice",
         ),
         (line.replace("874b", "874B"), "40 hexadecimal digits"),
         (
@@ -213,8 +216,11 @@ fn what_is_no_answer_of_a_cluster_is_refused() {
             "an address",
         ),
         (line.replace("0-5460", "0-16384"), "a slot or a range"),
-        (line.replace("0-5460", "[5061]"), "a slot on its way"),
-        (line.replace(" connected 0-5460", ""), "7 of 8 parts"),
+        (
+            line.replace("0-5460", "[5061]"),
+            "a migrating or importing slot",
+        ),
+        (line.replace(" connected 0-5460", ""), "7 of 8 fields"),
         (
             line.replace("connected", "linked"),
             "connected or disconnected",
