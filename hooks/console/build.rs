@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 use std::{env, fs, io};
 
-#[path = "../build/static_link.rs"]
+#[path = "../../src/build/static_link.rs"]
 mod static_link;
 
 fn main() -> io::Result<()> {

@@ -1,6 +1,6 @@
 //! Links the hook statically and keeps it small, because its image is pulled during every upgrade.
 
-#[path = "../build/static_link.rs"]
+#[path = "../../src/build/static_link.rs"]
 mod static_link;
 
 fn main() -> std::io::Result<()> {

@@ -34,7 +34,7 @@ pub fn configure() -> io::Result<()> {
     }
     if !has_static_libc() {
         println!(
-            "cargo::warning=libc.a was not found, so this binary cannot be packaged as an image; \
+            "cargo::warning=libc.a was not found, so this binary is linked dynamically and cannot go into an image; \
              install libc6-dev or glibc-static and build again"
         );
         return Ok(());
