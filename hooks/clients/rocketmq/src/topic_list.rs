@@ -99,9 +99,9 @@ mod tests {
         assert_eq!(
             told,
             [
-                "making 250 topics",
-                "making 50 topics",
-                "making topic `topic-300`"
+                "creating or updating 250 topics",
+                "creating or updating 50 topics",
+                "creating or updating topic `topic-300`"
             ]
         );
     }

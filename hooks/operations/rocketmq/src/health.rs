@@ -90,7 +90,7 @@ impl<'a> Health<'a> {
     /// Whether a master's volume was lost and recreated: it is younger than its StatefulSet, or than the volume of a broker that
     /// cannot have been added before it.
     pub(crate) fn lost_volume(self, master: &Broker, desired: &Desired) -> bool {
-        let Some(created) = self.volume_created(master) else {
+        let Some(created) = self.volume_created(master, desired) else {
             return false;
         };
         let later = desired
@@ -101,16 +101,25 @@ impl<'a> Health<'a> {
             .0
             .and_then(|found| found.workload(master.stateful_set()));
         later
-            .filter_map(|other| self.volume_created(other))
+            .filter_map(|other| self.volume_created(other, desired))
             .chain(set.map(|set| set.created))
             .any(|earlier| created > earlier + CREATED_TOGETHER)
     }
 
-    fn volume_created(self, broker: &Broker) -> Option<Moment> {
+    fn volume_created(self, broker: &Broker, desired: &Desired) -> Option<Moment> {
         let found = self.0?;
         match found.workload(broker.stateful_set())?.set.data {
             DataVolume::Claim { .. } => Some(found.volume(&broker.pod)?.created),
             DataVolume::EmptyDir => Some(found.member(&broker.pod)?.created),
+            // A directory has no timestamp. Once a node is declared lost, a recreated pod may have a new one.
+            DataVolume::HostPath { .. }
+                if desired
+                    .host_paths
+                    .iter()
+                    .any(|policy| !policy.lost_nodes.is_empty()) =>
+            {
+                Some(found.member(&broker.pod)?.created)
+            }
             DataVolume::HostPath { .. } | DataVolume::None => None,
         }
     }
