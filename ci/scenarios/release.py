@@ -61,8 +61,9 @@ import json, socket, struct, sys
 host, port, code, fields = sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), json.loads(sys.argv[4])
 header = {"code": code, "language": "OTHER", "version": 0, "opaque": 1, "flag": 0, "serializeTypeCurrentRPC": "JSON"}
 text = json.dumps({**header, "extFields": fields}).encode()
+body = sys.argv[5].encode()
 with socket.create_connection((host, port), 5) as connection:
-    connection.sendall(struct.pack(">ii", 4 + len(text), len(text)) + text)
+    connection.sendall(struct.pack(">ii", 4 + len(text) + len(body), len(text)) + text + body)
     head = connection.recv(8, socket.MSG_WAITALL)
     length = struct.unpack(">ii", head)[1]
     answer = json.loads(connection.recv(length, socket.MSG_WAITALL))
@@ -125,10 +126,10 @@ class Release(ChartRelease):
         """The addresses of the first name servers."""
         return [self.name_server(number) for number in range(count)]
 
-    def tell(self, pod: str, port: int, code: int, fields: dict[str, str]) -> int:
+    def tell(self, pod: str, port: int, code: int, fields: dict[str, str], body: str = "") -> int:
         """Tells one of its servers something, and returns the code with which it answers: 0 where it does so."""
         address = self.bed.api.get("pods", self.namespace, f"{self.full_name}-{pod}")["status"]["podIP"]
-        return int(output(self.bed.net("python3", "-c", TELL, address, port, code, json.dumps(fields))))
+        return int(output(self.bed.net("python3", "-c", TELL, address, port, code, json.dumps(fields), body)))
 
     @property
     def elected(self) -> bool:
