@@ -130,19 +130,20 @@ impl Succession {
         self.created + SAME_REVISION < created
     }
 
-    /// Whether a Job that outranks this one is running. One that failed or cannot start does not count.
+    /// Whether a Job that outranks this one is unfinished. It need not have a pod yet:
+    /// under a `ResourceQuota`, it may be waiting for the share that this Job uses.
     pub async fn has_successor(&self, client: &Client) -> bool {
-        let running = async |phase: &str| {
+        let active = async |phase: &str| {
             let job = client.job(&format!("{}-{phase}", self.full_name)).await;
-            job.ok().flatten().filter(|job| job.is_running)
+            job.ok().flatten().filter(|job| job.is_unfinished)
         };
         match self.trigger {
             // Helm deletes this Job before it creates the next one with the same name.
             Trigger::PreUpgrade => false,
             Trigger::Schedule => {
-                running("before").await.is_some() || running("after").await.is_some()
+                active("before").await.is_some() || active("after").await.is_some()
             }
-            Trigger::PostUpgrade | Trigger::Manual => running("before")
+            Trigger::PostUpgrade | Trigger::Manual => active("before")
                 .await
                 .is_some_and(|job| self.is_older_than(job.created)),
         }

@@ -455,7 +455,7 @@ impl Client {
 
 /// A Job is finished when its controller says so by a condition; a pod that still runs after that
 /// (a deadline was passed) counts as unfinished, because it may still act.
-fn unfinished(job: &batch::Job) -> bool {
+pub(crate) fn unfinished(job: &batch::Job) -> bool {
     let Some(status) = &job.status else {
         return true;
     };

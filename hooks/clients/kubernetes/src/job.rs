@@ -4,7 +4,7 @@ use k8s_openapi::api::batch::v1 as batch;
 use kube::api::Api;
 use midships_engine::step::Moment;
 
-use crate::client::Client;
+use crate::client::{Client, unfinished};
 use crate::error::Result;
 
 /// A hook Job.
@@ -12,22 +12,20 @@ use crate::error::Result;
 pub struct Job {
     /// When it was created, by the API server's clock, to the second.
     pub created: Moment,
-    /// Whether one of its pods is running.
-    pub is_running: bool,
+    /// Whether it has neither completed nor failed.
+    pub is_unfinished: bool,
 }
 
 impl From<batch::Job> for Job {
     fn from(job: batch::Job) -> Self {
+        let is_unfinished = unfinished(&job);
         let created = job
             .metadata
             .creation_timestamp
             .map_or(0, |time| time.0.as_millisecond());
         Self {
             created: Moment::try_from(created).unwrap_or(0),
-            is_running: job
-                .status
-                .and_then(|status| status.ready)
-                .is_some_and(|pods| pods > 0),
+            is_unfinished,
         }
     }
 }
