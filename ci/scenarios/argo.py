@@ -3,17 +3,20 @@
 The rules are those of Argo CD 3.x, by its documentation and its engine's behaviour: of several objects with one name the last
 one counts; excluded kinds are left out; Helm's hooks become sync phases, rollback and test hooks nothing; a hook's weight is its
 wave; an object is applied by a client-side apply, and the next wave begins when all of the wave before are healthy.
+An object with Argo CD's own hook annotation runs in that phase, and its Helm hook annotation is ignored.
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from .bed import Bed, command_result, output, values_file
+from .chart_release import ChartRelease
 from .kubernetes import PATHS, lives, ready, versions
 from .load import Load, now
+from .redis_release import RedisRelease
 from .release import Release
 from .rocketmq_faults import uninstalled
 from .rocketmq_name_servers import settled
@@ -22,6 +25,7 @@ from .trial import Failed, Trial, scenario, until
 APPLICATION = "shop"  # another name than the release's, so that the tracking label really changes
 MANAGER = "argocd-controller"
 TRACKING = "argocd.argoproj.io/tracking-id"
+HOOK = "argocd.argoproj.io/hook"
 INSTANCE = "app.kubernetes.io/instance"
 PHASES = {"pre-install": "PreSync", "pre-upgrade": "PreSync", "post-install": "PostSync", "post-upgrade": "PostSync"}
 ORDER = ["PreSync", "Sync", "PostSync"]
@@ -42,7 +46,7 @@ KINDS = [
 HEALTH_SECONDS = 900
 
 
-def rendered_objects(bed: Bed, release: Release, major: int = 3, *options: str) -> list[dict]:
+def rendered_objects(bed: Bed, release: ChartRelease, major: int = 3, *options: str) -> list[dict]:
     """What `helm template` makes of the release's values, in its order, hooks included."""
     version = bed.api.ask("GET", "/version")["gitVersion"]
     with values_file(release.values) as file:
@@ -85,7 +89,7 @@ def annotation(item: dict, name: str) -> list[str]:
 
 def is_hook(item: dict) -> bool:
     """Whether an object is a hook of any kind."""
-    return bool(annotation(item, "helm.sh/hook"))
+    return bool(annotation(item, HOOK) or annotation(item, "helm.sh/hook"))
 
 
 def deletions(item: dict) -> list[str]:
@@ -97,7 +101,7 @@ def phases(item: dict) -> list[str]:
     """The phases in which an object is applied: none for hooks that Argo CD does not have."""
     if not is_hook(item):
         return ["Sync"]
-    return sorted({PHASES[event] for event in annotation(item, "helm.sh/hook") if event in PHASES})
+    return annotation(item, HOOK) or sorted({PHASES[event] for event in annotation(item, "helm.sh/hook") if event in PHASES})
 
 
 def wave(item: dict) -> int:
@@ -137,7 +141,7 @@ def health(item: dict) -> str:
 class Application:
     """An application of Argo CD that deploys a release of the chart, with automatic pruning."""
 
-    release: Release
+    release: ChartRelease
     pruned: list[str] = field(default_factory=list)  # by the last sync
     said: dict[str, str] = field(default_factory=dict)  # by the Job of each phase of the last sync
 
@@ -168,8 +172,11 @@ class Application:
                     group, named = mark.removeprefix(f"{APPLICATION}:").split("/", 1)
                     yield {**item, "apiVersion": f"{group}/v1".lstrip("/"), "kind": named.split(":", 1)[0]}
 
-    def sync(self) -> float:
-        """One sync with pruning, which must succeed; returns how many seconds it took."""
+    def sync(self, terminate: Callable[[], bool] | None = None) -> float:
+        """One sync with pruning, which must succeed; returns how many seconds it took.
+
+        With `terminate`, the sync is terminated in the Sync phase once that condition holds, which deletes its running hooks.
+        """
         targets = self.targets()
         steps = {(ORDER.index(phase), wave(item)) for item in targets for phase in phases(item)}
         self.pruned, self.said, begun = [], {}, now()
@@ -183,6 +190,10 @@ class Application:
             self._recreate(group)
             for kind in dict.fromkeys(item["kind"] for item in group):
                 self._apply([item for item in group if item["kind"] == kind])
+            if terminate and phase == "Sync":
+                until("the condition for terminating the sync", terminate, HEALTH_SECONDS, every=1)
+                self._delete([item for item in group if is_hook(item)])
+                return (now() - begun).total_seconds()
             self._await_health(phase, group)
         self._delete([item for item in hooks if "hook-succeeded" in deletions(item)])
         return (now() - begun).total_seconds()
@@ -295,6 +306,26 @@ def sync_without_a_change(trial: Trial, application: Application) -> None:
     trial.equal(versions(api, release.namespace, own), before, "versions of all objects but journal, lease and Events")
     trial.equal((lives(release.pods()), release.journal()), (pods, journal), "pods and journal after a sync without a change")
     trial.equal(application.pruned, [], "objects that were pruned without a change")
+
+
+@scenario("argo-recovery", product="redis")
+def argo_recovery(trial: Trial) -> None:
+    """In Argo CD's order, a sync with corrected values replaces a Pending pod and keeps its data."""
+    with trial.bed.namespace("accept-argo-recovery") as namespace:
+        release = RedisRelease(trial, namespace, "Redis 7.0")
+        trial.bed.images(release.image)
+        application = Application(release)
+        trial.figure("first sync", f"{application.sync():.1f} s")
+        (pod,) = release.pod_names()
+        release.cli(pod, "SET", "kept", "yes")
+        good, begun = release.values, now()
+        release.change({"server": {"pod": {"nodeSelector": {"no-such": "node"}}}})
+        application.sync(terminate=lambda: "Unschedulable" in release.hook_logs(begun))
+        trial.equal([found["status"]["phase"] for found in release.pods()], ["Pending"], "pod phases after the bad sync")
+        release.values = good
+        trial.figure("corrected sync", f"{application.sync():.1f} s")
+        trial.equal(release.cli(pod, "GET", "kept").strip(), "yes", "the key written before the bad sync")
+        trial.equal(application.difference(), "", "what is out of sync after the corrected sync")
 
 
 @scenario("kubectl-apply")
