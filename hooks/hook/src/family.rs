@@ -41,9 +41,7 @@ pub trait Work {
     fn operations(&self) -> Vec<Box<dyn Operation<Step = Self::Step>>>;
 
     /// The lossless repairs that self-healing runs, in their order. Each plans nothing on a healthy release.
-    fn repairs(&self) -> Vec<Box<dyn Operation<Step = Self::Step>>> {
-        Vec::new()
-    }
+    fn repairs(&self) -> Vec<Box<dyn Operation<Step = Self::Step>>>;
 
     /// When they are surveyed.
     fn surveys(&self) -> Surveys;
