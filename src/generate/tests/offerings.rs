@@ -502,3 +502,29 @@ fn the_schema_for_editors_takes_the_examples_and_knows_the_fields() {
         assert!(!validator.is_valid(&wrong), "{to}");
     }
 }
+
+#[test]
+fn fields_that_are_optional_in_the_base_chart_stay_optional() {
+    let offering = examples::sound(
+        &VOLUMES
+            .replace("MODE", "StorageClass")
+            .replace("Locked", "Hidden"),
+    );
+    let validator = jsonschema::validator_for(offering.description().schema()).unwrap();
+    for (group, field, optional) in [
+        ("", "selfHealing", true),
+        ("/hook", "outputLogs", true),
+        ("/hook", "image", false),
+        ("", "size", false),
+    ] {
+        let mut values = offering.merged("");
+        values
+            .pointer_mut(group)
+            .unwrap()
+            .as_object_mut()
+            .unwrap()
+            .remove(field)
+            .unwrap();
+        assert_eq!(validator.is_valid(&values), optional, "{field}");
+    }
+}

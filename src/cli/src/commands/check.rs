@@ -182,6 +182,12 @@ fn found(
     if let Some(before) = before.filter(|_| findings.is_empty()) {
         findings = target.forbidden_changes(before, text)?;
     }
-    findings.extend(target.without_effect(text)?);
+    let mut warnings = target.without_effect(text)?;
+    warnings.retain(|warning| {
+        !findings
+            .iter()
+            .any(|error| error.rule == warning.rule && error.path == warning.path)
+    });
+    findings.extend(warnings);
     Ok(findings)
 }

@@ -122,9 +122,20 @@ pub(super) fn narrowed(
         properties.extend(inner.clone());
     }
     number(&mut properties);
-    schema["required"] = properties.keys().map(|name| json!(name)).collect();
+    schema["required"] = required(&schema, &properties);
     schema["properties"] = Value::Object(properties);
     (schema, defaults)
+}
+
+/// The properties that stay required, plus the size field. Optional ones may be absent after `helm upgrade --reuse-values`.
+fn required(base: &Value, properties: &Map<String, Value>) -> Value {
+    let is_required = |name: &&String| {
+        base["properties"].get(name).is_none()
+            || base["required"]
+                .as_array()
+                .is_some_and(|names| names.contains(&json!(name)))
+    };
+    properties.keys().filter(is_required).cloned().collect()
 }
 
 /// Numbers the properties of a group in their order.
@@ -175,7 +186,7 @@ impl Narrowing<'_> {
             .map(|(_, name, property)| (name, property))
             .collect();
         number(&mut properties);
-        group["required"] = properties.keys().map(|name| json!(name)).collect();
+        group["required"] = required(schema, &properties);
         group["properties"] = Value::Object(properties);
         if is_hidden {
             group["x-hidden"] = json!(true);

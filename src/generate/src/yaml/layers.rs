@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::compose::compose;
 use super::document::{Content, Entry, Node};
+use super::quote;
 
 /// Several values files as one document. Mappings are merged; otherwise the last file wins.
 #[derive(Debug, Default)]
@@ -101,7 +102,7 @@ impl ValuesFiles {
             Content::Scalar(scalar) if scalar.is_plain && is_word(&scalar.text) => {
                 self.text.push_str(&scalar.text)
             }
-            Content::Scalar(scalar) => self.text.push_str(&scalar.value.to_string()),
+            Content::Scalar(scalar) => self.text.push_str(&quote::json(&scalar.value)),
             Content::List(items) => {
                 self.text.push('[');
                 for item in items {
@@ -128,7 +129,7 @@ impl ValuesFiles {
                 self.text.push('{');
                 for (key, (origin, values)) in fields {
                     self.origins.insert(self.text.len(), origin);
-                    self.text.push_str(&Value::from(key).to_string());
+                    self.text.push_str(&quote::json(&Value::from(key)));
                     self.text.push_str(": ");
                     self.write(&values);
                     self.text.push_str(",\n ");

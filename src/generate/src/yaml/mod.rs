@@ -3,6 +3,7 @@
 mod compose;
 mod document;
 mod layers;
+mod quote;
 mod resolve;
 
 use serde_json::Value;
@@ -35,7 +36,7 @@ pub(crate) fn scalar(value: &Value) -> String {
                 .collect();
             format!("{{{}}}", fields.join(", "))
         }
-        other => other.to_string(),
+        other => quote::json(other),
     }
 }
 
@@ -153,6 +154,14 @@ mod tests {
         assert_eq!(place("é"), (1, 4, 1, 12));
         assert_eq!(place("b"), (3, 3, 3, 9));
         assert_eq!(place("b.c"), (3, 6, 3, 9));
+    }
+
+    #[test]
+    fn characters_that_helm_rejects_or_reads_as_line_breaks_are_escaped() {
+        assert_eq!(
+            scalar(&json!("\u{7f}\u{85}\u{2028}\u{ffff}é")),
+            r#""\u007f\u0085\u2028\uffffé""#
+        );
     }
 
     #[test]
