@@ -12,16 +12,38 @@ from .bed import output
 from .console import page_transfer
 from .release import Release
 from .rocketmq_kills import kill_name_server_restarts, kill_restarts
+from .rocketmq_recovery import SINGLE, recover
 from .rocketmq_volumes import grow
-from .trial import Trial, scenario
+from .trial import Trial, scenario, until
 
 ACCOUNT = re.compile(r"^system:serviceaccount:(accept-[^:]+):(.+)-(before|after|transfer)$")
 # One right names each pod, claim or StatefulSet that a release may have, and no release has all of them.
 SERVER = re.compile(r"-(broker|name-server)(?:-\d+)?(?:-(?:master|replica-\d+))?(?:-0)?$")
 ANY = "*"  # whatever the object's name
+
+
+def late_scale_out(trial: Trial) -> None:
+    """A quota delays a scale-out until Helm has failed; the next upgrade deletes the broker that Helm no longer tracks."""
+    with trial.bed.namespace("accept-late-scale-out") as namespace:
+        release = Release(trial, namespace, "5.4.0", values={"brokers": SINGLE})
+        release.install()
+        good, kubectl = release.values, [*trial.bed.kubectl, "--namespace", namespace]
+        output([*kubectl, "create", "quota", "no-volumes", "--hard=persistentvolumeclaims=0"])
+        result = release.begin("upgrade", {"brokers": {"groups": 2}}, timeout="40s").finish()
+        trial.check(result.returncode != 0, "the scale-out succeeded despite the quota")
+        log = release.refused("upgrade", {"brokers": {"clusterName": "renamed"}})
+        trial.check(">>> KUBERNETES: StatefulSet" in log, f"the refused pre-upgrade Job does not name the quota: {log}")
+        output([*kubectl, "delete", "quota", "no-volumes"])
+        until("the second broker is created", lambda: len(release.pods("broker")) > 1, 300)
+        release.await_ready(300)
+        release.values = good
+        release.succeed("upgrade")
+        until("the second broker is deleted", lambda: len(release.pods("broker")) == 1, 120)
+
+
 # Together they use every right of these Jobs. What has passed on another test bed has left nothing in this one's log.
 WITNESSES = {
-    ("before", "after"): (kill_name_server_restarts, grow, kill_restarts),
+    ("before", "after"): (kill_name_server_restarts, grow, kill_restarts, recover, late_scale_out),
     # The Job that a person asks for; a release of the operation chart has an account of its own.
     ("transfer",): (page_transfer,),
 }
