@@ -43,7 +43,7 @@ export async function browse(directory, use, expected = /401|net::ERR_/) {
   /** Clicks a button that asks whether one is sure, and says yes. */
   const surely = async (name) => {
     await page.getByRole("button", { name, exact: true }).click();
-    await page.getByRole("button", { name: "Yes" }).click();
+    await page.getByRole("button", { name: "Confirm" }).click();
   };
   try {
     await use({ page, judge, tab, surely, faults });

@@ -14,7 +14,7 @@ const timeout = 60_000;
 
 await browse(directory, async ({ page, judge, tab, surely }) => {
   const server = page.getByText(`${release}-server-0`, { exact: true });
-  const silence = page.getByText(/did not answer within \d+ s/);
+  const silence = page.getByText(/did not respond within \d+ s/);
   const fault = page.getByRole("alert");
   await page.goto(address);
   await signIn(page, token);
@@ -23,12 +23,12 @@ await browse(directory, async ({ page, judge, tab, surely }) => {
   console.log("silence the API server");
   await silence.first().waitFor({ timeout });
   await server.waitFor();
-  await page.getByText("What is shown is as of").waitFor();
+  await page.getByText("Last updated").waitFor();
   await judge("silence");
   console.log("let the API server speak");
   await silence.first().waitFor({ state: "detached", timeout });
 
-  const unreached = page.getByText("The server cannot be reached");
+  const unreached = page.getByText("Cannot connect to the console server");
   console.log("silence the console");
   await unreached.waitFor({ timeout });
   await server.waitFor();
@@ -36,7 +36,7 @@ await browse(directory, async ({ page, judge, tab, surely }) => {
   await unreached.waitFor({ state: "detached", timeout });
 
   await tab("Operations");
-  await page.getByRole("heading", { name: "Finished, the newest first" }).waitFor();
+  await page.getByRole("heading", { name: "History" }).waitFor();
   console.log("tear the journal");
   await fault.first().waitFor({ timeout });
   await judge("torn-journal");
@@ -45,15 +45,15 @@ await browse(directory, async ({ page, judge, tab, surely }) => {
 
   console.log("hold the pod");
   await lines.next();
-  const left = page.getByText("No Job works on this plan");
+  const left = page.getByText("No Job is running this operation");
   const start = async () => {
     await page.getByRole("button", { name: "Start", exact: true }).click();
     await left.waitFor({ state: "detached", timeout });
   };
   await tab("Overview");
-  await surely(`Restart the pods of ${release}-server`);
+  await surely(`Rolling restart of ${release}-server`);
   await tab("Operations");
-  await page.getByText(/: begun$/).waitFor({ timeout });
+  await page.getByText(/: in progress$/).waitFor({ timeout });
   await left.waitFor({ state: "detached", timeout });
   await surely("Stop");
   await left.waitFor({ timeout });
@@ -63,12 +63,12 @@ await browse(directory, async ({ page, judge, tab, surely }) => {
   await judge("job-deleted");
   console.log("let the pod go");
   await start();
-  await page.getByText("No operation runs.").waitFor({ timeout: 2 * timeout });
+  await page.getByText("No operation is running.").waitFor({ timeout: 2 * timeout });
   await page.getByRole("row", { name: /^restart.* Done/ }).waitFor();
 
   console.log("delete the journal");
   await page.getByText(/^journal: /).waitFor({ timeout });
   console.log("delete what tells of the release");
-  await page.getByText(/there is no release/).waitFor({ timeout });
+  await page.getByText(/midships release .* not found/).waitFor({ timeout });
   await judge("gone");
 }, /40[14]|50[24]|net::ERR_/);

@@ -27,29 +27,29 @@ await browse(directory, async ({ page, judge, tab, surely, faults }) => {
   await page.locator(`a[href$="/${release}"]`).click();
   await tab("Operations");
   const transfer = page.locator('[data-operation="transfer_topic"]');
-  await transfer.getByRole("button", { name: "Prepare" }).click();
+  await transfer.getByRole("button", { name: "Configure" }).click();
   const field = (path) => transfer.locator(`[data-path="root.${path}"] input`);
   await field("topic").fill("nowhere");
   await field("target.release").fill(target);
-  await transfer.getByRole("button", { name: "Plan" }).click();
+  await transfer.getByRole("button", { name: "Dry run" }).click();
   await transfer.getByText("would be refused").waitFor();
   console.log("a plan is refused");
   await field("topic").fill(topic);
-  await transfer.getByRole("button", { name: "Plan" }).click();
+  await transfer.getByRole("button", { name: "Dry run" }).click();
   await transfer.getByText("topic_in_target").waitFor();
   await judge("plan");
 
   await transfer.getByRole("button", { name: "Start" }).click();
-  await page.getByText("topic_in_target: holds").waitFor({ timeout: LONGEST });
+  await page.getByText("topic_in_target: done").waitFor({ timeout: LONGEST });
   await judge("half-way");
-  await surely("Take back");
-  await page.getByRole("row", { name: /transfer_topic \(after\) Superseded/ }).waitFor({ timeout: LONGEST });
+  await surely("Roll back");
+  await page.getByRole("row", { name: /transfer_topic Superseded/ }).waitFor({ timeout: LONGEST });
   console.log("taken back");
   await lines.next();
 
-  await transfer.getByRole("button", { name: "Prepare" }).click();
+  await transfer.getByRole("button", { name: "Configure" }).click();
   await transfer.getByRole("button", { name: "Start" }).click();
-  await page.getByText("topic_claimed: holds").waitFor({ timeout: LONGEST });
+  await page.getByText("topic_claimed: done").waitFor({ timeout: LONGEST });
   await tab("Events");
   await page.getByRole("table").waitFor();
   console.log("on its way");
@@ -57,21 +57,21 @@ await browse(directory, async ({ page, judge, tab, surely, faults }) => {
   await page.getByText("told while the console was away").waitFor({ timeout: LONGEST });
   await tab("Operations");
   for (const step of ["topic_deleted", "source_drained", "source_closed", "topic_in_target", "groups_in_target"]) {
-    await page.getByText(`${step}: holds`).waitFor({ timeout: LONGEST });
+    await page.getByText(`${step}: done`).waitFor({ timeout: LONGEST });
   }
-  await page.getByRole("row", { name: /transfer_topic \(after\) Done/ }).waitFor({ timeout: LONGEST });
+  await page.getByRole("row", { name: /transfer_topic Done/ }).waitFor({ timeout: LONGEST });
   await judge("moved");
   console.log("moved");
 
   await tab("Topics");
   await page.getByRole("table").waitFor();
   await judge("topics");
-  await tab("Groups");
+  await tab("Consumer groups");
   await page.getByRole("table").waitFor();
   await judge("groups");
   await tab("Servers");
-  await page.getByRole("figure", { name: "Who copies whom" }).getByText(`${release}-broker-0-master`).waitFor();
-  await page.getByRole("figure", { name: "Rates a second" }).waitFor();
+  await page.getByRole("figure", { name: "Replication topology" }).getByText(`${release}-broker-0-master`).waitFor();
+  await page.getByRole("figure", { name: "Throughput per second" }).waitFor();
   await judge("brokers");
 
   const broker = `${release}-broker-0-master-0`;
@@ -82,7 +82,7 @@ await browse(directory, async ({ page, judge, tab, surely, faults }) => {
   await page.getByLabel("Container").click();
   await page.getByRole("option", { name: `${broker}/broker` }).click();
   // This user may not read files of nodes.
-  await page.getByText("Rotated files need the right to get nodes/proxy").waitFor();
+  await page.getByText("Rotated logs require get permission on nodes/proxy").waitFor();
   await started(1);
   console.log("following");
   await started(2);

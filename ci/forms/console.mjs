@@ -40,21 +40,21 @@ await browse(directory, async ({ page, judge, tab }) => {
   await reach(page, page.getByRole("tab", { name: "Overview" }));
   await page.keyboard.press("ArrowRight");
   await page.keyboard.press("Enter");
-  await page.getByText("No operation runs.").waitFor();
+  await page.getByText("No operation is running.").waitFor();
 
   console.log("watching");
-  await page.getByRole("heading", { name: "rebalance_slots (after)" }).waitFor({ timeout: GROWTH });
-  await page.getByText(/: begun$/).waitFor({ timeout: GROWTH });
+  await page.getByRole("heading", { name: "rebalance_slots (post-upgrade)" }).waitFor({ timeout: GROWTH });
+  await page.getByText(/: in progress$/).waitFor({ timeout: GROWTH });
   await judge("operation");
-  await page.getByRole("row", { name: /rebalance_slots \(after\) Done/ }).waitFor({ timeout: GROWTH });
+  await page.getByRole("row", { name: /rebalance_slots \(post-upgrade\) Done/ }).waitFor({ timeout: GROWTH });
   await judge("operation-done");
   await tab("Overview");
   await page.getByText(`${release}-shard-3-0`, { exact: true }).waitFor();
 
   await tab("Servers");
   await page.getByRole("table").first().waitFor();
-  await page.getByRole("figure", { name: "Who copies whom" }).getByText(`${release}-shard-3-0`).waitFor();
-  await page.getByRole("figure", { name: "Rates a second" }).waitFor();
+  await page.getByRole("figure", { name: "Replication topology" }).getByText(`${release}-shard-3-0`).waitFor();
+  await page.getByRole("figure", { name: "Throughput per second" }).waitFor();
   await judge("servers");
   await tab("Keys");
   await page.getByLabel("Pattern").fill("cart:*");
@@ -64,7 +64,7 @@ await browse(directory, async ({ page, judge, tab }) => {
   await judge("keys");
 
   await tab("Overview");
-  await page.getByRole("button", { name: "Scale or change" }).click();
+  await page.getByRole("button", { name: "Scale or configure" }).click();
   await page.getByLabel("Shards", { exact: true }).fill("6");
   await page.locator('[data-path="root.shards.count"]').getByText("rebalance_slots was 4").waitFor();
   // The release is of an offering that shows this field alone.
@@ -80,7 +80,7 @@ await browse(directory, async ({ page, judge, tab }) => {
   await judge("logs");
   await page.getByLabel("Container").click();
   await page.getByRole("option", { name: `${release}-shard-1-0/server` }).click();
-  await page.getByLabel("Part").click();
+  await page.getByLabel("Log file").click();
   await page.getByRole("option", { name: /^0\.log\./ }).first().click();
   // A line of it is longer than all that the server has told before.
   await page.waitForFunction(() => document.querySelector("#log")?.textContent.includes("x".repeat(1000)));
@@ -94,12 +94,12 @@ await browse(directory, async ({ page, judge, tab }) => {
 
   await page.getByRole("button", { name: "中文" }).click();
   await page.getByRole("tab", { name: "事件" }).waitFor();
-  await page.getByRole("button", { name: "深色或浅色" }).click();
+  await page.getByRole("button", { name: "切换深色模式" }).click();
   await page.setViewportSize({ width: 390, height: 844 });
   await tab("概览");
   await judge("chinese-dark-phone");
   await tab("操作");
-  await page.getByRole("row", { name: "rebalance_slots (应用后) 完成" }).waitFor();
+  await page.getByRole("row", { name: "rebalance_slots (升级后) 完成" }).waitFor();
   await judge("chinese-operations");
 
   // As many releases as a platform has, made of the one that is there.

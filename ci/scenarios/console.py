@@ -458,7 +458,7 @@ def opened(console: Console) -> Console:
     """Installs a console and waits for its page."""
     console.install()
     page = {"path": f"{console.values['console'].get('pathPrefix', '')}/"}
-    until("the page is there (`hooks/console/page/build` comes before `cargo build`)", lambda: console.answers([page])[0]["status"] == 200, 30)
+    until("the console serves its page (building the page requires Node.js 20+)", lambda: console.answers([page])[0]["status"] == 200, 30)
     return console
 
 

@@ -5,9 +5,11 @@ import { ask } from "./api.js";
 import { Drawing, Rates } from "./landscape.jsx";
 import { Rows, Wrong } from "./parts.jsx";
 import { useRenewed } from "./releases.jsx";
-import { Language, fields, useWords } from "./words.js";
+import { Language, englishFields, fields, useStates, useWords } from "./words.js";
 
 const MOST_COLUMNS = 8;
+/** Columns that hold enum values, which are shown by their labels. */
+const ENUMS = ["part", "state"];
 
 /** Lists in an answer, whatever the product calls them. */
 function lists(answer) {
@@ -27,8 +29,9 @@ function shown(value) {
 
 /** `behindBytes` as people write it. */
 function heading(name, language) {
-  if (language !== "en" && fields[name]) {
-    return fields[name];
+  const label = (language === "en" ? englishFields : fields)[name];
+  if (label) {
+    return label;
   }
   const words = name.replace(/([A-Z])/g, " $1").toLowerCase().replace(/^is /, "");
   return words[0].toUpperCase() + words.slice(1);
@@ -38,8 +41,10 @@ function heading(name, language) {
 function Table({ name, rows, onChoose }) {
   const language = useContext(Language);
   const names = Object.keys(rows[0]).filter((column) => rows.some((row) => row[column] !== null));
+  const state = useStates();
+  const text = (row, column) => (ENUMS.includes(column) ? state(row[column]) : shown(row[column]));
   const cell = (column) => (row) => (
-    onChoose && column === names[0] ? <Button size="small" sx={{ textTransform: "none" }}>{shown(row[column])}</Button> : shown(row[column])
+    onChoose && column === names[0] ? <Button size="small" sx={{ textTransform: "none" }}>{text(row, column)}</Button> : text(row, column)
   );
   return (
     <Box sx={{ my: 2 }}>

@@ -8,8 +8,8 @@ import yaml from "js-yaml";
 import { ask } from "./api.js";
 
 const words = {
-  en: { advanced: "Advanced", expert: "Expert", wrong: "is not YAML" },
-  "zh-CN": { advanced: "高级", expert: "专家", wrong: "不是 YAML" },
+  en: { advanced: "Advanced", expert: "Expert", wrong: "Invalid YAML" },
+  "zh-CN": { advanced: "高级", expert: "专家", wrong: "YAML 格式错误" },
 };
 
 /** Text in YAML for values that no other field shows. */

@@ -5,7 +5,7 @@ import { Box, Paper, Typography, useTheme } from "@mui/material";
 import { LineChart } from "@mui/x-charts/LineChart";
 import { Handle, Position, ReactFlow } from "@xyflow/react";
 import looks from "@xyflow/react/dist/base.css";
-import { useWords } from "./words.js";
+import { useStates, useWords } from "./words.js";
 
 const WIDTH = 230;
 const HEIGHT = 130;
@@ -47,12 +47,12 @@ function ofRocketmq({ nameServers, brokers }) {
   return { servers: placed(above, masters, replicasOf), edges };
 }
 
-function ofRedis({ servers, sentinels }, word) {
-  const above = sentinels.map((sentinel) => ({ id: sentinel.address, title: short(sentinel.address), text: "Sentinel", isWell: sentinel.state === "well" }));
+function ofRedis({ servers, sentinels }, word, state) {
+  const above = sentinels.map((sentinel) => ({ id: sentinel.address, title: short(sentinel.address), text: "Sentinel", isWell: sentinel.isAnswering }));
   const shown = servers.map((server) => ({
     id: server.address,
     title: short(server.address),
-    text: `${server.part}${server.slotCount ? `, ${word("slots")}: ${server.slotCount}` : ""}\n${word("keys")}: ${server.keys ?? "?"}, ${server.operationsPerSecond ?? "?"} /s`,
+    text: `${state(server.part)}${server.slotCount ? `, ${word("slots")}: ${server.slotCount}` : ""}\n${word("keys")}: ${server.keys ?? "?"}, ${server.operationsPerSecond ?? "?"} /s`,
     isWell: server.state === "well",
     master: server.master,
     isLinked: server.isLinked,
@@ -82,8 +82,9 @@ const kinds = { server: Server };
 /** Who copies whom, with the node that each server is on. */
 export function Drawing({ answer, pods }) {
   const word = useWords();
+  const state = useStates();
   const theme = useTheme();
-  const { servers, edges } = answer.brokers ? ofRocketmq(answer) : ofRedis(answer, word);
+  const { servers, edges } = answer.brokers ? ofRocketmq(answer) : ofRedis(answer, word, state);
   const podOf = ({ title }) => pods?.find(({ name, address }) => name === title || name === `${title}-0` || address === title.replace(/:\d+$/, ""));
   const shown = servers.map(({ server, x, y }) => {
     const pod = podOf(server);

@@ -8,6 +8,11 @@ import { Language, useStates, useWords } from "./words.js";
 /** How far each state of a step is; any other is shown as it is told. */
 const marks = { holds: "✓", begun: "▶", failed: "✗", "not begun": "○" };
 
+/** An operation with its hook phase. A topic transfer is not part of an upgrade, so its phase is omitted. */
+function titleOf({ operation, phase }, state) {
+  return operation === "transfer_topic" ? operation : `${operation} (${state(phase)})`;
+}
+
 function Progress({ last }) {
   const counted = last.progress;
   const told = counted ? `${last.why}, ${counted.done} / ${counted.total} ${counted.unit}` : last.why;
@@ -38,7 +43,7 @@ function Open({ open, isUnattended }) {
   const language = useContext(Language);
   return (
     <Paper variant="outlined" sx={{ p: 2, mb: 3 }}>
-      <Typography variant="subtitle1" component="h3">{open.operation} ({state(open.phase)}), {word(open.isReversible ? "reversible" : "forwardOnly")}</Typography>
+      <Typography variant="subtitle1" component="h3">{titleOf(open, state)}, {word(open.isReversible ? "reversible" : "forwardOnly")}</Typography>
       {isUnattended && <Alert severity="warning" sx={{ my: 2 }}>{word("left")} {when(open.last?.seen ?? open.made, language)}</Alert>}
       {!isUnattended && open.last && <Progress last={open.last} />}
       <Obstacle problem={open.problem} />
@@ -65,9 +70,9 @@ export function Operations({ release, place }) {
       {open.length === 0 && <Typography color="text.secondary" sx={{ mb: 3 }}>{word("noneOpen")}</Typography>}
       <Typography variant="h6" component="h2">{word("finished")}</Typography>
       <Rows label={word("finished")} rows={finished} keyOf={(past) => past.made + past.operation} columns={[
-        [word("operations"), (past) => `${past.operation} (${state(past.phase)})`],
+        [word("operation"), (past) => titleOf(past, state)],
         [word("state"), (past) => state(past.ending)],
-        [word("asOf"), (past) => when(past.ended, language)],
+        [word("ended"), (past) => when(past.ended, language)],
         [word("seconds"), (past) => Math.round((new Date(past.ended) - new Date(past.made)) / 1000)],
         [word("problems"), (past) => past.problem && `${past.problem.object}: ${past.problem.why}`],
       ]} />

@@ -132,7 +132,10 @@ impl Archive {
         let pods = path("/api/v1", Some(self.which.namespace.as_str()), "pods");
         let request = kube::core::Request::new(pods).logs(&log.pod, &parameters);
         let request = request.map_err(Problem::bug)?;
-        let answer = self.shared.cluster().send(&self.caller, "a log", request);
+        let answer = self
+            .shared
+            .cluster()
+            .send(&self.caller, "container log", request);
         cluster::text(answer.await?).await
     }
 

@@ -20,7 +20,7 @@ const KEPT: Duration = Duration::from_mins(1);
 pub enum Error {
     /// A file cannot be read, or is none of PEM.
     #[snafu(display(
-        "--tls: `{}`: {source}; a Secret of the type kubernetes.io/tls has the keys tls.crt and tls.key", path.display()
+        "--tls: cannot read `{}`: {source}; mount a kubernetes.io/tls Secret with the keys tls.crt and tls.key", path.display()
     ))]
     Unread {
         /// The file.
@@ -29,7 +29,7 @@ pub enum Error {
         source: rustls::pki_types::pem::Error,
     },
     /// Certificate and private key do not fit together, or the library does not know their kind.
-    #[snafu(display("--tls: certificate and private key cannot be used: {source}"))]
+    #[snafu(display("--tls: invalid certificate or private key: {source}"))]
     Unfit {
         /// Why.
         source: rustls::Error,
@@ -113,7 +113,11 @@ mod tests {
         write("tls.crt", one.cert.pem());
         assert!(told().contains("tls.key"), "{}", told());
         write("tls.key", other.signing_key.serialize_pem());
-        assert!(told().contains("cannot be used"), "{}", told());
+        assert!(
+            told().contains("invalid certificate or private key"),
+            "{}",
+            told()
+        );
         write("tls.key", one.signing_key.serialize_pem());
         configuration(directory.path()).unwrap();
     }

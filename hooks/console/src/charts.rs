@@ -23,13 +23,13 @@ const SCHEMAS: &str = "schemas/";
 /// A chart.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 pub struct Chart {
-    /// Its name.
+    /// Chart name.
     pub name: String,
-    /// Its version.
+    /// Chart version.
     pub version: String,
-    /// The chart of this project that it is made from; null for one of these.
+    /// Base chart of an offering; null for a built-in chart.
     pub base: Option<String>,
-    /// The files that forms are made of: schemas and, by dialect and language, what draws them.
+    /// Form files: JSON Schemas, and UI schemas for each form library and language.
     pub files: Vec<String>,
 }
 
@@ -109,17 +109,17 @@ impl Catalogue {
     }
 }
 
-/// Which file is asked for.
+/// Selects a form file.
 #[derive(Debug, Deserialize, JsonSchema)]
 pub struct File {
-    /// Its name: one of `files` of a chart.
+    /// File name, from a chart's `files`.
     file: String,
 }
 
-/// Which chart is asked for.
+/// Selects a chart.
 #[derive(Debug, Deserialize, JsonSchema)]
 pub struct Which {
-    /// Its name.
+    /// Chart name.
     chart: Name,
 }
 
@@ -127,28 +127,28 @@ pub struct Which {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Edited {
-    /// The values that the release has.
+    /// Current values of the release.
     old: String,
-    /// The values that it shall have.
+    /// Proposed values.
     new: String,
 }
 
-/// What a change of values takes.
+/// The impact of a values change.
 #[derive(Debug, JsonSchema, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Preview {
-    /// What it takes; null where the new values are refused.
+    /// The change report; null if the new values are invalid.
     pub changes: Option<Changes>,
-    /// Why the new values are refused.
+    /// Validation errors in the new values.
     pub findings: Vec<Wrong>,
 }
 
-/// A value that is refused.
+/// A validation error.
 #[derive(Debug, JsonSchema, Serialize)]
 pub struct Wrong {
     /// The field's path, such as `brokers.groups`; empty for the values as a whole.
     pub path: String,
-    /// What was found, what is allowed and what to do.
+    /// The problem and how to fix it.
     pub why: String,
 }
 
@@ -187,7 +187,7 @@ pub async fn file(
 ) -> Result<Response> {
     let bytes = shared.catalogue().files().await?.get(&file).cloned();
     let bytes = bytes.ok_or_else(|| {
-        Problem::absent("no such file; a chart's `files` name those that there are")
+        Problem::absent("form file not found; /api/v1/charts lists the `files` of each chart")
     })?;
     Ok(([(header::CONTENT_TYPE, "application/json")], bytes).into_response())
 }
@@ -208,7 +208,9 @@ pub async fn changes(
         .iter()
         .any(|one| one.name == chart.as_str())
     {
-        return Err(Problem::absent(format!("no chart is named {chart}")));
+        return Err(Problem::absent(format!(
+            "chart {chart} not found; /api/v1/charts lists the available charts"
+        )));
     }
     // Rules over large values take milliseconds in which others would wait.
     let offering = shared.catalogue().offerings.get(chart.as_str()).cloned();
@@ -228,10 +230,7 @@ pub async fn changes(
         })),
         Answer::Refused(midships_generate::Side::Old, findings) => {
             let told: Vec<String> = findings.iter().map(ToString::to_string).collect();
-            let why = format!(
-                "old: the values that the release has are refused: {}",
-                told.join("; ")
-            );
+            let why = format!("old: the current values are invalid: {}", told.join("; "));
             Err(Problem::malformed(why))
         }
     }

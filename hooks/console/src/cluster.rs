@@ -32,7 +32,7 @@ const LONGEST_MESSAGE: usize = 500;
 pub enum Error {
     /// The address is none.
     #[snafu(display(
-        "the address of the Kubernetes API is `{address}`, which is none: {source}; run this in a pod, or give --api-server"
+        "invalid Kubernetes API address `{address}`: {source}; run the console in a pod, or set --api-server"
     ))]
     Address {
         /// What was given.
@@ -42,7 +42,7 @@ pub enum Error {
     },
     /// There are no authorities to believe.
     #[snafu(display(
-        "the authorities of the Kubernetes API cannot be read from `{}`: {source}; give a file with --api-server-ca", path.display()
+        "cannot read the Kubernetes API CA certificate from `{}`: {source}; set --api-server-ca to a PEM file", path.display()
     ))]
     Authorities {
         /// The file.
@@ -51,7 +51,7 @@ pub enum Error {
         source: rustls::pki_types::pem::Error,
     },
     /// The library refuses the configuration, most often because of the certificate authorities.
-    #[snafu(display("unable to call the Kubernetes API at {address}: {source}"))]
+    #[snafu(display("cannot create a client for the Kubernetes API at {address}: {source}"))]
     Client {
         /// The address.
         address: String,
@@ -158,7 +158,7 @@ impl Cluster {
     /// # Errors
     /// When the token is not accepted, or there is no answer.
     pub async fn identify(&self, caller: &Caller) -> Result<String> {
-        let object = "who the caller is";
+        let object = "SelfSubjectReview";
         let resource =
             kube::core::Request::new("/apis/authentication.k8s.io/v1/selfsubjectreviews");
         let asked = br#"{"apiVersion":"authentication.k8s.io/v1","kind":"SelfSubjectReview"}"#;
@@ -170,7 +170,13 @@ impl Cluster {
         // Without an account there is nobody whose rights could count.
         user.and_then(|user| user.username)
             .filter(|name| name != "system:anonymous")
-            .ok_or_else(|| Problem::new(StatusCode::UNAUTHORIZED, "the token names nobody"))
+            .ok_or_else(|| {
+                Problem::new(
+                    StatusCode::UNAUTHORIZED,
+                    "anonymous access is not allowed; sign in with a user or \
+                                                                   ServiceAccount token",
+                )
+            })
     }
 
     /// What a caller may do in a namespace, as a text that is the same for all who may do the same.
@@ -178,7 +184,7 @@ impl Cluster {
     /// # Errors
     /// When the token is not accepted, or there is no answer.
     pub async fn rights(&self, caller: &Caller, namespace: &str) -> Result<String> {
-        let object = "what the caller may do";
+        let object = "SelfSubjectRulesReview";
         let resource =
             kube::core::Request::new("/apis/authorization.k8s.io/v1/selfsubjectrulesreviews");
         let asked = serde_json::json!({
@@ -294,7 +300,7 @@ pub async fn text(answer: Response<Body>) -> Result<String> {
 /// # Errors
 /// When it does not come in time, or has more.
 pub async fn bytes(answer: Response<Body>, most: usize) -> Result<Vec<u8>> {
-    let object = "a log";
+    let object = "container log";
     let body = Limited::new(answer.into_body(), most).collect();
     let body = tokio::time::timeout(TIMEOUT, body).await;
     let body = body.map_err(|_| late(object))?;
@@ -305,7 +311,7 @@ pub async fn bytes(answer: Response<Body>, most: usize) -> Result<Vec<u8>> {
 fn late(object: &str) -> Problem {
     let seconds = TIMEOUT.as_secs();
     let detail =
-        format!("{object}: the Kubernetes API did not answer within {seconds} s; try again");
+        format!("{object}: the Kubernetes API did not respond within {seconds} s; try again");
     Problem::new(StatusCode::GATEWAY_TIMEOUT, detail)
 }
 
@@ -315,7 +321,7 @@ fn unreached(object: &str, error: &(dyn std::error::Error + 'static)) -> Problem
     while let Some(inner) = cause.source() {
         cause = inner;
     }
-    let detail = format!("{object}: no usable answer of the Kubernetes API: {cause}");
+    let detail = format!("{object}: Kubernetes API request failed: {cause}");
     Problem::new(StatusCode::BAD_GATEWAY, detail)
 }
 
@@ -327,7 +333,7 @@ fn refused(object: &str, status: StatusCode, told: &[u8]) -> Problem {
     match status {
         StatusCode::UNAUTHORIZED => Problem::new(
             status,
-            "the API server does not accept the token; it may have expired: sign in with a new one",
+            "the Kubernetes API rejected the token, which may have expired; sign in with a new token",
         ),
         StatusCode::FORBIDDEN
         | StatusCode::NOT_FOUND
@@ -338,7 +344,7 @@ fn refused(object: &str, status: StatusCode, told: &[u8]) -> Problem {
         }
         _ => Problem::new(
             StatusCode::BAD_GATEWAY,
-            format!("{object}: the Kubernetes API answered {status}: {message}"),
+            format!("{object}: the Kubernetes API returned {status}: {message}"),
         ),
     }
 }
@@ -360,7 +366,7 @@ mod tests {
                 StatusCode::INTERNAL_SERVER_ERROR,
                 (
                     502,
-                    "pods: the Kubernetes API answered 500 Internal Server Error: pods is forbidden",
+                    "pods: the Kubernetes API returned 500 Internal Server Error: pods is forbidden",
                 ),
             ),
         ] {

@@ -10,7 +10,7 @@ use snafu::{ResultExt, Snafu, ensure};
 #[derive(Debug, Snafu)]
 pub enum Error {
     /// The file cannot be read.
-    #[snafu(display("--configuration `{}`: unable to read it: {source}", path.display()))]
+    #[snafu(display("--configuration: cannot read `{}`: {source}", path.display()))]
     Unread {
         /// The file.
         path: PathBuf,
@@ -27,7 +27,7 @@ pub enum Error {
     },
     /// The prefix is no path.
     #[snafu(display(
-        "pathPrefix is `{found}`; allowed: nothing, or parts such as `/console`, each after a slash"
+        "invalid pathPrefix `{found}`; leave it empty, or use a path such as `/console` with no trailing slash"
     ))]
     Prefix {
         /// What was found.
@@ -119,7 +119,7 @@ mod tests {
         );
         for wrong in ["/", "console", "/console/", "/a//b", "/{a}", "/a?b"] {
             let told = read(&format!(r#"{{"pathPrefix":"{wrong}"}}"#)).unwrap_err();
-            assert!(told.starts_with("pathPrefix is"), "{wrong}: {told}");
+            assert!(told.starts_with("invalid pathPrefix"), "{wrong}: {told}");
         }
         assert!(
             read(r#"{"pathprefix":""}"#)

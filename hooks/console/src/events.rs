@@ -21,21 +21,21 @@ use crate::server::Shared;
 /// How many are told at most.
 const MOST: usize = 200;
 
-/// An Event.
+/// A Kubernetes Event.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Told {
-    /// When it was seen last.
+    /// Time of the most recent occurrence.
     pub seen: Option<String>,
-    /// Whether it is a warning.
+    /// Whether the Event type is `Warning`.
     pub is_warning: bool,
-    /// The object that it is about, such as `Pod carts-redis-server-0`.
+    /// The involved object, such as `Pod carts-redis-server-0`.
     pub object: String,
-    /// Why it was written, in a word.
+    /// Short, machine-readable reason.
     pub reason: String,
-    /// What it says.
+    /// Human-readable message.
     pub message: String,
-    /// How often it was seen.
+    /// Number of occurrences.
     pub count: i32,
 }
 

@@ -51,7 +51,7 @@ pub(crate) async fn limit(
         return next.run(request).await;
     }
     let detail = format!(
-        "more than {} requests a second have come from this address; ask less often, or have `console.limits.requestsPerSecond` raised",
+        "rate limit exceeded: more than {} requests per second from this address; retry later, or raise `console.limits.requestsPerSecond`",
         rates.per_second
     );
     let problem = Problem::new(StatusCode::TOO_MANY_REQUESTS, detail);

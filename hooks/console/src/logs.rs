@@ -23,21 +23,21 @@ const LINES: u32 = 1_000;
 /// How many bytes are kept of a line whose end has not come yet.
 const LONGEST_LINE: usize = 1 << 20;
 
-/// Which of its logs.
+/// Log options.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Part {
-    /// The container; the only one where there is one.
+    /// Container name. Optional if the pod has only one container.
     container: Option<Label>,
-    /// That of the container before the last restart.
+    /// Return the log of the previous container instance.
     #[serde(default)]
     previous: bool,
-    /// Goes on as lines are written.
+    /// Stream new lines as they are written.
     #[serde(default)]
     follow: bool,
-    /// How many of the last lines to begin with: 1,000 unless given, or all where `since` is.
+    /// Number of lines from the end of the log. Defaults to 1,000, or to all lines if `since` is set.
     lines: Option<Count<0, 1_000_000>>,
-    /// The second of the first line, by which a reader goes on after a broken connection.
+    /// Return lines from this RFC 3339 timestamp onward. Use it to resume after a disconnect.
     since: Option<Since>,
 }
 
@@ -51,7 +51,8 @@ impl TryFrom<String> for Since {
 
     fn try_from(text: String) -> Result<Self, String> {
         let moment = text.parse().map(Self);
-        moment.map_err(|_| "no moment; allowed: such as 2026-01-31T12:00:00Z".to_owned())
+        moment
+            .map_err(|_| "invalid timestamp; use RFC 3339, such as 2026-01-31T12:00:00Z".to_owned())
     }
 }
 
@@ -153,7 +154,7 @@ async fn opened(
     let request = resource
         .logs(whose.pod.as_str(), parameters)
         .map_err(|error| Problem::malformed(error.to_string()))?;
-    let object = format!("log of the pod {}", whose.pod);
+    let object = format!("log of pod {}", whose.pod);
     let answer = shared.cluster().send(caller, &object, request).await;
     // The names are good ones, so that what the API server cannot use is a container, or a log, that is not there.
     let answer = answer.map_err(|problem| match problem.status {

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, CommandFactory, Parser, Subcommand};
 use midships_console::charts::Catalogue;
 use midships_console::cluster::Cluster;
 use midships_console::configuration::Configuration;
@@ -13,7 +13,7 @@ use midships_console::server::{self, Shared};
 use midships_console::{certificate, offerings, policies};
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Shows releases of midships charts over HTTP, with the rights of whoever asks.
+/// Web console and HTTP API for midships releases. Requests use the caller's own RBAC permissions.
 #[derive(Debug, Parser)]
 #[command(name = "midships-console", version, arg_required_else_help = true)]
 struct Arguments {
@@ -23,33 +23,39 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Serve the API. The chart midships-console runs this.
+    /// Serve the web console and its API.
     Serve(Serve),
-    /// Print the description of the API, as `OpenAPI` has it.
+    /// Print the `OpenAPI` document.
+    #[command(about = "Print the OpenAPI document")]
     Describe,
+    /// Print a shell completion script.
+    Completions {
+        /// Shell to generate the script for
+        shell: clap_complete::Shell,
+    },
 }
 
 #[derive(Args, Debug)]
 struct Serve {
-    /// Where to listen
+    /// Address to listen on
     #[arg(long, value_name = "HOST:PORT", default_value = "0.0.0.0:8080")]
     listen: SocketAddr,
-    /// A file of JSON with everything else; without it the defaults hold
+    /// JSON configuration file; omit it to use the defaults
     #[arg(long, value_name = "FILE")]
     configuration: Option<PathBuf>,
-    /// A directory with the policies of post-rendering, NAME.yaml each
+    /// Directory of post-render policies, one NAME.yaml per policy
     #[arg(long, value_name = "DIRECTORY")]
     policies: Option<PathBuf>,
-    /// A directory with files of offerings, NAME.yaml each, whose forms are shown
+    /// Directory of offerings to show forms for, one NAME.yaml per offering
     #[arg(long, value_name = "DIRECTORY")]
     offerings: Option<PathBuf>,
-    /// A directory with tls.crt and tls.key, by which TLS is spoken; without it plain HTTP is
+    /// Directory with tls.crt and tls.key for HTTPS; omit it to serve plain HTTP
     #[arg(long, value_name = "DIRECTORY")]
     tls: Option<PathBuf>,
-    /// The Kubernetes API; without it, what a pod is told by its environment
+    /// Kubernetes API server URL; defaults to the in-cluster address
     #[arg(long, value_name = "URL")]
     api_server: Option<String>,
-    /// A file with the authorities of its certificate
+    /// CA certificate file for the Kubernetes API server
     #[arg(
         long,
         value_name = "FILE",
@@ -118,16 +124,33 @@ fn complain(text: &str) {
     let _ = writeln!(std::io::stderr(), "{text}");
 }
 
+fn print(text: &[u8]) -> Result<(), String> {
+    match std::io::stdout().write_all(text) {
+        // A reader such as `head` may close the pipe early.
+        Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
+            Err(format!("cannot write to standard output: {error}"))
+        }
+        _ => Ok(()),
+    }
+}
+
 fn main() -> ExitCode {
     let done = match Arguments::parse().action {
         Action::Serve(options) => serve(options),
         Action::Describe => server::description()
             .map_err(|error| error.to_string())
-            .and_then(|text| {
-                std::io::stdout()
-                    .write_all(&text)
-                    .map_err(|error| error.to_string())
-            }),
+            .and_then(|text| print(&text)),
+        Action::Completions { shell } => {
+            // Buffered because `generate` panics on a closed pipe.
+            let mut script = Vec::new();
+            clap_complete::generate(
+                shell,
+                &mut Arguments::command(),
+                "midships-console",
+                &mut script,
+            );
+            print(&script)
+        }
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,

@@ -49,13 +49,21 @@ impl Default for Measures {
         let constructor: fn() -> Histogram = || Histogram::new(exponential_buckets(0.001, 2.0, 15));
         let seconds = Family::new_with_constructor(constructor);
         let watchers = Gauge::default();
-        registry.register("requests", "Requests that were answered", requests.clone());
+        registry.register(
+            "requests",
+            "Number of HTTP requests handled",
+            requests.clone(),
+        );
         registry.register(
             "request_duration_seconds",
-            "How long answers took to begin",
+            "Time until the response starts",
             seconds.clone(),
         );
-        registry.register("watchers", "Callers who watch or follow", watchers.clone());
+        registry.register(
+            "watchers",
+            "Number of open watch and log streams",
+            watchers.clone(),
+        );
         Self {
             registry,
             requests,

@@ -7,7 +7,7 @@ use snafu::{ResultExt, Snafu};
 
 /// Why files cannot be read.
 #[derive(Debug, Snafu)]
-#[snafu(display("unable to read `{}`: {source}", path.display()))]
+#[snafu(display("cannot read `{}`: {source}", path.display()))]
 pub struct Error {
     /// The directory or a file in it.
     path: PathBuf,

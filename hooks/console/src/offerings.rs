@@ -17,7 +17,7 @@ pub enum Error {
         source: mounted::Error,
     },
     /// One has mistakes.
-    #[snafu(display("--offerings: {name}.yaml: {findings}; `midships offering` tells more"))]
+    #[snafu(display("--offerings: {name}.yaml: {findings}; run `midships offering` for details"))]
     Refused {
         /// The file without its end.
         name: String,

@@ -20,7 +20,8 @@ const SCRIPT: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/page.js.gz"));
 pub async fn index(State(shared): State<Shared>) -> Result<Response> {
     if SCRIPT.is_empty() {
         return Err(Problem::absent(
-            "this program was built without its page: `hooks/console/page/build` makes it, before `cargo build`; the API is there",
+            "this midships-console binary was built without its web page and serves only the API; install Node.js 20+ and \
+             rebuild, or use a release archive",
         ));
     }
     let mut random = [0; 16];

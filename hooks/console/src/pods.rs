@@ -28,12 +28,12 @@ const APPS: &str = "/apis/apps/v1";
 /// The annotation by which `kubectl rollout restart` makes pods outdated. An upgrade leaves it as it is.
 const RESTARTED: &str = "kubectl.kubernetes.io/restartedAt";
 
-/// Which pod.
+/// Selects a pod.
 #[derive(Debug, Deserialize, JsonSchema)]
 pub struct Whose {
-    /// The pod's namespace.
+    /// Pod namespace.
     pub namespace: Label,
-    /// The pod.
+    /// Pod name.
     pub pod: Name,
 }
 
@@ -50,7 +50,7 @@ impl Whose {
     }
 }
 
-/// Which pod of that name: another one may have taken its place.
+/// Precondition that prevents evicting a replacement pod with the same name.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Meant {
@@ -58,10 +58,10 @@ pub struct Meant {
     uid: Name,
 }
 
-/// A pod that goes.
+/// An evicted pod.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 pub struct Going {
-    /// Its name, which the one after it has, too.
+    /// Pod name.
     pub pod: String,
 }
 
@@ -82,7 +82,8 @@ pub async fn evict(
     let object = format!("pod {name}");
     let found = whose.find(shared.cluster(), &caller).await?;
     if labelled(&found.metadata, CLUSTER).is_none() {
-        let detail = format!("{object}: it is of no release of this project's charts");
+        let detail =
+            format!("{object} does not belong to a midships release; use kubectl to manage it");
         return Err(Problem::new(StatusCode::CONFLICT, detail));
     }
     let eviction = Eviction {
@@ -112,11 +113,11 @@ pub async fn evict(
     }))
 }
 
-/// Which pods of a release are renewed.
+/// Selects the workloads for a rolling restart.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Renewal {
-    /// The names of the `StatefulSet`s and Deployments whose pods are meant; all unless given.
+    /// Names of the workloads to restart. Defaults to all workloads of the release.
     #[serde(default)]
     workloads: Vec<Name>,
 }
@@ -156,7 +157,7 @@ pub async fn restart(
     for name in &renewal.workloads {
         if !meant.iter().any(|(_, metadata)| is_named(metadata, name)) {
             return Err(Problem::absent(format!(
-                "the release has no StatefulSet or Deployment of the name {name}"
+                "workloads: the release has no StatefulSet or Deployment named {name}"
             )));
         }
     }
@@ -189,10 +190,11 @@ fn loss(chart: &str, values: &Value) -> Option<String> {
     match chart {
         rocketmq::CHART => {
             if values.pointer("/brokers/allowRestart") == Some(&Value::Bool(false)) {
-                return Some("`brokers.allowRestart` is false; set it to true first".to_owned());
+                return Some("`brokers.allowRestart` is false; set it to true with `helm upgrade` before restarting".to_owned());
             }
             (text("/brokers/storage/mode") == Some("EmptyDir")).then(|| {
-                "with `brokers.storage.mode: EmptyDir` the messages would go with the pods"
+                "a restart would delete all messages because `brokers.storage.mode` is EmptyDir; to accept the data loss, \
+                 restart the pods individually"
                     .to_owned()
             })
         }
@@ -205,13 +207,12 @@ fn loss(chart: &str, values: &Value) -> Option<String> {
                 _ => None,
             };
             (!is_kept && replicas.unwrap_or(0) == 0).then(|| {
-                "a server without replicas keeps nothing over a restart with these values (`persistence`); evict its pod if that is meant"
+                "a restart would delete all keys: there are no replicas, and `persistence.mode` is None or \
+                 `persistence.storage.mode` is EmptyDir; to accept the data loss, restart the pods individually"
                     .to_owned()
             })
         }
-        other => Some(format!(
-            "releases of the chart {other} have no servers to restart"
-        )),
+        other => Some(format!("chart {other} does not support rolling restarts")),
     }
 }
 

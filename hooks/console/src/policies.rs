@@ -52,18 +52,18 @@ pub fn read(directory: &Path) -> Result<Policies, Error> {
     policies.collect()
 }
 
-/// Which policy is applied.
+/// Selects a post-render policy.
 #[derive(Debug, Deserialize, JsonSchema)]
 pub struct Which {
-    /// Its name.
+    /// Policy name.
     policy: Name,
 }
 
-/// What else the policy goes by.
+/// Post-render options.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Place {
-    /// The namespace of objects that name none.
+    /// Default namespace for objects that do not set one.
     namespace: Option<Label>,
 }
 
@@ -82,7 +82,7 @@ pub async fn render(
     let found = found.ok_or_else(|| {
         let known: Vec<&str> = shared.policies().keys().map(String::as_str).collect();
         Problem::absent(format!(
-            "no policy is named {policy}; there are: {}",
+            "policy {policy} not found; available policies: {}",
             known.join(", ")
         ))
     })?;

@@ -12,14 +12,14 @@ use serde::Serialize;
 /// The media type of problem documents (RFC 9457, section 3).
 const MEDIA_TYPE: &str = "application/problem+json";
 
-/// Why a request brought no result.
+/// An error response (RFC 9457 problem details).
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 pub struct Problem {
-    /// What kind of problem it is, by the name of its HTTP status.
+    /// The HTTP reason phrase.
     pub title: String,
     /// The HTTP status code.
     pub status: u16,
-    /// What was found, what is allowed and what to do next.
+    /// The problem and how to fix it.
     pub detail: String,
 }
 
@@ -43,7 +43,7 @@ impl Problem {
 
     /// This program is at fault.
     pub fn bug(error: impl std::fmt::Display) -> Self {
-        let detail = format!("this is a bug of midships-console: {error}");
+        let detail = format!("internal error (a bug in midships-console): {error}");
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, detail)
     }
 
@@ -97,7 +97,7 @@ impl OperationOutput for Problem {
             ..MediaType::default()
         };
         Some(Described {
-            description: "Why there is no result.".to_owned(),
+            description: "Error response.".to_owned(),
             content: [(MEDIA_TYPE.to_owned(), described)].into_iter().collect(),
             ..Described::default()
         })

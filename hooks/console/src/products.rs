@@ -45,7 +45,7 @@ where
     match servers {
         Servers::Rocketmq(pods, scope) => apart(move || question(pods, scope)).await,
         Servers::Redis(..) => Err(Problem::absent(
-            "this is a release of Redis or Valkey, which has no topics and groups",
+            "topics and consumer groups require a RocketMQ release; this release runs Redis or Valkey",
         )),
     }
 }
@@ -62,7 +62,7 @@ where
     match servers {
         Servers::Redis(pods, scope) => apart(move || question(pods, scope)).await,
         Servers::Rocketmq(..) => Err(Problem::absent(
-            "this is a release of RocketMQ, which has no keys",
+            "keys require a Redis or Valkey release; this release runs RocketMQ",
         )),
     }
 }
@@ -82,7 +82,7 @@ async fn apart<T: Serialize, F: Future<Output = T>>(
     let answer = answer.map_err(|_| {
         let seconds = LONGEST.as_secs();
         let detail = format!(
-            "the servers were asked for {seconds} s without an end; narrow the question, or ask with `midships-hook`, which takes its time"
+            "the query timed out after {seconds} s; narrow it, or run it with `midships-hook`, which has no overall time limit"
         );
         Problem::new(StatusCode::GATEWAY_TIMEOUT, detail)
     })?;
@@ -155,7 +155,7 @@ impl TryFrom<String> for Group {
             Ok(Self(name))
         } else {
             Err(format!(
-                "not the name of a group; allowed: 1 to {LONGEST_GROUP} letters, digits, %, |, - and _"
+                "invalid consumer group name; use 1 to {LONGEST_GROUP} letters, digits, %, |, - and _"
             ))
         }
     }
@@ -175,11 +175,11 @@ impl JsonSchema for Group {
     }
 }
 
-/// Whose offsets are asked for.
+/// Filters consumer offsets.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Whose {
-    /// The group; all unless given.
+    /// Consumer group name. Defaults to all groups.
     group: Option<Group>,
 }
 
@@ -213,11 +213,11 @@ impl<const LONGEST: usize> TryFrom<String> for Escaped<LONGEST> {
         let letters = text.chars().count();
         if letters > LONGEST {
             return Err(format!(
-                "found {letters} letters; allowed: at most {LONGEST}"
+                "too long: {letters} characters; the maximum is {LONGEST}"
             ));
         }
         of_redis::Bytes::of_escaped(&text).map(Self).ok_or_else(|| {
-            r"a backslash begins an escape: \\, \n, \r, \t, \x and two hexadecimal digits, or \u{…}".to_owned()
+            r"invalid escape sequence; use \\, \n, \r, \t, \x with two hexadecimal digits, or \u{…}".to_owned()
         })
     }
 }
@@ -240,13 +240,13 @@ impl<const LONGEST: usize> JsonSchema for Escaped<LONGEST> {
     }
 }
 
-/// Which keys are looked for.
+/// Key search options.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Wanted {
-    /// What they are like, such as `cart:*`; all unless given. Escapes as in `midships-hook redis keys`.
+    /// Glob pattern, such as `cart:*`. Defaults to all keys. Accepts the same escape sequences as `midships-hook redis keys`.
     pattern: Option<Escaped<1_000>>,
-    /// How many are told at most: 100 unless given.
+    /// Maximum number of keys to return. Defaults to 100.
     limit: Option<Count<1, 1_000>>,
 }
 
@@ -274,11 +274,11 @@ pub async fn keys(
     .await
 }
 
-/// Which key is looked at.
+/// Selects a key.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Key {
-    /// The key, with escapes as `keys` tells them.
+    /// Key name, escaped as in the `keys` response.
     key: Escaped<5_000>,
 }
 

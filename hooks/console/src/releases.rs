@@ -13,20 +13,20 @@ use crate::problem::Result;
 use crate::request::{Asked, At, Caller, Label};
 use crate::server::Shared;
 
-/// Which releases are asked for.
+/// Filters releases.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Where {
-    /// Only those of this namespace.
+    /// List only the releases in this namespace.
     pub namespace: Option<Label>,
 }
 
-/// Which release is asked for.
+/// Selects a release.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 pub struct Which {
-    /// Its namespace.
+    /// Release namespace.
     pub namespace: Label,
-    /// The name from which the names of its objects are made: `fullName` of the list.
+    /// The release's `fullName`, from the release list.
     pub release: Label,
 }
 
@@ -76,7 +76,7 @@ pub async fn releases(
     if namespaces.is_empty() {
         all.unknown.push(Unknown {
             part: "namespaces".to_owned(),
-            why: "you may not list the releases of all namespaces; name the one whose releases you may see".to_owned(),
+            why: "you do not have permission to list releases in all namespaces; set the `namespace` parameter to a namespace you can read".to_owned(),
         });
     }
     for (namespace, answer) in namespaces.iter().zip(answers) {

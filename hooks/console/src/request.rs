@@ -60,8 +60,8 @@ impl<const LONGEST: usize> TryFrom<String> for Name<LONGEST> {
             Ok(Self(text))
         } else {
             Err(format!(
-                "not the name of an object; allowed: 1 to {LONGEST} of the characters a to z, 0 to 9, - and ., the first and the last \
-                 no - or ."
+                "invalid Kubernetes object name; use 1 to {LONGEST} lowercase letters, digits, `-` and `.`, starting and ending \
+                 with a letter or digit"
             ))
         }
     }
@@ -97,7 +97,7 @@ impl<const LEAST: u32, const MOST: u32> TryFrom<u32> for Count<LEAST, MOST> {
         if (LEAST..=MOST).contains(&count) {
             Ok(Self(count))
         } else {
-            Err(format!("found {count}; allowed: {LEAST} to {MOST}"))
+            Err(format!("{count} is out of range; use {LEAST} to {MOST}"))
         }
     }
 }
@@ -219,12 +219,14 @@ impl Caller {
         let token = match (found.next(), found.next()) {
             (None, _) => {
                 return refused(
-                    "no token; send the header `Authorization: Bearer TOKEN` with one of the cluster's API server",
+                    "missing token; send a Kubernetes API token in the header `Authorization: Bearer TOKEN`",
                 );
             }
-            (Some(_), Some(_)) => return refused("more than one token; send one"),
+            (Some(_), Some(_)) => {
+                return refused("more than one token in the request; send exactly one");
+            }
             (Some(None), None) => {
-                return refused("the header `Authorization` is not `Bearer TOKEN`");
+                return refused("invalid `Authorization` header; use `Bearer TOKEN`");
             }
             (Some(Some(token)), None) => token,
         };
@@ -234,10 +236,10 @@ impl Caller {
                 || matches!(byte, b'-' | b'.' | b'_' | b'~' | b'+' | b'/' | b'=')
         };
         if token.is_empty() || token.len() > LONGEST_TOKEN || !token.iter().all(is_good) {
-            return refused("the token is empty, too long or has characters that no token has");
+            return refused("the token is empty, is too long or contains invalid characters");
         }
         let Ok(mut value) = HeaderValue::from_bytes(&[b"Bearer ", token].concat()) else {
-            return refused("the token has characters that no token has");
+            return refused("the token contains invalid characters");
         };
         value.set_sensitive(true);
         Ok(Self(value))
@@ -308,7 +310,11 @@ mod tests {
         let forwarded: &[(&str, &[u8])] = &[("x-forwarded-access-token", b"abc")];
         let name = Some("x-forwarded-access-token");
         assert_eq!(read(forwarded, name).unwrap(), b"Bearer abc");
-        assert!(read(forwarded, None).unwrap_err().starts_with("no token"));
+        assert!(
+            read(forwarded, None)
+                .unwrap_err()
+                .starts_with("missing token")
+        );
         let both = [own, forwarded].concat();
         assert!(read(&both, name).unwrap_err().starts_with("more than one"));
         assert_eq!(read(&both, None).unwrap(), b"Bearer abc.DEF-1_2~3+/=");

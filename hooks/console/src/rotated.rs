@@ -59,7 +59,7 @@ impl TryFrom<String> for Rotated {
         if Self::is_good(&text) {
             Ok(Self(text))
         } else {
-            Err("not the name of a rotated log, such as 0.log.20260131-235959.gz")
+            Err("invalid rotated log name; expected a name such as 0.log.20260131-235959.gz")
         }
     }
 }
@@ -108,7 +108,7 @@ impl Source {
             "/api/v1/nodes/{node}/proxy/logs/{directory}/{file}"
         ));
         let request = request.body(Vec::new()).map_err(Problem::bug)?;
-        let object = format!("rotated logs of the pod {pod}");
+        let object = format!("rotated logs of pod {pod}");
         cluster.send(caller, &object, request).await
     }
 
@@ -144,12 +144,12 @@ impl Source {
     }
 }
 
-/// The container whose rotated logs are asked for.
+/// Selects a container.
 #[derive(Debug, Deserialize, JsonSchema)]
 pub struct Of {
     #[serde(flatten)]
     whose: Whose,
-    /// The container.
+    /// Container name.
     container: Label,
 }
 
@@ -159,7 +159,9 @@ impl Of {
         let Whose { namespace, pod } = self.whose;
         let node = found.spec.and_then(|spec| spec.node_name);
         let (Some(node), Some(uid)) = (node, found.metadata.uid) else {
-            return Err(Problem::absent(format!("pod {pod}: it is on no node yet")));
+            return Err(Problem::absent(format!(
+                "pod {pod} is not scheduled to a node yet"
+            )));
         };
         Ok(Source {
             node,
@@ -174,7 +176,7 @@ impl Of {
 /// The rotated logs of a container.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 pub struct RotatedLogs {
-    /// The names of the files, the oldest first.
+    /// File names, oldest first.
     pub files: Vec<Rotated>,
 }
 
@@ -192,12 +194,12 @@ pub async fn list(
     Ok(Json(RotatedLogs { files }))
 }
 
-/// Which of them.
+/// Selects a rotated log file.
 #[derive(Debug, Deserialize, JsonSchema)]
 pub struct Which {
     #[serde(flatten)]
     of: Of,
-    /// The name of the file.
+    /// File name.
     log: Rotated,
 }
 

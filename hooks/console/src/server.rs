@@ -109,7 +109,7 @@ impl Shared {
         let forwarded_token = (!header.is_empty())
             .then(|| header.parse::<HeaderName>())
             .transpose()
-            .map_err(|error| format!("tokenHeader is `{header}`: {error}"))?;
+            .map_err(|error| format!("invalid tokenHeader `{header}`: {error}"))?;
         let description = description().map_err(|error| error.to_string())?;
         let watchers = Arc::new(Semaphore::new(configuration.limits.watchers));
         Ok(Self(Arc::new(Parts {
@@ -173,7 +173,7 @@ impl Shared {
     /// When all are taken.
     pub fn watcher(&self) -> Result<Watcher> {
         let place = self.0.watchers.clone().try_acquire_owned().map_err(|_| {
-            let detail = "as many callers watch this server as it takes; try again later";
+            let detail = "too many open watch and log streams; try again later, or raise `console.limits.watchers`";
             Problem::new(StatusCode::SERVICE_UNAVAILABLE, detail)
         })?;
         let count = self.measures().watchers().clone();
@@ -202,7 +202,7 @@ fn written(
     move |operation| {
         let mut operation = told(id, about)(operation);
         let answer = Answer {
-            description: "What was asked for.".to_owned(),
+            description: "Successful response.".to_owned(),
             content: std::iter::once((media.to_owned(), MediaType::default())).collect(),
             ..Answer::default()
         };
@@ -228,7 +228,7 @@ fn endpoints() -> ApiRouter<Shared> {
             "/api/v1/charts",
             get_with(
                 charts::charts,
-                told("listCharts", "Lists the charts of this project."),
+                told("listCharts", "List charts and offerings."),
             ),
         )
         .api_route(
@@ -237,7 +237,7 @@ fn endpoints() -> ApiRouter<Shared> {
                 charts::file,
                 written(
                     "getForm",
-                    "Hands out a file that forms are made of: a schema, or what draws it.",
+                    "Get a form's JSON Schema, UI schema or translations.",
                     "application/json",
                 ),
             ),
@@ -246,10 +246,7 @@ fn endpoints() -> ApiRouter<Shared> {
             "/api/v1/charts/{chart}/changes",
             post_with(
                 charts::changes,
-                told(
-                    "previewChange",
-                    "Tells what a change of values takes, before it is made.",
-                ),
+                told("previewChange", "Preview the impact of a values change."),
             )
             .layer(DefaultBodyLimit::max(PREVIEW)),
         )
@@ -257,7 +254,10 @@ fn endpoints() -> ApiRouter<Shared> {
             "/api/v1/releases",
             get_with(
                 releases::releases,
-                told("listReleases", "Lists the releases that you may see."),
+                told(
+                    "listReleases",
+                    "List the releases that the caller can read.",
+                ),
             ),
         )
         .api_route(
@@ -266,7 +266,7 @@ fn endpoints() -> ApiRouter<Shared> {
                 policies::render,
                 written(
                     "postRender",
-                    "Applies a policy to manifests.",
+                    "Apply a post-render policy to manifests.",
                     "application/yaml",
                 ),
             ),
@@ -282,7 +282,7 @@ fn of_releases() -> ApiRouter<Shared> {
                 releases::release,
                 told(
                     "getRelease",
-                    "Tells of a release as it is desired and as it is.",
+                    "Get the desired and current state of a release.",
                 ),
             ),
         )
@@ -292,7 +292,7 @@ fn of_releases() -> ApiRouter<Shared> {
                 live::watch,
                 written(
                     "watchRelease",
-                    "Tells of a release whenever something of it changes, as server-sent events.",
+                    "Watch a release for changes, as server-sent events.",
                     "text/event-stream",
                 ),
             ),
@@ -303,7 +303,7 @@ fn of_releases() -> ApiRouter<Shared> {
                 starting::offers,
                 told(
                     "listOperations",
-                    "Lists the operations of a release that a person may start.",
+                    "List the operations that can be started manually.",
                 ),
             ),
         )
@@ -313,7 +313,7 @@ fn of_releases() -> ApiRouter<Shared> {
                 starting::order,
                 told(
                     "orderOperation",
-                    "Plans an operation, starts it, stops it or takes it back.",
+                    "Dry-run, start, stop or roll back an operation.",
                 ),
             )
             .layer(DefaultBodyLimit::max(ORDER)),
@@ -324,7 +324,7 @@ fn of_releases() -> ApiRouter<Shared> {
                 pods::restart,
                 told(
                     "restartRelease",
-                    "Renews the pods of a release one at a time, in the safe order.",
+                    "Start a rolling restart of a release.",
                 ),
             )
             .layer(DefaultBodyLimit::max(ORDER)),
@@ -334,8 +334,7 @@ fn of_releases() -> ApiRouter<Shared> {
             get_with(
                 events::events,
                 |operation| {
-                    let about = "Lists what Kubernetes and operations have told of a release's objects, the newest first; with \
-                                 `Accept: text/event-stream` again whenever that changes.";
+                    let about = "List a release's Kubernetes Events, newest first. Send `Accept: text/event-stream` to watch for changes.";
                     told("listKubernetesEvents", about)(operation).response::<200, axum::Json<Vec<events::Told>>>()
                 },
             ),
@@ -346,7 +345,7 @@ fn of_releases() -> ApiRouter<Shared> {
                 archive::archive,
                 written(
                     "getLogs",
-                    "Hands out the logs of all containers of a release, and what is known of it, as one archive.",
+                    "Download an archive of a release's state and all container logs.",
                     "application/gzip",
                 ),
             ),
@@ -362,7 +361,7 @@ fn of_pods() -> ApiRouter<Shared> {
                 pods::evict,
                 told(
                     "evictPod",
-                    "Has a pod of a release go, after it has drained itself.",
+                    "Evict a pod gracefully.",
                 ),
             ),
         )
@@ -372,7 +371,7 @@ fn of_pods() -> ApiRouter<Shared> {
                 logs::log,
                 written(
                     "getLog",
-                    "Hands on the log of a container, while it is written if asked to; with `Accept: text/event-stream` as server-sent events.",
+                    "Get or follow a container log. Send `Accept: text/event-stream` for server-sent events.",
                     "text/plain",
                 ),
             ),
@@ -383,7 +382,7 @@ fn of_pods() -> ApiRouter<Shared> {
                 rotated::list,
                 told(
                     "listRotatedLogs",
-                    "Lists the logs of a container that its node has rotated away; the caller must be allowed to get `nodes/proxy`.",
+                    "List a container's rotated log files. Requires `get` permission on `nodes/proxy`.",
                 ),
             ),
         )
@@ -393,7 +392,7 @@ fn of_pods() -> ApiRouter<Shared> {
                 rotated::log,
                 written(
                     "getRotatedLog",
-                    "Hands on one of them as the node has it, most often compressed.",
+                    "Get a rotated log file as stored on the node, usually compressed.",
                     "text/plain",
                 ),
             ),
@@ -409,7 +408,7 @@ fn of_products() -> ApiRouter<Shared> {
                 products::topology,
                 told(
                     "getTopology",
-                    "Tells who serves, as the servers themselves say: roles, links, lag, slots.",
+                    "Get the topology that the servers report: roles, replication links, lag and slots.",
                 ),
             ),
         )
@@ -417,7 +416,7 @@ fn of_products() -> ApiRouter<Shared> {
             "/api/v1/namespaces/{namespace}/releases/{release}/topics",
             get_with(
                 products::topics,
-                told("listTopics", "Lists the topics of a release of RocketMQ."),
+                told("listTopics", "List RocketMQ topics."),
             ),
         )
         .api_route(
@@ -426,7 +425,7 @@ fn of_products() -> ApiRouter<Shared> {
                 products::groups,
                 told(
                     "listGroups",
-                    "Lists the groups of a release of RocketMQ with members and lag.",
+                    "List RocketMQ consumer groups with their members and lag.",
                 ),
             ),
         )
@@ -436,7 +435,7 @@ fn of_products() -> ApiRouter<Shared> {
                 products::offsets,
                 told(
                     "listOffsets",
-                    "Tells where groups of a release of RocketMQ are in each queue.",
+                    "List RocketMQ consumer offsets for each queue.",
                 ),
             ),
         )
@@ -446,7 +445,7 @@ fn of_products() -> ApiRouter<Shared> {
                 products::keys,
                 told(
                     "listKeys",
-                    "Looks for keys of a release of Redis or Valkey.",
+                    "Search Redis or Valkey keys.",
                 ),
             ),
         )
@@ -456,7 +455,7 @@ fn of_products() -> ApiRouter<Shared> {
                 products::value,
                 told(
                     "getValue",
-                    "Tells of a key: the beginning of its value, type, time to live, memory.",
+                    "Get a key's type, TTL, memory usage and a preview of its value.",
                 ),
             ),
         )
@@ -471,8 +470,8 @@ pub fn description() -> serde_json::Result<Vec<u8>> {
         info: Info {
             title: "midships console".to_owned(),
             description: Some(
-                "Releases of midships charts and what operations do to them, with the rights of whoever asks. Every request carries a \
-                 token of the cluster's API server; a problem is told as RFC 9457 has it."
+                "Inspect and operate midships releases. Every request needs a Kubernetes API bearer token and uses that caller's \
+                 RBAC permissions. Errors are RFC 9457 problem details."
                     .to_owned(),
             ),
             version: "v1".to_owned(),
@@ -484,7 +483,7 @@ pub fn description() -> serde_json::Result<Vec<u8>> {
         let scheme = SecurityScheme::Http {
             scheme: "bearer".to_owned(),
             bearer_format: None,
-            description: Some("A token that the API server of the cluster accepts.".to_owned()),
+            description: Some("A bearer token for the Kubernetes API server.".to_owned()),
             extensions: std::iter::empty().collect(),
         };
         api.security_scheme(Caller::SCHEME, scheme)
@@ -508,11 +507,9 @@ pub fn application(shared: Shared) -> Router {
         .route("/api/v1/openapi.json", get(openapi))
         .route("/", get(page::index))
         .route("/page.js", get(page::script))
-        .fallback(async || {
-            Problem::absent("no such endpoint; /api/v1/openapi.json describes those that there are")
-        })
+        .fallback(async || Problem::absent("endpoint not found; see /api/v1/openapi.json"))
         .method_not_allowed_fallback(async || {
-            let detail = "not with this method; /api/v1/openapi.json describes the endpoints";
+            let detail = "method not allowed for this endpoint; see /api/v1/openapi.json";
             Problem::new(StatusCode::METHOD_NOT_ALLOWED, detail)
         });
     let router = if prefix.is_empty() {
@@ -555,11 +552,12 @@ async fn limit_told(State(shared): State<Shared>, response: Response) -> Respons
     let detail = match response.status() {
         _ if Problem::is_told_by(&response) => return response,
         StatusCode::GATEWAY_TIMEOUT => format!(
-            "the request took longer than {} s (`console.limits.requestSeconds`); what it asked for may have begun, so look before you ask again",
+            "the request timed out after {} s (`console.limits.requestSeconds`); the action may have started, so check the \
+             release before retrying",
             limits.request_seconds
         ),
         StatusCode::PAYLOAD_TOO_LARGE => format!(
-            "the body is larger than {} MiB (`console.limits.bodyMebibytes`); send less at a time",
+            "the request body exceeds {} MiB; send a smaller body, or raise `console.limits.bodyMebibytes`",
             limits.body_mebibytes
         ),
         _ => return response,

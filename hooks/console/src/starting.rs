@@ -45,13 +45,13 @@ const LONGEST_TEXT: i64 = 100_000;
 /// The code with which the hook program tells that something would be refused.
 const REFUSED: i32 = 10;
 
-/// An operation that a person may ask for.
+/// An operation that can be started manually.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Startable {
-    /// The release is brought to what its values ask for, again: what had failed goes on, what is broken is mended.
+    /// Reconcile the release with its values: resume failed operations and repair faults.
     BringAbout,
-    /// A topic of `RocketMQ` moves to other brokers.
+    /// Transfer a `RocketMQ` topic to other brokers.
     TransferTopic,
 }
 
@@ -71,69 +71,69 @@ impl Startable {
 /// An operation that can be started.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 pub struct Offer {
-    /// The operation.
+    /// Operation name.
     pub operation: Startable,
-    /// The chart whose form says what is wanted; null where nothing has to be said.
+    /// The chart whose form describes the parameters; null if the operation has none.
     pub chart: Option<&'static str>,
-    /// Values of that form which the release itself gives.
+    /// Form values that the release determines. They cannot be overridden.
     pub given: Value,
-    /// Values that were wanted last, as far as that is known.
+    /// Values of the most recent run, if known.
     pub values: Option<Value>,
-    /// How far the last one is; null where there is none.
+    /// State of the most recent Job, excluding scheduled self-healing Jobs; null if there is none.
     pub state: Option<JobState>,
 }
 
-/// Which operation of which release.
+/// Selects an operation of a release.
 #[derive(Debug, Deserialize, JsonSchema)]
 pub struct Whose {
-    /// The release's namespace.
+    /// Release namespace.
     namespace: Label,
-    /// The name from which the names of its objects are made.
+    /// The release's `fullName`, from the release list.
     release: Label,
-    /// The operation.
+    /// Operation name.
     operation: Startable,
 }
 
-/// What shall be done with an operation.
+/// The action to perform on an operation.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq)]
 pub enum Act {
-    /// Tell what would be done, and change nothing.
+    /// Dry run: return the plan without applying it.
     Plan,
-    /// Start it, or go on where it failed.
+    /// Start the operation, or resume it after a failure.
     Start,
-    /// Stop it where it is. What was done stays, and it can be started again or taken back.
+    /// Stop the operation and keep its completed steps. It can be resumed or rolled back later.
     Stop,
-    /// Take back what was done, while that is still possible.
+    /// Roll back the operation, unless it has passed its point of no return.
     TakeBack,
 }
 
-/// What a person asks for.
+/// An operation request.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Order {
-    /// What shall be done.
+    /// The action to perform.
     act: Act,
-    /// Values of the operation's form; those that are missing are the chart's. Taken back is what was wanted last, unless told.
+    /// Form values; omitted fields use the chart defaults. A rollback defaults to the values of the most recent run.
     #[serde(default)]
     values: Map<String, Value>,
 }
 
-/// What came of it.
+/// The result of an operation request.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 pub struct Carried {
-    /// The Job that does it: its pod's log and the release's journal tell how far it is.
+    /// Name of the Job. Follow its progress in the pod log or the release's journal.
     pub job: String,
-    /// What would be done, where that was asked for.
+    /// The plan; null unless the action was `Plan`.
     pub plan: Option<Plan>,
 }
 
-/// What would be done.
+/// The result of a dry run.
 #[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Plan {
-    /// The operations with their steps, in words.
+    /// The planned operations and steps, as text.
     pub text: String,
-    /// Whether something would be refused.
+    /// Whether an operation would be refused.
     pub is_refused: bool,
 }
 
@@ -234,7 +234,7 @@ impl<'a> Work<'a> {
         );
         let template = template.map_err(|problem| match problem.status {
             404 => Problem::absent(format!(
-                "{}; a release has the operations that its chart installs, those of earlier versions have none",
+                "{}; the installed chart does not provide this operation, or its version is too old",
                 problem.detail
             )),
             _ => problem,
@@ -272,7 +272,7 @@ impl<'a> Work<'a> {
     pub(crate) fn check_idle(&self) -> Result<()> {
         if self.running().is_some() {
             let detail = format!(
-                "the Job {} runs; wait until it has ended, or stop it first",
+                "Job {} is already running; wait for it to finish, or stop it first",
                 self.name()
             );
             return Err(Problem::new(StatusCode::CONFLICT, detail));
@@ -285,7 +285,8 @@ impl<'a> Work<'a> {
         match self.operation {
             Startable::BringAbout if values.is_empty() => Ok(None),
             Startable::BringAbout => Err(Problem::malformed(
-                "values: this operation takes none; the release's own say what is brought about",
+                "values: reconciling uses the release's current values and accepts no others; omit `values`, or change them with \
+                 `helm upgrade`",
             )),
             Startable::TransferTopic => {
                 let api = self.cluster.asked_by(self.caller);
@@ -329,7 +330,7 @@ impl<'a> Work<'a> {
 
     async fn stop(&self) -> Result<Carried> {
         let Some(job) = self.running() else {
-            let detail = format!("no Job {} runs", self.name());
+            let detail = format!("Job {} is not running", self.name());
             return Err(Problem::new(StatusCode::CONFLICT, detail));
         };
         // One that is deleted would leave Helm waiting for it; this one fails, and goes on to say what it was for.
@@ -348,14 +349,14 @@ impl<'a> Work<'a> {
 
     async fn take_back(&self, values: Map<String, Value>) -> Result<Carried> {
         if self.operation != Startable::TransferTopic {
-            let detail = "an upgrade is taken back by `helm rollback`, which brings the values of an earlier revision about";
+            let detail = "only a topic transfer can be rolled back here; to undo an upgrade, run `helm rollback`";
             return Err(Problem::new(StatusCode::CONFLICT, detail));
         }
         let last = self.job.as_ref().and_then(wanted_last);
         let wanted = match last.map(|last| last.values) {
             Some(Value::Object(last)) if values.is_empty() => last,
             _ if values.is_empty() => {
-                let detail = "it is not known any more what was wanted; give the values of the transfer again";
+                let detail = "the values of the last transfer are no longer available; enter them again to roll it back";
                 return Err(Problem::new(StatusCode::CONFLICT, detail));
             }
             _ => values,
@@ -420,7 +421,10 @@ impl<'a> Work<'a> {
                 };
                 let request = kube::core::Request::new(&pods).logs(pod, &parameters);
                 let request = request.map_err(Problem::bug)?;
-                let answer = self.cluster.send(self.caller, "the plan", request).await?;
+                let answer = self
+                    .cluster
+                    .send(self.caller, "dry-run log", request)
+                    .await?;
                 let text = cluster::text(answer).await?;
                 return Ok(Plan {
                     text,
@@ -431,7 +435,8 @@ impl<'a> Work<'a> {
                 let seconds = LONGEST_PLAN.as_secs();
                 let name = job.metadata.name.as_deref().unwrap_or_default();
                 let detail = format!(
-                    "no plan within {seconds} s: the pod of the Job {name} has not ended; look why pods do not start in this namespace"
+                    "the dry run timed out: Job {name} did not finish within {seconds} s; check the namespace's Events for \
+                     scheduling, quota or image pull errors"
                 );
                 return Err(Problem::new(StatusCode::GATEWAY_TIMEOUT, detail));
             }
@@ -526,7 +531,7 @@ fn given(release: &Desired<Value>) -> Result<Value> {
 fn rocketmq_values(release: &Desired<Value>) -> Result<rocketmq::Values> {
     serde_json::from_value(release.values.clone()).map_err(|error| {
         let detail =
-            format!("the release's values are not those of this version of the console: {error}");
+            format!("cannot parse the release's values: {error}; use a console version that matches the chart");
         Problem::new(StatusCode::CONFLICT, detail)
     })
 }

@@ -185,7 +185,7 @@ async fn an_api_server_that_is_gone_is_a_problem_with_a_name() {
         told["detail"]
             .as_str()
             .unwrap()
-            .contains("no usable answer of the Kubernetes API"),
+            .contains("Kubernetes API request failed"),
         "{told}"
     );
 }
@@ -216,6 +216,41 @@ async fn everything_stands_behind_the_prefix_but_what_kubernetes_asks() {
     let (with, _, _) = answer(&shared, get("/tools/console/")).await;
     let (without, _, _) = answer(&shared, get("/tools/console")).await;
     assert_eq!(with, without);
+}
+
+#[tokio::test]
+async fn the_page_is_served_or_the_error_explains_how_to_get_it() {
+    let shared = shared(Configuration::default());
+    let (_, _, script) = answer(&shared, get("/page.js")).await;
+    let (status, _, body) = answer(&shared, get("/")).await;
+    let body = String::from_utf8(body).unwrap();
+    let (expected, text) = if script.is_empty() {
+        (
+            StatusCode::NOT_FOUND,
+            "install Node.js 20+ and rebuild, or use a release archive",
+        )
+    } else {
+        (StatusCode::OK, r#"<script src="page.js""#)
+    };
+    assert_eq!(status, expected, "{body}");
+    assert!(body.contains(text), "{body}");
+}
+
+#[test]
+fn completions_cover_the_flags_and_reject_unknown_shells() {
+    let run = |shell| {
+        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_midships-console"));
+        command.args(["completions", shell]).output().unwrap()
+    };
+    for shell in ["bash", "zsh", "fish"] {
+        let output = run(shell);
+        assert!(output.status.success(), "{output:?}");
+        let script = String::from_utf8(output.stdout).unwrap();
+        assert!(script.contains("api-server-ca"), "{shell}: {script}");
+    }
+    let output = run("csh");
+    assert_eq!(output.status.code(), Some(2));
+    assert!(String::from_utf8(output.stderr).unwrap().contains("bash"));
 }
 
 /// An API server with one release. Callers with the token `narrow` may not see its pods.

@@ -34,7 +34,7 @@ pub fn print(told: &(impl Told + Serialize), output: Output) -> Exit {
         Output::Json => match serde_json::to_string_pretty(told) {
             Ok(text) => log::say(&text),
             Err(error) => {
-                log::complain(&format!("the answer cannot be written as JSON: {error}"));
+                log::complain(&format!("cannot serialize the result as JSON: {error}"));
                 return Exit::Bug;
             }
         },

@@ -141,7 +141,7 @@ impl Told for AllOperated {
             "OPERATION",
             "STATE",
             "SINCE",
-            "WHAT",
+            "DETAILS",
         ];
         with_problems(table(columns.map(Column::Text), &rows), &self.problems)
     }
@@ -265,7 +265,7 @@ pub fn topology(arguments: &arguments::TopologyOf) -> Exit {
             }
             Servers::Rocketmq(..) if arguments.output == Drawing::Graphviz => {
                 log::complain(
-                    "--output graphviz: only servers of Redis and Valkey are drawn; allowed here: text, json",
+                    "--output graphviz is supported only for Redis and Valkey; use text or json",
                 );
                 Ok(Exit::Usage)
             }

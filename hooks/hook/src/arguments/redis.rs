@@ -7,131 +7,131 @@ use midships_questions_redis::Bytes;
 
 use crate::arguments::{Output, address};
 
-/// What is asked about servers of Redis and Valkey.
+/// Query Redis and Valkey servers.
 #[derive(Args, Debug)]
 pub struct Redis {
-    /// The question.
+    /// The query to run.
     #[command(subcommand)]
     pub question: Question,
 }
 
-/// A question about servers of Redis and Valkey, or one of the few changes.
+/// Redis and Valkey queries and single-key changes.
 #[derive(Debug, Subcommand)]
 pub enum Question {
-    /// Servers: who copies whom, slots, how far replicas are behind, memory, keys, and what is wrong.
+    /// Show servers with their roles, slots, replication lag, memory, key counts and problems.
     Topology {
-        /// Whom is asked
+        /// Connection options
         #[command(flatten)]
         asked: Asked,
-        /// How the answer is printed
+        /// Output format
         #[arg(long, value_enum, default_value_t = Drawing::Text)]
         output: Drawing,
     },
-    /// Slots and keys of each shard of a cluster.
+    /// Show the slot and key distribution across the shards of a cluster.
     Slots {
-        /// Whom is asked, and how the answer is printed
+        /// Connection and output options
         #[command(flatten)]
         common: Common,
-        /// Count the keys of every slot, and show the slots with most
+        /// Count the keys in every slot and show the fullest slots
         #[arg(long)]
         keys: bool,
-        /// How many of those slots are shown
+        /// Maximum number of slots to show
         #[arg(long, value_name = "NUMBER", default_value_t = 10, requires = "keys")]
         limit: usize,
     },
-    /// Keys that are like a pattern, with type and time to live, by a slow walk over all masters.
+    /// List keys that match a pattern, with type and TTL, using a rate-limited SCAN of all masters.
     Keys {
-        /// Whom is asked, and how the answer is printed
+        /// Connection and output options
         #[command(flatten)]
         common: Common,
-        /// What keys are like: `*` any letters, `?` one, `[ab]` one of these
+        /// Glob pattern: `*` matches any characters, `?` one character, `[ab]` a or b
         #[arg(long, value_name = "PATTERN", value_parser = bytes)]
         pattern: Option<Bytes>,
-        /// Only keys whose values are of this type: string, hash, list, set, zset, stream
+        /// Show only keys of this type: string, hash, list, set, zset, stream
         #[arg(long = "type", value_name = "TYPE")]
         kind: Option<String>,
-        /// How many are shown
+        /// Maximum number of keys to show
         #[arg(long, value_name = "NUMBER", default_value_t = 1_000)]
         limit: usize,
-        /// How fast it goes
+        /// Scan rate
         #[command(flatten)]
         pace: Pace,
     },
-    /// The beginning of a key's value, with type, time to live, encoding and memory.
+    /// Show a key's type, TTL, encoding, memory usage and a preview of its value.
     Value {
-        /// The key, with escapes as `keys` shows them
+        /// Key name, escaped as in the output of `keys`
         #[arg(value_name = "KEY", value_parser = bytes)]
         key: Bytes,
-        /// Whom is asked, and how the answer is printed
+        /// Connection and output options
         #[command(flatten)]
         common: Common,
-        /// How many elements of a hash, list, set, sorted set or stream are shown
+        /// Maximum number of elements to show for a hash, list, set, sorted set or stream
         #[arg(long, value_name = "NUMBER", default_value_t = 100)]
         limit: u64,
-        /// How many bytes of a string are shown
+        /// Maximum number of bytes to show for a string
         #[arg(long, value_name = "NUMBER", default_value_t = 1_024)]
         bytes: u64,
     },
-    /// The keys that take most memory, by type and by prefix, from a sample of all keys.
+    /// Sample keys and show the largest, with memory usage by type and prefix.
     BigKeys {
-        /// Whom is asked, and how the answer is printed
+        /// Connection and output options
         #[command(flatten)]
         common: Common,
-        /// What ends the first part of a key, by which keys are counted together
+        /// Separator that ends the prefix used to group keys
         #[arg(long, value_name = "TEXT", default_value = ":", value_parser = bytes)]
         prefix_separator: Bytes,
-        /// How many keys are looked at, over all masters
+        /// Number of keys to sample across all masters
         #[arg(long, value_name = "NUMBER", default_value_t = 10_000)]
         sample: u64,
-        /// How many of the biggest keys of each type, and how many prefixes, are shown
+        /// Maximum number of keys per type, and of prefixes, to show
         #[arg(long, value_name = "NUMBER", default_value_t = 5)]
         limit: usize,
-        /// How fast it goes
+        /// Scan rate
         #[command(flatten)]
         pace: Pace,
     },
-    /// The newest slow commands of all servers.
+    /// Show the latest SLOWLOG entries of all servers.
     SlowLog {
-        /// Whom is asked, and how the answer is printed
+        /// Connection and output options
         #[command(flatten)]
         common: Common,
-        /// How many are shown
+        /// Maximum number of entries to show
         #[arg(long, value_name = "NUMBER", default_value_t = 20)]
         limit: usize,
     },
-    /// The connections of clients to all servers.
+    /// List the client connections of all servers.
     Clients {
-        /// Whom is asked, and how the answer is printed
+        /// Connection and output options
         #[command(flatten)]
         common: Common,
-        /// How many are shown one by one; they are counted all the same
+        /// Maximum number of connections to list; totals include all connections
         #[arg(long, value_name = "NUMBER", default_value_t = 50)]
         limit: usize,
     },
-    /// Delete a key that exists. Refused without `--write`.
+    /// Delete a key. Requires `--write`.
     Delete {
-        /// The key, with escapes as `keys` shows them
+        /// Key name, escaped as in the output of `keys`
         #[arg(value_name = "KEY", value_parser = bytes)]
         key: Bytes,
-        /// Whom is told, and how the answer is printed
+        /// Connection and output options
         #[command(flatten)]
         common: Common,
-        /// Do it
+        /// Confirm the change
         #[arg(long)]
         write: bool,
     },
-    /// Let a key that exists end after some time. Refused without `--write`.
+    /// Set a key's TTL. Requires `--write`.
     Expire {
-        /// The key, with escapes as `keys` shows them
+        /// Key name, escaped as in the output of `keys`
         #[arg(value_name = "KEY", value_parser = bytes)]
         key: Bytes,
-        /// After how many seconds
+        /// TTL in seconds
         #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=3_155_760_000))]
         seconds: u64,
-        /// Whom is told, and how the answer is printed
+        /// Connection and output options
         #[command(flatten)]
         common: Common,
-        /// Do it
+        /// Confirm the change
         #[arg(long)]
         write: bool,
     },
@@ -154,64 +154,64 @@ impl Question {
     }
 }
 
-/// What all questions but the one of topology have in common.
+/// Options shared by all queries except `topology`.
 #[derive(Args, Debug)]
 pub struct Common {
-    /// Whom is asked
+    /// Connection options
     #[command(flatten)]
     pub asked: Asked,
-    /// How the answer is printed
+    /// Output format
     #[arg(long, value_enum, default_value_t = Output::Text)]
     pub output: Output,
 }
 
-/// Whom is asked, and as whom.
+/// Connection and authentication options.
 #[derive(Args, Debug)]
 pub struct Asked {
-    /// Servers or Sentinels; may be given several times. One is enough: the others are found from it
+    /// Server or Sentinel addresses (repeatable). One is enough: the rest are discovered
     #[arg(long, required = true, value_delimiter = ',', value_parser = address, value_name = "HOST:PORT[,HOST:PORT]")]
     pub servers: Vec<String>,
-    /// Where Sentinels watch several sets of a master and its replicas, the name of the one whose keys are looked at
+    /// Sentinel master name; required for key queries if the Sentinels monitor several masters
     #[arg(long, value_name = "NAME")]
     pub set: Option<String>,
-    /// The number of the database whose keys are looked at
+    /// Database number
     #[arg(long, value_name = "NUMBER", default_value_t = 0)]
     pub database: u16,
-    /// A directory with the file password, and with the file username where it is not the user `default`, as a Secret is mounted;
-    /// without it, one asks as nobody in particular
+    /// Directory, such as a mounted Secret, with the file `password` and, for a user other than `default`, `username`. Omit it to connect
+    /// without authentication
     #[arg(long, value_name = "DIRECTORY")]
     pub credentials: Option<PathBuf>,
-    /// The same for Sentinels that do not take those of the servers
+    /// Like --credentials, for Sentinels whose credentials differ from the servers'
     #[arg(long, value_name = "DIRECTORY")]
     pub sentinel_credentials: Option<PathBuf>,
-    /// A directory with the file ca.crt, the authorities of the servers' certificates, and where servers want to see a certificate
-    /// with tls.crt and tls.key, as a Secret is mounted; without it, plain text is spoken
+    /// Directory, such as a mounted Secret, with the CA certificate ca.crt and, for mutual TLS, tls.crt and tls.key. Omit it to connect
+    /// without TLS
     #[arg(long, value_name = "DIRECTORY")]
     pub tls: Option<PathBuf>,
 }
 
-/// How fast a walk over keys goes.
+/// Rate limit for key scans.
 #[derive(Args, Debug)]
 pub struct Pace {
-    /// How many keys a second are looked at, over all masters
+    /// Keys to scan per second across all masters
     #[arg(long, value_name = "NUMBER", default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..))]
     pub rate: u32,
 }
 
-/// How a topology is printed.
+/// Output format for a topology.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum Drawing {
-    /// As tables for people
+    /// Human-readable tables
     Text,
-    /// As one JSON document
+    /// A JSON document
     Json,
-    /// As a graph in the language of Graphviz
+    /// A Graphviz DOT graph
     Graphviz,
 }
 
 fn bytes(text: &str) -> Result<Bytes, String> {
     Bytes::of_escaped(text).ok_or_else(|| {
-        r"a backslash begins an escape: \\, \n, \r, \t, \x and two hexadecimal digits, or \u{…}"
+        r"invalid escape sequence; use \\, \n, \r, \t, \x with two hexadecimal digits, or \u{…}"
             .to_owned()
     })
 }

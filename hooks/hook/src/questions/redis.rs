@@ -171,7 +171,7 @@ async fn changed(
     output: Output,
 ) -> Exit {
     if !is_wanted {
-        log::complain("this changes a key, which is refused without --write; nothing was changed");
+        log::complain("this command modifies a key; add --write to confirm; nothing was changed");
         return Exit::Refused;
     }
     print(&Changed::make(network, scope, change).await, output)
@@ -196,7 +196,7 @@ impl Progress {
         if self.is_shown && self.told.get().is_none_or(is_due) {
             self.told.set(Some(Instant::now()));
             let Looked { keys, of } = looked;
-            log::progress(&format!("{keys} of {of} keys looked at"));
+            log::progress(&format!("scanned {keys} of {of} keys"));
         }
     }
 

@@ -142,7 +142,7 @@ impl Sums {
                 Some(Err(refusal)) => {
                     // A key that has just moved away is counted where it is now, or not at all.
                     if !["MOVED", "ASK", "TRYAGAIN"].contains(&refusal.code.as_str()) {
-                        let why = format!("refuses to tell the memory of keys: {refusal}");
+                        let why = format!("rejected MEMORY USAGE: {refusal}");
                         self.problems.insert(Problem::new(&place.address, why));
                     }
                     None
@@ -258,8 +258,8 @@ impl Told for BigKeys {
                     Column::Text("TYPE"),
                     Column::Number("KEYS"),
                     Column::Number("MEMORY"),
-                    Column::Number("PART"),
-                    Column::Number("A KEY"),
+                    Column::Number("SHARE"),
+                    Column::Number("AVERAGE"),
                 ],
                 &types,
             ),
@@ -276,13 +276,13 @@ impl Told for BigKeys {
                 [
                     Column::Number("KEYS"),
                     Column::Number("MEMORY"),
-                    Column::Number("PART"),
+                    Column::Number("SHARE"),
                     Column::Text("PREFIX"),
                 ],
                 &prefixes,
             ),
             format!(
-                "{keys} of {of} keys were looked at ({})\n",
+                "sampled {keys} of {of} keys ({})\n",
                 figures::part(keys, of)
             ),
         ];

@@ -96,14 +96,14 @@ impl Changed {
         let queries = [Query::Type(key.clone()), Query::TimeLeft(key.clone())];
         let mut answers = owner.ask(&asking, &queries).await?.into_iter();
         let reached = owner.reached.clone();
-        let kind = read(&reached, answers.next(), "a type", text)?;
-        let left = read(&reached, answers.next(), "a time", number)?;
+        let kind = read(&reached, answers.next(), "a key type", text)?;
+        let left = read(&reached, answers.next(), "a TTL", number)?;
         if kind == "none" {
-            let why = "is no key here, so that nothing was changed";
+            let why = "does not exist; nothing was changed";
             return Err(Problem::new(key.to_string(), why));
         }
         if owner.is_asking {
-            let why = "is on its way to another master, so that nothing was changed; try again when its slot has moved";
+            let why = "is migrating to another master; nothing was changed; try again after the slot migration";
             return Err(Problem::new(key.to_string(), why));
         }
         self.server = Some(reached.clone());
@@ -111,20 +111,20 @@ impl Changed {
         self.time_left_milliseconds = u64::try_from(left).ok();
         let answer = servers.change(&reached, change).await.map_err(|error| {
             let may = if error.may_have_taken_effect() {
-                "; the key may have been changed nevertheless"
+                "; the change may still have been applied"
             } else {
                 ""
             };
             Problem::new(&reached, format!("{}{may}", error.after_address(&reached)))
         })?;
-        let number = read(&reached, Some(answer), "how many keys were changed", number)?;
+        let number = read(&reached, Some(answer), "the number of changed keys", number)?;
         if number == 0 {
-            let why = "went away in the last moment, so that nothing was changed";
+            let why = "expired or was deleted just before the command ran; nothing was changed";
             return Err(Problem::new(key.to_string(), why));
         }
         self.done = Some(match change {
             Change::Delete(_) => "deleted".to_owned(),
-            Change::Expire(_, seconds) => format!("ends in {seconds} s"),
+            Change::Expire(_, seconds) => format!("expires in {seconds} s"),
         });
         Ok(())
     }
@@ -135,10 +135,10 @@ impl Told for Changed {
         let mut text = String::new();
         if let (Some(done), Some(kind), Some(server)) = (&self.done, &self.kind, &self.server) {
             let before = match self.time_left_milliseconds {
-                Some(left) => format!("it had {} to live", figures::time(left.div_ceil(1_000))),
-                None => "it had no end".to_owned(),
+                Some(left) => format!("previous TTL: {}", figures::time(left.div_ceil(1_000))),
+                None => "previous TTL: none".to_owned(),
             };
-            text = format!("{} {done} at {server}: a {kind}; {before}\n", self.key);
+            text = format!("{} {done} on {server} (type: {kind}, {before})\n", self.key);
         }
         with_problems(text, &self.problems)
     }

@@ -115,8 +115,8 @@ impl Clients {
         for (found, answers) in servers.iter().zip(asking.all(&questions).await) {
             let of_server = answers.and_then(|answers| {
                 let mut answers = answers.into_iter();
-                let own = read(found.address(), answers.next(), "a number", number)?;
-                let lines = read(found.address(), answers.next(), "clients", text)?;
+                let own = read(found.address(), answers.next(), "a client ID", number)?;
+                let lines = read(found.address(), answers.next(), "CLIENT LIST output", text)?;
                 Ok(tabulate(found.address(), &lines, own))
             });
             match of_server {
@@ -235,7 +235,7 @@ impl Told for Clients {
             Column::Text("NAME"),
             Column::Text("KIND"),
             Column::Number("CONNECTIONS"),
-            Column::Number("IDLE AT MOST"),
+            Column::Number("MAX IDLE"),
             Column::Number("OUTPUT"),
         ];
         let rows = self.totals.iter().map(|total| {
@@ -266,7 +266,10 @@ impl Told for Clients {
         let rows: Vec<_> = self.connections.iter().map(row).collect();
         let told = self.connections.len();
         let end = if told < self.number {
-            format!("\nonly {told} of {}, see --limit\n", self.number)
+            format!(
+                "\nshowing {told} of {}; raise --limit to see more\n",
+                self.number
+            )
         } else {
             String::new()
         };

@@ -132,8 +132,8 @@ async fn described<S: Servers>(
         {
             continue;
         }
-        let kind = read(&place.address, kind, "a type", text)?;
-        let left = read(&place.address, time, "a time", number)?;
+        let kind = read(&place.address, kind, "a key type", text)?;
+        let left = read(&place.address, time, "a TTL", number)?;
         if kind != "none" {
             described.push(Key {
                 key,
@@ -160,13 +160,13 @@ impl Told for Keys {
         let rows: Vec<_> = self.keys.iter().map(row).collect();
         let Looked { keys, of } = self.looked;
         let end = if self.is_limited {
-            "; there may be more, see --limit"
+            "; more keys may match, raise --limit to see them"
         } else {
             ""
         };
         let found = self.keys.len();
         let text = format!(
-            "{}\n{found} found in {keys} of {of} keys{end}\n",
+            "{}\n{found} found, scanned {keys} of {of} keys{end}\n",
             table(columns, &rows)
         );
         with_problems(text, &self.problems)

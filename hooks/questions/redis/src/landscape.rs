@@ -221,7 +221,7 @@ impl Landscape {
         let mut new = Vec::new();
         for (reached, answers) in due.iter().zip(asking.all(&questions).await) {
             let answer = answers.and_then(|mut answers| {
-                let expected = "what a server tells of itself";
+                let expected = "INFO output";
                 read(reached, answers.pop(), expected, text)
             });
             match answer {
@@ -253,13 +253,10 @@ impl Landscape {
             let reached = found.reached.clone();
             let heard = answers.and_then(|answers| {
                 let mut answers = answers.into_iter();
-                let view = read(
-                    &reached,
-                    answers.next(),
-                    "the nodes of a cluster",
-                    |value| text(value)?.parse().ok(),
-                )?;
-                let cluster = read(&reached, answers.next(), "the state of a cluster", text)?;
+                let view = read(&reached, answers.next(), "CLUSTER NODES output", |value| {
+                    text(value)?.parse().ok()
+                })?;
+                let cluster = read(&reached, answers.next(), "CLUSTER INFO output", text)?;
                 Ok((view, Information::of(&cluster)))
             });
             match heard {
@@ -283,7 +280,7 @@ impl Landscape {
         let mut sets = Vec::new();
         for (found, answers) in sentinels.iter_mut().zip(asking.all(&questions).await) {
             let masters = answers.and_then(|mut answers| {
-                let expected = "the masters that a Sentinel watches";
+                let expected = "SENTINEL MASTERS output";
                 read(&found.reached, answers.pop(), expected, list_of_names)
             });
             match masters {
@@ -446,14 +443,14 @@ impl Landscape {
                     Some(problem) => problem.clone(),
                     None => Problem::new(
                         told,
-                        "has slots and was not asked: its address is not known",
+                        "owns slots but was not queried because its address is unknown",
                     ),
                 }),
             }
             if node.health == Health::Failed {
                 problems.push(Problem::new(
                     address(&node.host, node.port),
-                    "has failed, so that its keys are not served",
+                    "has failed; its keys are unavailable",
                 ));
             }
         }
@@ -465,10 +462,7 @@ impl Landscape {
         if !lacking.is_empty() {
             problems.push(Problem::new(
                 "the cluster",
-                format!(
-                    "has slots whose keys cannot be looked at: {}",
-                    ranges(&lacking)
-                ),
+                format!("has slots that cannot be queried: {}", ranges(&lacking)),
             ));
         }
         places.sort_by_key(|place| place.slots.as_ref().and_then(|slots| slots.iter().next()));
@@ -492,13 +486,13 @@ impl Landscape {
         let masters: BTreeSet<String> = masters.map(|found| found.address().to_owned()).collect();
         if masters.is_empty() {
             let mut problems: Vec<Problem> = self.silent.values().cloned().collect();
-            problems.push(Problem::new("the servers", "have no master that answers"));
+            problems.push(Problem::new("the servers", "have no reachable master"));
             return (Vec::new(), problems);
         }
         let (places, mut problems) = self.places_at(&masters);
         if places.len() > 1 {
             let why = format!(
-                "are masters that know nothing of each other: {}; give only one of them",
+                "include unrelated masters: {}; pass only one to --servers",
                 masters.into_iter().collect::<Vec<_>>().join(", ")
             );
             problems.push(Problem::new("the servers", why));
@@ -530,7 +524,7 @@ impl Landscape {
                 }),
                 Some(_) => problems.push(Problem::new(
                     address,
-                    "is no master, as Sentinels say; ask again in some seconds",
+                    "is not a master, although Sentinel reports it as one; try again in a few seconds",
                 )),
                 None => problems.extend(self.silent.get(address).cloned()),
             }
@@ -543,11 +537,14 @@ fn not_chosen(scope: &Scope, of_sets: &BTreeMap<&String, BTreeSet<String>>) -> P
     let known: Vec<&str> = of_sets.keys().map(|set| set.as_str()).collect();
     let known = known.join(", ");
     match &scope.set {
-        Some(set) => Problem::new(set, format!("is no set here; there are: {known}")),
-        None if of_sets.is_empty() => Problem::new("the Sentinels", "watch nothing"),
+        Some(set) => Problem::new(
+            set,
+            format!("is not a monitored master name; pass one of these to --set: {known}"),
+        ),
+        None if of_sets.is_empty() => Problem::new("the Sentinels", "do not monitor any master"),
         None => Problem::new(
             "the Sentinels",
-            format!("watch several sets, of which one has to be chosen: {known}"),
+            format!("monitor several masters; select one with --set: {known}"),
         ),
     }
 }
@@ -586,8 +583,18 @@ fn watched(
         let Some(name) = master.get("name").cloned() else {
             continue;
         };
-        let replicas = read(address, answers.next(), "replicas", list_of_names)?;
-        let sentinels = read(address, answers.next(), "Sentinels", list_of_names)?;
+        let replicas = read(
+            address,
+            answers.next(),
+            "SENTINEL REPLICAS output",
+            list_of_names,
+        )?;
+        let sentinels = read(
+            address,
+            answers.next(),
+            "SENTINEL SENTINELS output",
+            list_of_names,
+        )?;
         let without_quorum = match answers.next() {
             Some(Err(refusal)) => Some(refusal.to_string()),
             _ => None,

@@ -43,13 +43,16 @@ pub(crate) async fn owner<S: Servers>(
         (None, _) if places.is_empty() => Err(problems
             .into_iter()
             .next()
-            .unwrap_or_else(|| Problem::new("the servers", "have no master that could be asked"))),
+            .unwrap_or_else(|| Problem::new("the servers", "have no reachable master"))),
         (None, _) => Err(Problem::new(
             "the cluster",
-            format!("has no master that answers for the slot {slot} of the key"),
+            format!("has no reachable master for the key's slot {slot}"),
         )),
         (Some(_), Some(_)) => Err(problems.into_iter().next().unwrap_or_else(|| {
-            Problem::new("the servers", "are several masters; give only one of them")
+            Problem::new(
+                "the servers",
+                "include several masters; pass only one to --servers",
+            )
         })),
     }
 }
@@ -73,7 +76,7 @@ impl Owner {
                 None => return Ok(answers),
             }
         }
-        let why = "sent this program on to another server too often; ask again in some seconds";
+        let why = "returned too many redirects (MOVED or ASK); try again in a few seconds";
         Err(Problem::new(&self.reached, why))
     }
 

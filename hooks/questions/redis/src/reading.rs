@@ -56,8 +56,11 @@ pub(crate) fn names(value: &Value) -> Option<BTreeMap<String, String>> {
 pub(crate) fn taken(address: &str, answer: Option<Answer>) -> Result<Value, Problem> {
     match answer {
         Some(Ok(value)) => Ok(value),
-        Some(Err(refusal)) => Err(Problem::new(address, format!("refuses: {refusal}"))),
-        None => Err(unreadable(address, "an answer to each question")),
+        Some(Err(refusal)) => Err(Problem::new(
+            address,
+            format!("returned an error: {refusal}"),
+        )),
+        None => Err(unreadable(address, "one response per command")),
     }
 }
 
@@ -76,6 +79,6 @@ pub(crate) fn read<T>(
 pub(crate) fn unreadable(address: &str, expected: &str) -> Problem {
     Problem::new(
         address,
-        format!("answered in an unknown form; expected {expected}"),
+        format!("returned an invalid response; expected {expected}"),
     )
 }

@@ -113,9 +113,8 @@ impl<'a, S: Servers> Walk<'a, S> {
         let mut ahead = VecDeque::new();
         let mut problems = Vec::new();
         for (place, answers) in places.into_iter().zip(asking.all(&questions).await) {
-            let keys = answers.and_then(|mut answers| {
-                read(&place.address, answers.pop(), "a number of keys", count)
-            });
+            let keys = answers
+                .and_then(|mut answers| read(&place.address, answers.pop(), "a key count", count));
             match keys {
                 Ok(keys) => ahead.push_back(Ahead {
                     place,
@@ -153,8 +152,7 @@ impl<'a, S: Servers> Walk<'a, S> {
             let master = self.ahead.front_mut()?;
             if master.looked >= master.quota || master.portions_left == 0 {
                 if master.portions_left == 0 {
-                    let why =
-                        "has more keys with each look, so that its last ones were not looked at";
+                    let why = "keeps returning more keys; the scan was stopped and is incomplete";
                     self.problems.push(Problem::new(&master.place.address, why));
                 }
                 self.ahead.pop_front();
@@ -206,15 +204,20 @@ async fn scan<S: Servers>(
         count: portion,
     };
     let mut answers = asking.one(&master.place.reached, &[query]).await?;
-    let (cursor, keys) = read(&master.place.address, answers.pop(), "keys", |value| {
-        let [cursor, keys] = list(value)? else {
-            return None;
-        };
-        let keys: Option<Vec<Bytes>> = list(keys)?.iter().map(bytes).collect();
-        // The cursor is written as text and uses all bits.
-        let cursor = String::from_utf8(bytes(cursor)?.0).ok()?.parse().ok()?;
-        Some((cursor, keys?))
-    })?;
+    let (cursor, keys) = read(
+        &master.place.address,
+        answers.pop(),
+        "SCAN output",
+        |value| {
+            let [cursor, keys] = list(value)? else {
+                return None;
+            };
+            let keys: Option<Vec<Bytes>> = list(keys)?.iter().map(bytes).collect();
+            // The cursor is written as text and uses all bits.
+            let cursor = String::from_utf8(bytes(cursor)?.0).ok()?.parse().ok()?;
+            Some((cursor, keys?))
+        },
+    )?;
     master.cursor = cursor;
     master.portions_left -= 1;
     let looked = master.looked.saturating_add(portion.into());

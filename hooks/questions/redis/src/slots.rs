@@ -69,7 +69,7 @@ impl Distribution {
             if landscape.kind().is_some() {
                 problems = vec![Problem::new(
                     "the servers",
-                    "are no cluster, so that they have no slots",
+                    "are not in cluster mode and have no slots",
                 )];
             }
             return Self {
@@ -133,7 +133,7 @@ impl Distribution {
                 let keys: u64 = left.values().sum();
                 let slots: Slots = left.into_keys().collect();
                 let why = format!(
-                    "has {keys} keys of slots that are not its own, left over from a move or still on their way: {}",
+                    "has {keys} keys in slots it does not own, from a running or interrupted slot migration: {}",
                     ranges(&slots)
                 );
                 self.problems.push(Problem::new(&place.address, why));
@@ -158,7 +158,7 @@ async fn counts<S: Servers>(
         let queries: Vec<Query> = some.iter().copied().map(Query::KeysOfSlot).collect();
         let mut answers = asking.one(&place.reached, &queries).await?.into_iter();
         for slot in some {
-            let keys = read(&place.address, answers.next(), "a number of keys", count)?;
+            let keys = read(&place.address, answers.next(), "a key count", count)?;
             counts.push((*slot, keys));
         }
     }
@@ -170,10 +170,10 @@ impl Told for Distribution {
         let columns = [
             Column::Text("MASTER"),
             Column::Number("SLOTS"),
-            Column::Number("PART"),
+            Column::Number("SHARE"),
             Column::Number("KEYS"),
-            Column::Number("PART"),
-            Column::Number("KEYS A SLOT"),
+            Column::Number("SHARE"),
+            Column::Number("KEYS/SLOT"),
             Column::Number("MEMORY"),
             Column::Text("RANGES"),
         ];
@@ -194,7 +194,7 @@ impl Told for Distribution {
         let rows: Vec<_> = self.shards.iter().map(row).collect();
         let fullest = self.fullest.as_deref().map(|fullest| {
             let empty = self.empty_slots.unwrap_or_default();
-            format!("\n{}\nslots without keys: {empty}\n", of_slots(fullest))
+            format!("\n{}\nempty slots: {empty}\n", of_slots(fullest))
         });
         let text = table(columns, &rows) + &fullest.unwrap_or_default();
         with_problems(text, &self.problems)

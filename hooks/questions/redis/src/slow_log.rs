@@ -65,7 +65,7 @@ impl SlowLog {
             let of_server = answers.and_then(|mut answers| {
                 let value = taken(found.address(), answers.pop())?;
                 tabulate(found.address(), &value)
-                    .ok_or_else(|| unreadable(found.address(), "slow commands"))
+                    .ok_or_else(|| unreadable(found.address(), "SLOWLOG GET output"))
             });
             match of_server {
                 Ok(of_server) => commands.extend(of_server),
@@ -149,7 +149,7 @@ impl Told for SlowLog {
     fn text(&self) -> String {
         let columns = [
             Column::Text("TIME"),
-            Column::Number("TOOK"),
+            Column::Number("DURATION"),
             Column::Text("SERVER"),
             Column::Text("CLIENT"),
             Column::Text("NAME"),
@@ -173,7 +173,7 @@ fn row(command: &SlowCommand) -> [String; 6] {
         .collect();
     match command.words.len().saturating_sub(WORDS_SHOWN) {
         0 => {}
-        more => words.push(format!("… {more} more words")),
+        more => words.push(format!("… {more} more arguments")),
     }
     let (whole, rest) = (command.microseconds / 1_000, command.microseconds % 1_000);
     [

@@ -103,8 +103,8 @@ fn a_cluster_is_told_by_any_of_its_nodes() {
         for port in 7770..=7773 {
             let told = topology(&cluster, &format!("127.0.0.1:{port}"));
             let expected = [
-                "127.0.0.1:7771 has no replica that is up, as other masters have",
-                "127.0.0.1:7772 has no replica that is up, as other masters have",
+                "127.0.0.1:7771 has no available replica, unlike other masters",
+                "127.0.0.1:7772 has no available replica, unlike other masters",
             ];
             assert_eq!(problems(&told), expected, "{version}");
             assert_eq!(
@@ -162,9 +162,12 @@ fn an_open_slot_is_told_by_both_ends() {
         let cluster = Simulation::recorded(version, "a slot on its way");
         let told = problems(&topology(&cluster, FIRST));
         let open = |address, direction, other| {
-            format!("{address} has the slot 5061 open, on its way {direction} {other}")
+            format!("{address} has open slot 5061, {direction} {other}")
         };
-        for expected in [open(FIRST, "to", THIRD), open(THIRD, "from", FIRST)] {
+        for expected in [
+            open(FIRST, "migrating to", THIRD),
+            open(THIRD, "importing from", FIRST),
+        ] {
             assert!(told.contains(&expected), "{version}: {told:?}");
         }
     }
@@ -179,8 +182,8 @@ fn a_master_that_is_away_is_told_with_its_slots() {
         let told = problems(&told);
         for expected in [
             "127.0.0.1:7771 cannot be reached: connection refused",
-            "127.0.0.1:7771 has failed, as 3 of 3 nodes say",
-            "127.0.0.1:7770 serves no keys: for it, the state of the cluster is fail",
+            "127.0.0.1:7771 is flagged as failed (FAIL) by 3 of 3 nodes",
+            "127.0.0.1:7770 is not serving keys: cluster_state is fail",
         ] {
             assert!(
                 told.iter().any(|told| told == expected),
@@ -228,9 +231,9 @@ fn nodes_that_disagree_are_told() {
     );
     let told = problems(&topology(&cluster, FIRST));
     for expected in [
-        "127.0.0.1:7772 sees the slots 5461 at nobody, and most nodes see them at 127.0.0.1:7771",
-        "127.0.0.1:7772 does not know the node 127.0.0.1:7773",
-        "127.0.0.1:7770 takes 127.0.0.1:7771 for a replica of 127.0.0.1:7773, which says that it is a master",
+        "127.0.0.1:7772 assigns slots 5461 to no node, but most nodes assign them to 127.0.0.1:7771",
+        "127.0.0.1:7772 does not list node 127.0.0.1:7773 in CLUSTER NODES",
+        "127.0.0.1:7770 lists 127.0.0.1:7771 as a replica of 127.0.0.1:7773, but that node reports itself as a master",
     ] {
         assert!(
             told.iter().any(|told| told == expected),
@@ -252,12 +255,12 @@ fn slots_that_nobody_has_are_told() {
         );
     }
     let told = topology(&cluster, FIRST);
-    let expected = "the cluster has 1 slots that nobody serves: 16001".to_owned();
+    let expected = "the cluster has 1 unassigned slots: 16001".to_owned();
     assert!(problems(&told).contains(&expected), "{:?}", problems(&told));
     let slots = block_on(Distribution::ask(&cluster, &scope(FIRST), None));
     assert_eq!(
         problems(&slots),
-        ["the cluster has slots whose keys cannot be looked at: 16001"]
+        ["the cluster has slots that cannot be queried: 16001"]
     );
 }
 
@@ -277,11 +280,8 @@ fn what_a_server_says_of_itself_is_judged() {
     let [disk, memory] = &problems(&told)[..] else {
         panic!("{told:?}");
     };
-    assert!(
-        disk.contains("could not write to its append-only file"),
-        "{disk}"
-    );
-    assert!(memory.contains("of the 1.0 MiB of memory"), "{memory}");
+    assert!(disk.contains("failed its last AOF write"), "{disk}");
+    assert!(memory.contains("of its 1.0 MiB maxmemory"), "{memory}");
     alone.rewrite(address, "INFO", "loading:0", "loading:1");
     assert!(topology(&alone, address).text().contains("loading"));
 }
@@ -315,7 +315,7 @@ fn what_sentinels_say_of_a_master_that_is_away_is_told() {
         let told = problems(&told);
         for expected in [
             "127.0.0.1:7780 cannot be reached",
-            "as the Sentinel 127.0.0.1:7783 says",
+            "by Sentinel 127.0.0.1:7783",
             "127.0.0.1:7781 is not connected to its master 127.0.0.1:7780: down",
         ] {
             assert!(
@@ -324,7 +324,9 @@ fn what_sentinels_say_of_a_master_that_is_away_is_told() {
             );
         }
         assert!(
-            !told.iter().any(|told| told.contains("has no replica")),
+            !told
+                .iter()
+                .any(|told| told.contains("has no available replica")),
             "{version}: {told:?}"
         );
     }
@@ -351,9 +353,9 @@ fn sentinels_that_disagree_are_told() {
     sentinels.answer("127.0.0.1:7782", "SENTINEL CKQUORUM orders", refused);
     let told = problems(&topology(&sentinels, "127.0.0.1:7782"));
     for expected in [
-        "orders has more than one master: 127.0.0.1:7780 as 127.0.0.1:7783 say; 127.0.0.1:7781 as 127.0.0.1:7782 say",
-        "127.0.0.1:7781 says that it is a replica, and Sentinels say that it is the master of orders",
-        "127.0.0.1:7782 cannot replace the master of orders: NOQUORUM 1 usable Sentinels",
+        "orders has more than one master: 127.0.0.1:7780 according to 127.0.0.1:7783; 127.0.0.1:7781 according to 127.0.0.1:7782",
+        "127.0.0.1:7781 reports itself as a replica, but Sentinel lists it as the master of orders",
+        "127.0.0.1:7782 cannot fail over orders: NOQUORUM 1 usable Sentinels",
     ] {
         assert!(
             told.iter().any(|told| told == expected),
@@ -439,7 +441,7 @@ fn keys_of_all_masters_are_found() {
         ..wanted("user:*")
     };
     let few = keys(&cluster, &few);
-    assert!(few.is_limited && few.keys.len() == 3 && few.text().contains("see --limit"));
+    assert!(few.is_limited && few.keys.len() == 3 && few.text().contains("raise --limit"));
     let hashes = Wanted {
         pattern: None,
         kind: Some("hash".to_owned()),
@@ -486,7 +488,7 @@ fn keys_of_a_master_that_is_away_are_missed() {
     let told = problems(&found);
     for expected in [
         "127.0.0.1:7771 cannot be reached: connection refused",
-        "the cluster has slots whose keys cannot be looked at: 5461-10921",
+        "the cluster has slots that cannot be queried: 5461-10921",
     ] {
         assert!(told.iter().any(|told| told == expected), "{told:?}");
     }
@@ -530,7 +532,7 @@ fn the_biggest_keys_of_a_sample_are_told() {
     let part = block_on(BigKeys::ask(&filled(), &scope(FIRST), &part, &|_| {}));
     let Looked { keys, of } = part.looked;
     assert!((3..=5).contains(&keys) && of == 103, "{keys} of {of}");
-    assert!(part.text().contains("of 103 keys were looked at"));
+    assert!(part.text().contains("of 103 keys ("));
 }
 
 #[test]
@@ -552,14 +554,14 @@ fn slots_are_told_with_their_keys() {
     assert_eq!(told.len(), 2, "{told:?}");
     assert!(
         told.iter()
-            .all(|told| told.contains("has 1 keys of slots that are not its own")),
+            .all(|told| told.contains("has 1 keys in slots it does not own")),
         "{told:?}"
     );
     let alone = Simulation::recorded("redis 7.0", "a server alone");
     let none = block_on(Distribution::ask(&alone, &scope("127.0.0.1:7790"), None));
     assert_eq!(
         problems(&none),
-        ["the servers are no cluster, so that they have no slots"]
+        ["the servers are not in cluster mode and have no slots"]
     );
 }
 
@@ -619,7 +621,7 @@ fn a_key_on_its_way_is_asked_for_where_it_is() {
     assert_eq!(problems(&told), Vec::<String>::new());
     assert_eq!(told.server.as_deref(), Some(THIRD));
     assert!(
-        told.text().contains("known to a module only"),
+        told.text().contains("module type cannot be displayed"),
         "{}",
         told.text()
     );
@@ -627,7 +629,7 @@ fn a_key_on_its_way_is_asked_for_where_it_is() {
 
     let change = Change::Delete("user:1".into());
     let refused = block_on(Changed::make(&cluster, &scope(FIRST), &change));
-    assert!(problems(&refused)[0].contains("is on its way to another master"));
+    assert!(problems(&refused)[0].contains("is migrating to another master"));
 
     for server in cluster.servers.borrow_mut().values_mut() {
         server.coming.clear();
@@ -636,10 +638,7 @@ fn a_key_on_its_way_is_asked_for_where_it_is() {
             .insert("user:1".into(), "MOVED 10778 127.0.0.1:7771");
     }
     let told = problems(&value(&cluster, FIRST, "user:1"));
-    assert!(
-        told[0].contains("sent this program on to another server too often"),
-        "{told:?}"
-    );
+    assert!(told[0].contains("returned too many redirects"), "{told:?}");
 }
 
 #[test]
@@ -689,7 +688,7 @@ fn a_key_that_exists_is_changed_and_no_other() {
     let again = make(Change::Delete("session:1".into()));
     assert_eq!(
         problems(&again),
-        ["session:1 is no key here, so that nothing was changed"]
+        ["session:1 does not exist; nothing was changed"]
     );
     assert_eq!(again.done, None);
 }

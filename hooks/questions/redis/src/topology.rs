@@ -204,15 +204,15 @@ impl Topology {
         );
         match self.kind {
             Some(Kind::Cluster) => format!(
-                "a cluster of {servers}; {} of {SLOTS} slots are served\n",
+                "cluster with {servers}; {} of {SLOTS} slots are served\n",
                 self.slots_served.unwrap_or_default()
             ),
             Some(Kind::Sentinel) => format!(
-                "{servers}, watched by {}\n",
+                "{servers}, monitored by {}\n",
                 counted(self.sentinels.len(), "Sentinel")
             ),
-            Some(Kind::Standalone) => format!("{servers}, outside of a cluster\n"),
-            None => "nobody answered\n".to_owned(),
+            Some(Kind::Standalone) => format!("{servers}, standalone\n"),
+            None => "no server responded\n".to_owned(),
         }
     }
 }
@@ -518,7 +518,7 @@ impl Told for Topology {
 impl Topology {
     fn table_of_servers(&self) -> String {
         let place = match self.kind {
-            Some(Kind::Sentinel) => "SET",
+            Some(Kind::Sentinel) => "MASTER NAME",
             Some(Kind::Cluster) => "SLOTS",
             _ => "",
         };
@@ -529,12 +529,12 @@ impl Topology {
             Column::Text("STATE"),
             Column::Text("LINK"),
             Column::Number("OFFSET"),
-            Column::Number("BEHIND"),
-            Column::Number("HEARD"),
+            Column::Number("LAG"),
+            Column::Number("LAST ACK"),
             Column::Text("VERSION"),
-            Column::Number("UP"),
+            Column::Number("UPTIME"),
             Column::Number("MEMORY"),
-            Column::Number("MAXIMUM"),
+            Column::Number("MAXMEMORY"),
             Column::Number("KEYS"),
             Column::Number("CLIENTS"),
             Column::Text(place),
@@ -548,12 +548,12 @@ impl Topology {
             Column::Text("SENTINEL"),
             Column::Text("STATE"),
             Column::Text("VERSION"),
-            Column::Number("UP"),
-            Column::Text("SET"),
+            Column::Number("UPTIME"),
+            Column::Text("MASTER NAME"),
             Column::Text("MASTER"),
-            Column::Text("SAYS"),
+            Column::Text("FLAGS"),
             Column::Number("REPLICAS"),
-            Column::Number("OTHERS"),
+            Column::Number("PEERS"),
             Column::Number("QUORUM"),
         ];
         let mut rows = Vec::new();
@@ -569,9 +569,9 @@ impl Topology {
                 rows.push([
                     sentinel.address.clone(),
                     if sentinel.is_answering {
-                        "well"
+                        "healthy"
                     } else {
-                        "silent"
+                        "unreachable"
                     }
                     .to_owned(),
                     or_nothing(sentinel.version.as_ref()),
@@ -634,11 +634,11 @@ impl Part {
 impl State {
     fn word(self) -> &'static str {
         match self {
-            Self::Well => "well",
+            Self::Well => "healthy",
             Self::Loading => "loading",
             Self::Suspected => "suspected",
             Self::Failed => "failed",
-            Self::Silent => "silent",
+            Self::Silent => "unreachable",
         }
     }
 }

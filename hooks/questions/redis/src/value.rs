@@ -126,11 +126,11 @@ impl Value {
         let queries = of_key.map(|query| query(key.clone()));
         let mut answers = owner.ask(asking, &queries).await?.into_iter();
         self.server = Some(owner.reached.clone());
-        let kind = read(&owner.reached, answers.next(), "a type", text)?;
+        let kind = read(&owner.reached, answers.next(), "a key type", text)?;
         if kind == "none" {
-            return Err(Problem::new(key.to_string(), "is no key here"));
+            return Err(Problem::new(key.to_string(), "does not exist"));
         }
-        let left = read(&owner.reached, answers.next(), "a time", number)?;
+        let left = read(&owner.reached, answers.next(), "a TTL", number)?;
         self.time_left_milliseconds = u64::try_from(left).ok();
         self.encoding = known(answers.next(), text);
         self.memory_bytes = known(answers.next(), count);
@@ -334,7 +334,7 @@ impl Value {
     /// The content for people, and what is left out of it.
     fn beginning(&self) -> String {
         let Some(content) = &self.content else {
-            return "the values of this type are known to a module only\n".to_owned();
+            return "values of this module type cannot be displayed\n".to_owned();
         };
         let (told, length) = (self.told(), self.length.unwrap_or_default());
         if told >= length {
@@ -345,7 +345,7 @@ impl Value {
             _ => "--limit",
         };
         format!(
-            "{}\nonly {told} of {length}, see {option}\n",
+            "{}\nshowing {told} of {length}; raise {option} to see more\n",
             written(content)
         )
     }

@@ -34,14 +34,14 @@ pub const TRANSFER: &str = "-transfer";
 /// What follows the name of an operation's Job in that of the Job that only plans it.
 pub const PLAN: &str = "-plan";
 
-/// How far a Job is.
+/// The state of a Job.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum JobState {
-    /// It has not ended.
+    /// The Job has not finished.
     Running,
-    /// It has ended well.
+    /// The Job succeeded.
     Complete,
-    /// It has failed for good.
+    /// The Job failed and will not be retried.
     Failed,
 }
 
@@ -61,54 +61,54 @@ pub fn state_of(job: &Job) -> JobState {
     .unwrap_or(JobState::Running)
 }
 
-/// A release as it is desired and as it is. What is null could not be looked at, and `unknown` says why.
+/// The desired and current state of a release. Parts that could not be read are null, and `unknown` gives the reason.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Details {
-    /// Its namespace.
+    /// Release namespace.
     pub namespace: String,
-    /// Its name, as Helm knows it.
+    /// Helm release name.
     pub name: String,
-    /// The name from which the names of its objects are made.
+    /// Name prefix of the release's objects.
     pub full_name: String,
-    /// Its chart; that of an offering is told by the name of the chart that it is made from.
+    /// Chart name; for an offering, the base chart.
     pub chart: String,
-    /// The chart's version.
+    /// Chart version.
     pub chart_version: String,
-    /// Its revision, as Helm counts.
+    /// Helm revision.
     pub revision: Option<u64>,
-    /// The offering whose chart it is; null where it is a chart of this project.
+    /// The offering that was installed; null for a built-in chart.
     pub offering: Option<OfOffering>,
-    /// The revision that an upgrade is bringing about, or could not bring about.
+    /// Target revision of a running or failed upgrade.
     pub coming_revision: Option<u64>,
-    /// All its values.
+    /// All values, including defaults.
     pub values: Value,
-    /// Defaults that its chart got when it was published, such as the image of its operations: a file of values should not hold them fast.
+    /// Defaults set when the chart was published, such as the hook image. Do not pin them in a values file.
     pub published: Value,
-    /// What makes its pods.
+    /// The release's workloads.
     pub workloads: Option<Vec<Workload>>,
-    /// Its pods.
+    /// The release's pods.
     pub pods: Option<Vec<PodDetails>>,
-    /// The claims of its pods.
+    /// The release's PVCs.
     pub volumes: Option<Vec<Volume>>,
-    /// The Jobs of its operations that are still there.
+    /// Hook Jobs that still exist.
     pub jobs: Option<Vec<JobDetails>>,
-    /// Its operations: what runs, and what ran.
+    /// Current and past operations.
     pub operations: Option<Operations>,
-    /// The same of topics that were moved because a person asked for it; null where the release has none to move.
+    /// Manually started topic transfers; null if the release does not support them.
     pub transfers: Option<Operations>,
-    /// What could not be looked at.
+    /// Resources that could not be read.
     pub unknown: Vec<Unknown>,
 }
 
-/// Which offering a release is of.
+/// The offering that a release was installed from.
 #[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
 pub struct OfOffering {
     /// The name of the offering's chart.
     pub chart: String,
-    /// Its version.
+    /// Offering version.
     pub version: String,
-    /// The values that the chart which it is made from does not have, such as its size.
+    /// Values that exist only in the offering, such as its size.
     pub values: Value,
 }
 
@@ -117,11 +117,11 @@ pub struct OfOffering {
 pub struct Workload {
     /// `StatefulSet` or `Deployment`.
     pub kind: &'static str,
-    /// Its name.
+    /// Workload name.
     pub name: String,
-    /// What it is a part of, such as `broker`.
+    /// Component, such as `broker`.
     pub component: Option<String>,
-    /// Its pods.
+    /// Ready and desired pod counts.
     pub pods: Ready,
 }
 
@@ -129,52 +129,52 @@ pub struct Workload {
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PodDetails {
-    /// Its name.
+    /// Pod name.
     pub name: String,
-    /// What tells it from others of its name.
+    /// Pod UID.
     pub uid: String,
-    /// What it is a part of, such as `broker`.
+    /// Component, such as `broker`.
     pub component: Option<String>,
-    /// The node that it runs on.
+    /// Node name.
     pub node: Option<String>,
-    /// Its address in the cluster's network.
+    /// Pod IP address.
     pub address: Option<String>,
-    /// Its state in a word: its phase, or why a container waits or it is going.
+    /// The pod phase, a container's waiting reason, or `Terminating`.
     pub state: String,
-    /// Whether it is ready.
+    /// Whether the pod is ready.
     pub is_ready: bool,
-    /// How often its containers were started again.
+    /// Total number of container restarts.
     pub restarts: i32,
-    /// When it was started.
+    /// Start time.
     pub started: Option<String>,
-    /// Its containers, whose logs can be asked for.
+    /// Container names, including init containers.
     pub containers: Vec<String>,
 }
 
-/// A volume claim.
+/// A PVC.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Volume {
-    /// Its name.
+    /// PVC name.
     pub name: String,
-    /// Its phase: `Bound` when it has a volume.
+    /// PVC phase, such as `Bound`.
     pub phase: String,
-    /// The size that is asked for.
+    /// Requested size.
     pub wanted: Option<String>,
-    /// The size that it has.
+    /// Current capacity.
     pub size: Option<String>,
-    /// Its storage class.
+    /// Storage class name.
     pub storage_class: Option<String>,
 }
 
-/// A Job of an operation.
+/// A hook Job.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 pub struct JobDetails {
-    /// Its name.
+    /// Job name.
     pub name: String,
-    /// How far it is.
+    /// Job state.
     pub state: JobState,
-    /// When it was started.
+    /// Start time.
     pub started: Option<String>,
 }
 
@@ -196,9 +196,12 @@ fn told<'a>(maps: &'a [ConfigMap], place: &Place, ends: &[&str]) -> Option<&'a C
 /// The one that tells of the release that stands.
 fn standing<'a>(maps: &'a [ConfigMap], place: &Place) -> Result<&'a ConfigMap> {
     told(maps, place, &STANDING).ok_or_else(|| {
-        let Place { namespace, full_name } = place;
+        let Place {
+            namespace,
+            full_name,
+        } = place;
         Refusal::absent(format!(
-            "there is no release `{full_name}` of this project's charts in the namespace {namespace}"
+            "midships release `{full_name}` not found in namespace {namespace}"
         ))
     })
 }
@@ -276,7 +279,7 @@ pub async fn details(api: &impl Api, place: &Place) -> Result<Details> {
         transfers = match operations::of_release(api, &place).await {
             // A release without brokers, or of an earlier version of the chart.
             Err(refusal) if refusal.status == 404 => None,
-            found => known("transfers of topics", found, &mut unknown),
+            found => known("topic transfers", found, &mut unknown),
         };
     }
     Ok(Details {
@@ -292,7 +295,7 @@ pub async fn details(api: &impl Api, place: &Place) -> Result<Details> {
         published: part_of(standing, "defaults.json").unwrap_or_default(),
         workloads,
         pods: known("pods", pods, &mut unknown).map(|pods| pods.iter().map(of_pod).collect()),
-        volumes: known("volume claims", claims, &mut unknown)
+        volumes: known("PVCs", claims, &mut unknown)
             .map(|claims| claims.iter().map(of_claim).collect()),
         jobs: known("Jobs", jobs, &mut unknown).map(|jobs| jobs.iter().map(of_job).collect()),
         operations: has_operations
@@ -332,8 +335,8 @@ fn desired_of(map: &ConfigMap) -> Result<Desired<Value>> {
     let text = text.map_or("", String::as_str);
     serde_json::from_str(text).map_err(|error| {
         let detail = format!(
-            "ConfigMap {name}: its key desired.json is not what this version of the console reads: {error}; \
-             `helm upgrade` with a chart of the same version writes it anew"
+            "ConfigMap {name}: cannot parse desired.json: {error}; to rewrite it, run `helm upgrade` with a chart version that \
+             matches this program"
         );
         Refusal::unusable(detail)
     })

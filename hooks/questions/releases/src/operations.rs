@@ -10,103 +10,103 @@ use serde::Serialize;
 
 use crate::api::{Api, Place, Result, get, path};
 
-/// What runs and what ran.
+/// Current and past operations.
 #[derive(Clone, Debug, Default, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Operations {
-    /// The plan that is open; null when there is none.
+    /// The unfinished plan; null if there is none.
     pub open: Option<Plan>,
-    /// The plans before it, the newest first.
+    /// Finished plans, newest first.
     pub finished: Vec<Past>,
-    /// Who may act now; null when nobody does.
+    /// Holder of the operations lease; null if the lease is free.
     pub holder: Option<String>,
-    /// Why the journal cannot be read, if so: then the other members say nothing.
+    /// The error if the journal cannot be read. `open` and `finished` are then empty.
     pub unreadable: Option<String>,
 }
 
-/// A plan that is open.
+/// An unfinished plan.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Plan {
     /// The operation, such as `rebalance_slots`.
     pub operation: String,
-    /// When Helm runs it: `before` or `after` it applies its changes.
+    /// Hook phase: `before` or `after` Helm applies the manifests.
     pub phase: String,
-    /// When the plan was made.
+    /// Time when the plan was created.
     pub made: String,
-    /// Whether everything that was done can still be taken back.
+    /// Whether the plan can still be rolled back.
     pub is_reversible: bool,
-    /// Its steps, in order.
+    /// The steps, in order.
     pub steps: Vec<Step>,
-    /// What was done or waited for last.
+    /// The most recent action or wait.
     pub last: Option<Last>,
-    /// What a person has to solve.
+    /// A problem that needs manual action.
     pub problem: Option<Obstacle>,
 }
 
 /// A step of a plan.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 pub struct Step {
-    /// Its name: the condition that it establishes.
+    /// Step name, which describes the condition that the step establishes.
     pub name: String,
-    /// Its state in words, such as `holds` or `not begun`.
+    /// Step state, such as `not begun` (pending), `begun` (in progress) or `holds` (done).
     pub state: String,
 }
 
-/// What was done or waited for last.
+/// The most recent action or wait.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Last {
-    /// The step.
+    /// Step name.
     pub step: String,
-    /// Whether it was being taken back.
+    /// Whether the step was being rolled back.
     pub is_undoing: bool,
-    /// What was done or waited for.
+    /// Description of the action or wait.
     pub why: String,
-    /// How far it was.
+    /// Progress of the step.
     pub progress: Option<Counted>,
-    /// When this was written.
+    /// Time of this update.
     pub seen: String,
 }
 
-/// How far something is.
+/// A progress counter.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 pub struct Counted {
-    /// How many are finished.
+    /// Number of completed items.
     pub done: u64,
-    /// How many there are.
+    /// Total number of items.
     pub total: u64,
-    /// Of what, in plural.
+    /// Unit, such as `slots`.
     pub unit: String,
 }
 
-/// What a person has to solve.
+/// A problem that needs manual action.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 pub struct Obstacle {
-    /// The object or field that it is about.
+    /// The affected object or field.
     pub object: String,
-    /// What was found and what is allowed.
+    /// Description of the problem.
     pub why: String,
-    /// What to do next.
+    /// How to fix the problem.
     pub remedy: String,
 }
 
-/// A plan that was closed.
+/// A finished plan.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 pub struct Past {
-    /// The operation.
+    /// Operation name.
     pub operation: String,
-    /// Its phase.
+    /// Hook phase: `before` or `after` Helm applies the manifests.
     pub phase: String,
-    /// How it ended: `Done`, `Unwound` or `Superseded`.
+    /// Result: `Done`, `Unwound` (rolled back) or `Superseded`.
     pub ending: &'static str,
-    /// How many steps it had.
+    /// Number of steps.
     pub steps: usize,
-    /// When it was made.
+    /// Time when the plan was created.
     pub made: String,
-    /// When it was closed.
+    /// Time when the plan finished.
     pub ended: String,
-    /// Why it failed, if it did.
+    /// The cause, if the plan failed.
     pub problem: Option<Obstacle>,
 }
 

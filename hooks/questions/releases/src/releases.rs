@@ -18,63 +18,63 @@ const AS_TABLE: &str = "application/json;as=Table;v=v1;g=meta.k8s.io";
 /// Asks for the metadata of objects alone.
 const AS_METADATA: &str = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
 
-/// How many of some pods are ready.
+/// Pod counts.
 #[derive(Clone, Copy, Debug, Default, Eq, JsonSchema, PartialEq, Serialize)]
 pub struct Ready {
-    /// How many are.
+    /// Number of ready pods.
     pub ready: u64,
-    /// How many shall be.
+    /// Desired number of pods.
     pub wanted: u64,
 }
 
-/// How a release is, by its pods and by the Jobs of its operations.
+/// Release health, derived from its pods and hook Jobs.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Health {
-    /// All pods are ready, and no operation runs.
+    /// All pods are ready and no operation is running.
     Serving,
-    /// An operation runs.
+    /// An operation is running.
     Operating,
     /// Pods are missing or not ready.
     Degraded,
-    /// The last operation has failed: its log and the journal say why.
+    /// The last operation failed. See the Job log or the journal.
     Failed,
-    /// The caller may not see what would tell.
+    /// The release's workloads or Jobs could not be read.
     Unknown,
 }
 
-/// A release in a list.
+/// A release summary.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Release {
-    /// Its namespace.
+    /// Release namespace.
     pub namespace: String,
-    /// Its name, as Helm knows it.
+    /// Helm release name.
     pub name: String,
-    /// The name from which the names of its objects are made, by which it is asked for here.
+    /// Name prefix of the release's objects. Use it as `release` in API paths.
     pub full_name: String,
-    /// Its chart.
+    /// Chart name.
     pub chart: String,
-    /// How it is.
+    /// Release health.
     pub health: Health,
-    /// Its pods; null where the caller may not see them.
+    /// Pod counts; null if the workloads could not be read.
     pub pods: Option<Ready>,
 }
 
-/// Something that the caller may not see, or that did not answer.
+/// A resource that could not be read, because of missing permissions or an API error.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 pub struct Unknown {
-    /// What.
+    /// The resource.
     pub part: String,
-    /// Why.
+    /// The error message.
     pub why: String,
 }
 
-/// The releases that a caller may see.
+/// The releases that the caller can read.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
 pub struct Releases {
     /// Sorted by namespace and name.
     pub releases: Vec<Release>,
-    /// What could not be looked at: the list may lack something.
+    /// Resources that could not be read. If there are any, the list may be incomplete.
     pub unknown: Vec<Unknown>,
 }
 

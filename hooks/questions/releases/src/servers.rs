@@ -56,7 +56,7 @@ impl Places {
         found.ok_or_else(|| {
             io::Error::new(
                 io::ErrorKind::PermissionDenied,
-                "it is no pod of this release",
+                "the address does not belong to a pod of this release",
             )
         })
     }
@@ -104,7 +104,7 @@ impl of_rocketmq::Servers for RocketmqPods {
                 .find(address)
                 .map_err(|source| rocketmq::CallError::Unreachable {
                     address: address.to_owned(),
-                    request: "a question".to_owned(),
+                    request: "a query".to_owned(),
                     source,
                 })?;
         self.client.call(&place, request).await
@@ -148,8 +148,8 @@ pub async fn of_release(api: &impl Api, place: &Place) -> Result<Servers> {
         let found: Vec<String> = names.map(|name| format!("{name}:{port}")).collect();
         if found.is_empty() {
             return Err(Refusal::conflict(
-                "no server that could tell of the others has a pod in this release; a release that uses the name servers of another one \
-                 is told of there",
+                "this release has no Redis server or RocketMQ name server pod to query; if it uses the name servers of another \
+                 release, query that release",
             ));
         }
         Ok(found)
@@ -186,7 +186,7 @@ pub async fn of_release(api: &impl Api, place: &Place) -> Result<Servers> {
             Ok(Servers::Redis(RedisPods { network, places }, scope))
         }
         other => Err(Refusal::absent(format!(
-            "releases of the chart {other} have no servers that can be asked"
+            "chart {other} has no servers to query"
         ))),
     }
 }
@@ -261,7 +261,7 @@ impl<A: Api> Secrets<'_, A> {
             CertificateDer::pem_slice_iter(text.as_bytes()).collect();
         let unusable = |why: &dyn std::fmt::Display| {
             let detail = format!(
-                "Secret {name}: its key `{AUTHORITIES_KEY}` has no certificates that can be used: {why}"
+                "Secret {name}: key `{AUTHORITIES_KEY}` has no valid CA certificate: {why}"
             );
             Refusal::conflict(detail)
         };
@@ -279,7 +279,7 @@ fn key(secret: &Secret, name: &str, key: &str) -> Result<String> {
         .filter(|text| !text.is_empty());
     text.ok_or_else(|| {
         Refusal::conflict(format!(
-            "Secret {name}: it has no text under the key `{key}`"
+            "Secret {name}: key `{key}` is missing, empty or not UTF-8"
         ))
     })
 }

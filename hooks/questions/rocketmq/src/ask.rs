@@ -108,5 +108,8 @@ impl<'a, S: Servers> Asking<'a, S> {
 
 /// What was answered is of another kind than the question, which no server does.
 pub(crate) fn another_kind(address: &str) -> Problem {
-    Problem::new(address, "answered another question")
+    Problem::new(
+        address,
+        "returned a response that does not match the request",
+    )
 }

@@ -233,7 +233,7 @@ impl Told for Clusters {
             Column::Number("IN TODAY"),
             Column::Number("OUT TODAY"),
             Column::Number("DISK"),
-            Column::Number("BEHIND"),
+            Column::Number("LAG"),
             Column::Number("IN SYNC"),
         ];
         let rate = |rate: Option<f64>| or_nothing(rate.map(|rate| format!("{rate:.1}")));

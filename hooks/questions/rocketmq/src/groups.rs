@@ -175,8 +175,8 @@ impl Told for Groups {
             Column::Text("TYPE"),
             Column::Text("MODEL"),
             Column::Number("LAG"),
-            Column::Text("CONFIGURED AT"),
-            Column::Text("OFFSETS AT"),
+            Column::Text("CONFIGURED ON"),
+            Column::Text("OFFSETS ON"),
         ];
         let row = |group: &Group| {
             let at = |wanted: fn(&GroupAtBroker) -> bool| {

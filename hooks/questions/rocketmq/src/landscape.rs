@@ -92,7 +92,10 @@ impl Landscape {
             && !answered.is_empty()
         {
             let known: Vec<String> = clusters.into_iter().collect();
-            let why = format!("is no cluster here; there are: {}", known.join(", "));
+            let why = format!(
+                "is not a known cluster; available clusters: {}",
+                known.join(", ")
+            );
             landscape.problems.insert(Problem::new(cluster, why));
         }
         landscape.problems.extend(differences(&listed, &answered));
@@ -113,7 +116,7 @@ impl Landscape {
         let sources: Vec<Broker> = sources.into_values().cloned().collect();
         for source in sources.iter().filter(|source| source.id != 0) {
             let why = format!(
-                "has no master that is registered; what is told of it is what replica {} at {} has",
+                "has no registered master; showing data from replica {} at {}",
                 source.id, source.address
             );
             self.problems.insert(Problem::new(&source.name, why));
@@ -147,7 +150,7 @@ fn differences(
         for server in answered.difference(by) {
             let by: Vec<&str> = by.iter().copied().collect();
             let why = format!(
-                "does not list the broker {} with id {} at {}, as {} does",
+                "does not list broker {} (ID {}) at {}, but {} does",
                 broker.name,
                 broker.id,
                 broker.address,

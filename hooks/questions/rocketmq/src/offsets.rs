@@ -98,12 +98,12 @@ impl Told for Offsets {
             Column::Text("TOPIC"),
             Column::Text("BROKER"),
             Column::Number("QUEUE"),
-            Column::Number("MINIMUM"),
+            Column::Number("MIN OFFSET"),
             Column::Number("BROKER OFFSET"),
             Column::Number("CONSUMER OFFSET"),
             Column::Number("PULL OFFSET"),
             Column::Number("LAG"),
-            Column::Text("CONSUMED"),
+            Column::Text("LAST CONSUMED"),
         ];
         let row = |row: &QueueOffset| {
             [

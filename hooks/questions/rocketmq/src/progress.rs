@@ -106,7 +106,7 @@ impl Known {
         if let Some(group) = &scope.group
             && consumed.is_empty()
         {
-            let problem = Problem::new(group, "is a group of none of the brokers that answered");
+            let problem = Problem::new(group, "is not a consumer group on any reachable broker");
             landscape.problems.insert(problem);
         }
         let wanted: BTreeSet<(usize, String)> = consumed
@@ -315,7 +315,7 @@ impl Told for Progress {
         } else {
             table([group, topic, Column::Number("QUEUES"), lag], &of_topics)
         };
-        let text = format!("{rows}\nlag in total: {}\n", self.lag);
+        let text = format!("{rows}\ntotal lag: {}\n", self.lag);
         with_problems(text, &self.problems)
     }
 

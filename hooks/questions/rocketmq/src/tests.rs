@@ -184,7 +184,7 @@ fn name_servers_that_list_different_brokers_are_told() {
     info.brokers.remove("shop-broker-1");
     let clusters = block_on(Clusters::ask(&shop, &scope()));
     let expected =
-        "n1:9876 does not list the broker shop-broker-1 with id 0 at b1:10911, as n0:9876 does";
+        "n1:9876 does not list broker shop-broker-1 (ID 0) at b1:10911, but n0:9876 does";
     assert_eq!(problems(&clusters), [expected]);
     assert_eq!(clusters.brokers.len(), 4);
 }

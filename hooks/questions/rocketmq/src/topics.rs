@@ -99,7 +99,7 @@ impl Topics {
         if let Some(topic) = &scope.topic
             && selected.is_empty()
         {
-            let problem = Problem::new(topic, "is a topic of none of the brokers that answered");
+            let problem = Problem::new(topic, "is not a topic on any reachable broker");
             landscape.problems.insert(problem);
         }
         let topics = selected
@@ -242,7 +242,7 @@ impl Told for Topics {
             Column::Number("READ"),
             Column::Number("WRITE"),
             Column::Text("PERM"),
-            Column::Text("ORDER"),
+            Column::Text("ORDERED"),
             Column::Number("MESSAGES"),
             Column::Text("UPDATED"),
             Column::Text("ATTRIBUTES"),
@@ -284,8 +284,8 @@ impl Told for Topics {
             let columns = [
                 Column::Text("BROKER"),
                 Column::Number("QUEUE"),
-                Column::Number("MINIMUM"),
-                Column::Number("MAXIMUM"),
+                Column::Number("MIN OFFSET"),
+                Column::Number("MAX OFFSET"),
                 Column::Number("MESSAGES"),
                 Column::Text("UPDATED"),
             ];

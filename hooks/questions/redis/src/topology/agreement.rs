@@ -28,7 +28,7 @@ pub(super) fn of_nodes(landscape: &Landscape) -> Vec<Problem> {
     let lacking = Slots::all().without(&covered);
     if !lacking.is_empty() {
         let why = format!(
-            "has {} slots that nobody serves: {}",
+            "has {} unassigned slots: {}",
             lacking.len(),
             ranges(&lacking)
         );
@@ -66,12 +66,12 @@ fn differences_of_slots(
             different.entry((theirs, own)).or_default().insert(slot);
         }
     }
-    let owner = |id: Option<&NodeId>| id.map_or_else(|| "nobody".to_owned(), |id| name(names, id));
+    let owner = |id: Option<&NodeId>| id.map_or_else(|| "no node".to_owned(), |id| name(names, id));
     different
         .into_iter()
         .map(|((theirs, own), slots)| {
             let (slots, theirs, own) = (ranges(&slots), owner(theirs), owner(own));
-            format!("sees the slots {slots} at {own}, and most nodes see them at {theirs}")
+            format!("assigns slots {slots} to {own}, but most nodes assign them to {theirs}")
         })
         .collect()
 }
@@ -97,9 +97,9 @@ fn differences_of_nodes(
         }
         let told = name(names, &own.id);
         match view.others.get(&own.id) {
-            None => whys.push(format!("does not know the node {told}")),
+            None => whys.push(format!("does not list node {told} in CLUSTER NODES")),
             Some(seen) if seen.role != own.role => whys.push(format!(
-                "takes {told} for {}, which says that it is {}",
+                "lists {told} as {}, but that node reports itself as {}",
                 role(&seen.role, names),
                 role(&own.role, names)
             )),
@@ -129,10 +129,10 @@ fn failures(landscape: &Landscape, names: &BTreeMap<&NodeId, String>) -> Vec<Pro
         .filter_map(|((id, health), number)| {
             let flag = match health {
                 Health::Well => return None,
-                Health::Suspected => "does not answer, as",
-                Health::Failed => "has failed, as",
+                Health::Suspected => "is flagged as possibly failing (PFAIL) by",
+                Health::Failed => "is flagged as failed (FAIL) by",
             };
-            let why = format!("{flag} {number} of {} nodes say", views.len());
+            let why = format!("{flag} {number} of {} nodes", views.len());
             Some(Problem::new(name(names, id), why))
         })
         .collect()
@@ -156,12 +156,12 @@ pub(super) fn of_sentinels(landscape: &Landscape) -> Vec<Problem> {
                 .or_default()
                 .push(found.address());
             if let Some(why) = &watched.without_quorum {
-                let why = format!("cannot replace the master of {set}: {why}");
+                let why = format!("cannot fail over {set}: {why}");
                 problems.insert(Problem::new(found.address(), why));
             }
             let (known, all) = (watched.sentinels.len() + 1, watching(landscape, set));
             if known < all {
-                let why = format!("knows {known} of {all} Sentinels of {set}");
+                let why = format!("has discovered only {known} of {all} Sentinels for {set}");
                 problems.insert(Problem::new(found.address(), why));
             }
             problems.extend(flagged(found, watched));
@@ -171,7 +171,7 @@ pub(super) fn of_sentinels(landscape: &Landscape) -> Vec<Problem> {
         if of_set.len() > 1 {
             let opinions = of_set
                 .iter()
-                .map(|(master, by)| format!("{master} as {} say", by.join(", ")));
+                .map(|(master, by)| format!("{master} according to {}", by.join(", ")));
             let opinions: Vec<String> = opinions.collect();
             let why = format!("has more than one master: {}", opinions.join("; "));
             problems.insert(Problem::new(set, why));
@@ -201,7 +201,7 @@ fn flagged(found: &Found, watched: &crate::landscape::Watched) -> Vec<Problem> {
         let bad: Vec<&str> = flags.split(',').filter(|flag| bad.contains(flag)).collect();
         if !bad.is_empty() {
             let why = format!(
-                "is {} as the Sentinel {} says",
+                "is flagged {} by Sentinel {}",
                 bad.join(", "),
                 found.address()
             );
@@ -235,14 +235,12 @@ fn contradicting<'a>(
         match (found.is_master(), masters.contains(member)) {
             (true, false) => problems.push(Problem::new(
                 member,
-                format!(
-                    "says that it is a master, and Sentinels say that it is a replica of {set}"
-                ),
+                format!("reports itself as a master, but Sentinel lists it as a replica of {set}"),
             )),
             (false, true) => problems.push(Problem::new(
                 member,
                 format!(
-                    "says that it is a replica, and Sentinels say that it is the master of {set}"
+                    "reports itself as a replica, but Sentinel lists it as the master of {set}"
                 ),
             )),
             _ => {}

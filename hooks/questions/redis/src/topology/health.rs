@@ -79,7 +79,7 @@ pub(super) fn of_servers(landscape: &Landscape, servers: &[Server]) -> Vec<Probl
             && used >= maximum / 100 * MUCH_MEMORY_PERCENT
         {
             let (used, maximum) = (figures::bytes(used), figures::bytes(maximum));
-            let why = format!("uses {used} of the {maximum} of memory that it may use");
+            let why = format!("uses {used} of its {maximum} maxmemory");
             problems.push(Problem::new(&server.address, why));
         }
     }
@@ -97,7 +97,7 @@ fn of_link(server: &Server) -> Option<Problem> {
     let Some(master) = &server.master else {
         return Some(Problem::new(
             &server.address,
-            "is a replica of nobody that is known",
+            "is a replica of an unknown master",
         ));
     };
     let link = server.link().filter(|_| server.is_linked == Some(false))?;
@@ -112,9 +112,7 @@ fn of_itself(found: &Found) -> Vec<Problem> {
         && cluster.text("cluster_state") != Some("ok")
     {
         let state = cluster.text("cluster_state").unwrap_or("unknown");
-        whys.push(format!(
-            "serves no keys: for it, the state of the cluster is {state}"
-        ));
+        whys.push(format!("is not serving keys: cluster_state is {state}"));
     }
     whys.extend(of_disk(&found.information));
     if let Some(view) = &found.view {
@@ -122,7 +120,7 @@ fn of_itself(found: &Found) -> Vec<Problem> {
         let meeting = view.all().filter(|node| node.is_meeting);
         whys.extend(meeting.map(|node| {
             let address = address(&node.host, node.port);
-            format!("tries to meet a node at {address}, which has not answered it yet")
+            format!("has a pending CLUSTER MEET handshake with {address}")
         }));
     }
     whys.into_iter()
@@ -134,13 +132,13 @@ fn of_itself(found: &Found) -> Vec<Problem> {
 fn of_disk(information: &Information) -> Vec<String> {
     let mut whys = Vec::new();
     for (name, what) in [
-        ("rdb_last_bgsave_status", "its data"),
-        ("aof_last_write_status", "to its append-only file"),
-        ("aof_last_bgrewrite_status", "its append-only file anew"),
+        ("rdb_last_bgsave_status", "RDB save"),
+        ("aof_last_write_status", "AOF write"),
+        ("aof_last_bgrewrite_status", "AOF rewrite"),
     ] {
         if information.text(name) == Some("err") {
             whys.push(format!(
-                "could not write {what} at the last try ({name}:err); its log says why"
+                "failed its last {what} ({name}:err); check the server log"
             ));
         }
     }
@@ -153,12 +151,12 @@ fn open_slots(view: &Nodes) -> Vec<String> {
     migrations
         .map(|(slot, migration)| {
             let (direction, id) = match migration {
-                Migration::To(id) => ("to", id),
-                Migration::From(id) => ("from", id),
+                Migration::To(id) => ("migrating to", id),
+                Migration::From(id) => ("importing from", id),
             };
             let other = view.others.get(id);
             let other = other.map_or_else(|| id.to_string(), |node| address(&node.host, node.port));
-            format!("has the slot {slot} open, on its way {direction} {other}")
+            format!("has open slot {slot}, {direction} {other}")
         })
         .collect()
 }
@@ -185,7 +183,7 @@ fn without_replica(servers: &[Server]) -> Vec<Problem> {
     masters()
         .filter(|master| !has_replica(master))
         .map(|master| {
-            let why = "has no replica that is up, as other masters have";
+            let why = "has no available replica, unlike other masters";
             Problem::new(&master.address, why)
         })
         .collect()
