@@ -33,7 +33,9 @@ function Obstacle({ problem }) {
 function isLeft({ jobs, transfers, fullName }, journal) {
   const isOfTransfers = ({ name }) => Boolean(transfers) && name === `${fullName}-transfer`;
   const works = (job) => job.state === "Running" && !job.name.endsWith("-plan") && isOfTransfers(job) === (journal === transfers);
-  return Boolean(jobs) && !jobs.some(works);
+  // A self-healing Job does not resume the plan of an upgrade.
+  const mayResume = ({ name }) => journal.open.phase === "repair" || !/-after-\d+$/.test(name);
+  return Boolean(jobs) && !jobs.filter(mayResume).some(works);
 }
 
 /** What runs or has been left open. */

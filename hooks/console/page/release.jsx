@@ -23,7 +23,7 @@ function Nodes({ pods, onRestart }) {
             <Typography variant="subtitle2" component="h3" gutterBottom>{node}</Typography>
             {own.map((pod) => (
               <Box key={pod.name} sx={{ display: "flex", alignItems: "center", gap: 1, my: 0.5 }}>
-                <Chip size="small" variant={pod.isReady ? "filled" : "outlined"} color={pod.isReady ? "success" : "warning"} label={pod.state} />
+                <Chip size="small" variant={pod.isReady ? "filled" : "outlined"} color={pod.isReady || pod.state === "Succeeded" ? "success" : "warning"} label={pod.state} />
                 <Typography variant="body2" sx={{ overflowWrap: "anywhere", flexGrow: 1 }}>{pod.name}{pod.restarts > 0 && ` (${word("restarts")}: ${pod.restarts})`}</Typography>
                 {pod.component !== "hook" && (
                   <Sure size="small" label={`${word("restartPod")} ${pod.name}`} aria-label={`${word("restartPod")} ${pod.name}`} what={word("restartPodHelp")}

@@ -173,6 +173,7 @@ const states = {
   // Plans and Jobs
   before: ["pre-upgrade", "升级前"],
   after: ["post-upgrade", "升级后"],
+  repair: ["self-healing", "自愈"],
   Done: ["Done", "完成"],
   Unwound: ["Rolled back", "已回滚"],
   Superseded: ["Superseded", "已被取代"],

@@ -9,6 +9,7 @@ use axum::response::{IntoResponse, Response};
 use k8s_openapi::api::core::v1::Event;
 use midships_questions_releases::details::objects;
 use midships_questions_releases::releases::full_names;
+use midships_questions_releases::scheduled::is_scheduled_job;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -80,7 +81,7 @@ fn told(all: &[Event], full_name: &str, names: &BTreeSet<String>) -> Vec<Told> {
     let own = all.iter().filter_map(|event| {
         let object = &event.involved_object;
         let name = object.name.as_deref().unwrap_or_default();
-        is_own(name).then(|| Told {
+        (is_own(name) && !is_schedule_noise(event, full_name)).then(|| Told {
             seen: event
                 .last_timestamp
                 .as_ref()
@@ -100,11 +101,47 @@ fn told(all: &[Event], full_name: &str, names: &BTreeSet<String>) -> Vec<Told> {
     own
 }
 
+/// Whether an Event only records that a self-healing Job was created, ran or finished. These would push all others out of the list.
+fn is_schedule_noise(event: &Event, full_name: &str) -> bool {
+    let object = &event.involved_object;
+    let name = object.name.as_deref().unwrap_or_default();
+    let is_scheduled = match object.kind.as_deref() {
+        Some("CronJob") => name.strip_prefix(full_name) == Some("-after"),
+        Some("Job") => is_scheduled_job(full_name, name),
+        Some("Pod") => name
+            .rsplit_once('-')
+            .is_some_and(|(job, _)| is_scheduled_job(full_name, job)),
+        _ => false,
+    };
+    is_scheduled && event.type_.as_deref() != Some("Warning")
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn routine_events_of_self_healing_jobs_are_omitted() {
+        for (kind, name, severity, expected) in [
+            ("CronJob", "carts-after", "Normal", 0),
+            ("Job", "carts-after-29974070", "Normal", 0),
+            ("Pod", "carts-after-29974070-x7k2p", "Normal", 0),
+            ("Pod", "carts-after-29974070-x7k2p", "Warning", 1),
+            ("Job", "carts-after", "Normal", 1),
+            ("Pod", "carts-after-24567", "Normal", 1),
+            ("ConfigMap", "carts-journal", "Normal", 1),
+        ] {
+            let event = json!({"metadata": {}, "involvedObject": {"kind": kind, "name": name}, "type": severity});
+            let listed = told(
+                &[serde_json::from_value(event).unwrap()],
+                "carts",
+                &BTreeSet::new(),
+            );
+            assert_eq!(listed.len(), expected, "{kind} {name} {severity}");
+        }
+    }
 
     #[test]
     fn events_of_the_release_alone_are_told_the_newest_first() {

@@ -334,7 +334,8 @@ fn of_releases() -> ApiRouter<Shared> {
             get_with(
                 events::events,
                 |operation| {
-                    let about = "List a release's Kubernetes Events, newest first. Send `Accept: text/event-stream` to watch for changes.";
+                    let about = "List a release's Kubernetes Events, newest first, omitting routine Events of self-healing Jobs. \
+                                 Send `Accept: text/event-stream` to watch for changes.";
                     told("listKubernetesEvents", about)(operation).response::<200, axum::Json<Vec<events::Told>>>()
                 },
             ),

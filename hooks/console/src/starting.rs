@@ -463,7 +463,9 @@ impl<'a> Work<'a> {
             kind: "CronJob".to_owned(),
             name: self.template.metadata.name.clone().unwrap_or_default(),
             uid: self.template.metadata.uid.clone().unwrap_or_default(),
-            controller: Some(true),
+            // Not the controller: the CronJob's history limits would delete this Job, with its log or its failure, whenever a
+            // self-healing Job finishes. An ordinary owner still gets it deleted on uninstall.
+            controller: Some(false),
             block_owner_deletion: None,
         };
         Job {

@@ -7,6 +7,7 @@ pub mod api;
 pub mod details;
 pub mod operations;
 pub mod releases;
+pub mod scheduled;
 pub mod servers;
 
 pub use api::{Api, Place, Refusal, Result};

@@ -30,7 +30,7 @@ pub struct Operations {
 pub struct Plan {
     /// The operation, such as `rebalance_slots`.
     pub operation: String,
-    /// Hook phase: `before` or `after` Helm applies the manifests.
+    /// Hook phase: `before` or `after` Helm applies the manifests, or `repair` for self-healing.
     pub phase: String,
     /// Time when the plan was created.
     pub made: String,
@@ -96,7 +96,7 @@ pub struct Obstacle {
 pub struct Past {
     /// Operation name.
     pub operation: String,
-    /// Hook phase: `before` or `after` Helm applies the manifests.
+    /// Hook phase: `before` or `after` Helm applies the manifests, or `repair` for self-healing.
     pub phase: String,
     /// Result: `Done`, `Unwound` (rolled back) or `Superseded`.
     pub ending: &'static str,

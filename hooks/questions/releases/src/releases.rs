@@ -11,7 +11,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::api::{Api, Objects, Result, labelled, list, path};
-use crate::details::{CLUSTER, JobState, OF_HOOKS, PLAN, STANDING, state_of};
+use crate::details::{CLUSTER, JobState, OF_HOOKS, PLAN, STANDING, TRANSFER, state_of};
+use crate::scheduled::is_scheduled_job;
 
 /// Asks for the columns that `kubectl get` prints: some hundred bytes for an object of many thousand.
 const AS_TABLE: &str = "application/json;as=Table;v=v1;g=meta.k8s.io";
@@ -32,7 +33,7 @@ pub struct Ready {
 pub enum Health {
     /// All pods are ready and no operation is running.
     Serving,
-    /// An operation is running.
+    /// An operation is running. Scheduled self-healing Jobs do not count.
     Operating,
     /// Pods are missing or not ready.
     Degraded,
@@ -239,29 +240,41 @@ fn counted(tables: impl Iterator<Item = Table>) -> BTreeMap<Key, Ready> {
 
 /// What the Jobs of each release tell: one that runs counts more than one that has failed.
 fn worst(jobs: &[Job]) -> BTreeMap<Key, Health> {
-    let mut found = BTreeMap::new();
-    let is_plan = |job: &&Job| {
-        let name = job.metadata.name.as_deref();
-        name.is_some_and(|name| name.ends_with(PLAN))
-    };
-    for job in jobs.iter().filter(|job| !is_plan(job)) {
-        let key = job
-            .metadata
-            .namespace
-            .clone()
-            .zip(labelled(&job.metadata, CLUSTER).map(str::to_owned));
-        let state = match state_of(job) {
-            JobState::Running => Health::Operating,
-            JobState::Failed => Health::Failed,
-            JobState::Complete => continue,
-        };
-        if let Some(key) = key
-            && found.get(&key) != Some(&Health::Operating)
-        {
-            found.insert(key, state);
+    let mut by_release: BTreeMap<Key, Vec<&Job>> = BTreeMap::new();
+    for job in jobs.iter().filter(|job| !job_name(job).ends_with(PLAN)) {
+        let full_name = labelled(&job.metadata, CLUSTER).map(str::to_owned);
+        if let Some(key) = job.metadata.namespace.clone().zip(full_name) {
+            by_release.entry(key).or_default().push(job);
         }
     }
-    found
+    by_release
+        .into_iter()
+        .filter_map(|(key, jobs)| job_health(&key.1, &jobs).map(|health| (key, health)))
+        .collect()
+}
+
+/// The health that one release's Jobs imply, if any.
+///
+/// Self-healing Jobs also run on healthy releases, so a running one is ignored. Kubernetes keeps a failed one after later runs succeed,
+/// so it counts only while it is the latest result.
+fn job_health(full_name: &str, jobs: &[&Job]) -> Option<Health> {
+    let has_unscheduled = |state| {
+        jobs.iter()
+            .any(|job| state_of(job) == state && !is_scheduled_job(full_name, job_name(job)))
+    };
+    if has_unscheduled(JobState::Running) {
+        return Some(Health::Operating);
+    }
+    let latest_failed = jobs
+        .iter()
+        .filter(|job| state_of(job) != JobState::Running && !job_name(job).ends_with(TRANSFER))
+        .max_by_key(|job| job.metadata.creation_timestamp.as_ref().map(|time| time.0))
+        .is_some_and(|job| state_of(job) == JobState::Failed);
+    (latest_failed || has_unscheduled(JobState::Failed)).then_some(Health::Failed)
+}
+
+fn job_name(job: &Job) -> &str {
+    job.metadata.name.as_deref().unwrap_or_default()
 }
 
 /// How a release is: by the worst of its Jobs, if they are known, and by its pods, if those are.
@@ -331,6 +344,42 @@ mod tests {
             let found = health(pods, are_jobs_known, job);
             assert_eq!(found, expected, "{pods:?} {job:?}");
         }
+    }
+
+    #[test]
+    fn a_self_healing_job_counts_only_while_its_failure_is_the_latest_result() {
+        // Jobs are listed oldest first.
+        let health = |jobs: &[(&str, &str)]| {
+            let jobs = jobs.iter().enumerate().map(|(minute, (name, condition))| {
+                json!({
+                    "metadata": {
+                        "name": format!("carts-{name}"), "namespace": "shop", "labels": {"midships/cluster": "carts"},
+                        "creationTimestamp": format!("2026-01-01T00:{minute:02}:00Z")
+                    },
+                    "status": {"conditions": [{"type": condition, "status": "True"}]}
+                })
+            });
+            let jobs: Vec<Job> = serde_json::from_value(jobs.collect()).unwrap();
+            worst(&jobs).into_values().next()
+        };
+        assert_eq!(health(&[("after-29974070", "Running")]), None);
+        for (next, expected) in [
+            (("after-29974075", "Running"), Some(Health::Failed)),
+            (("after-29974075", "Complete"), None),
+            (("after", "Complete"), None),
+            (("after", "Running"), Some(Health::Operating)),
+            (("after-plan", "Complete"), Some(Health::Failed)),
+            (("transfer", "Complete"), Some(Health::Failed)),
+        ] {
+            assert_eq!(
+                health(&[("after-29974070", "Failed"), next]),
+                expected,
+                "{next:?}"
+            );
+        }
+        // A repair does not finish a failed upgrade.
+        let jobs = [("after", "Failed"), ("after-29974070", "Complete")];
+        assert_eq!(health(&jobs), Some(Health::Failed));
     }
 
     #[test]
