@@ -1,6 +1,6 @@
 // The values of a release in its form, with what a change of them will do before anybody does it.
 import { useContext, useEffect, useMemo, useState } from "react";
-import { Alert, Box, Button, Chip, LinearProgress, Paper, Portal, Typography } from "@mui/material";
+import { Alert, AlertTitle, Box, Button, Chip, LinearProgress, Paper, Portal, Typography } from "@mui/material";
 import yaml from "js-yaml";
 import { preview, save } from "./api.js";
 import { RjsfPage, useForm } from "./form.jsx";
@@ -8,6 +8,7 @@ import { Wrong } from "./parts.jsx";
 import { Language, useStates, useWords } from "./words.js";
 
 const colours = { refused: "error", online: "success", restart: "warning", rollout: "warning", operation: "primary", nothing: "default" };
+const severities = { "data-loss": "error", downtime: "warning", precondition: "info" };
 /** So long after the last letter it is asked what a change takes. */
 const PAUSE = 400;
 
@@ -40,9 +41,29 @@ function within(values, schema) {
 }
 
 /** What a change takes, in a word. */
-function Taken({ change }) {
+function Taken({ change, risks }) {
   const state = useStates();
-  return <Chip size="small" color={colours[change.effect]} label={change.operation ?? state(change.effect)} />;
+  // The server lists the most severe risks first.
+  const risk = risks.find(({ kind, paths }) => kind !== "precondition" && paths.includes(change.path));
+  return (
+    <>
+      {risk && <><Chip size="small" color={severities[risk.kind]} label={state(risk.kind)} />{" "}</>}
+      <Chip size="small" color={colours[change.effect]} label={change.operation ?? state(change.effect)} />
+    </>
+  );
+}
+
+/** A warning about data loss, downtime or a pre-upgrade check, with the fields that cause it. */
+function Risk({ risk }) {
+  const state = useStates();
+  const language = useContext(Language);
+  return (
+    <Alert severity={severities[risk.kind]} data-risk={risk.kind} sx={{ my: 1, overflowWrap: "anywhere" }}>
+      <AlertTitle>{state(risk.kind)}</AlertTitle>
+      <div>{language === "en" ? risk.text : risk.textZh}</div>
+      <code>{risk.paths.join(", ")}</code>
+    </Alert>
+  );
 }
 
 /** The field of the form that has a value: its own, or that of the mapping or list which it is in. */
@@ -53,12 +74,12 @@ function fieldOf(path) {
 }
 
 /** The same beside each field that was changed, with the value that it had. */
-function BesideFields({ changes }) {
+function BesideFields({ changes, risks }) {
   const word = useWords();
   return changes.map((change) => (
     <Portal key={change.path} container={() => fieldOf(change.path)}>
       <Typography variant="body2" component="div" sx={{ mt: 1, overflowWrap: "anywhere" }}>
-        <Taken change={change} /> {word("was")} {JSON.stringify(change.old)}
+        <Taken change={change} risks={risks} /> {word("was")} {JSON.stringify(change.old)}
       </Typography>
     </Portal>
   ));
@@ -70,19 +91,20 @@ function Effect({ answer }) {
   if (answer.findings.length > 0) {
     return <Alert severity="error">{word("refused")}:{answer.findings.map(({ why }) => <div key={why}>{why}</div>)}</Alert>;
   }
-  const { changes, operations } = answer.changes;
+  const { changes, operations, risks } = answer.changes;
   if (changes.length === 0) {
     return <Typography color="text.secondary">{word("noChanges")}</Typography>;
   }
   return (
     <>
+      {risks.map((risk) => <Risk key={risk.text + risk.paths} risk={risk} />)}
       {changes.map((change) => (
         <Box key={change.path} sx={{ my: 1 }}>
-          <Taken change={change} /> <code>{change.path}</code>: {JSON.stringify(change.old)} → {JSON.stringify(change.new)}
+          <Taken change={change} risks={risks} /> <code>{change.path}</code>: {JSON.stringify(change.old)} → {JSON.stringify(change.new)}
           <Typography variant="body2" color="text.secondary">{language === "en" ? change.text : change.textZh}</Typography>
         </Box>
       ))}
-      <BesideFields changes={changes} />
+      <BesideFields changes={changes} risks={risks} />
       {operations.length > 0 && <Typography variant="body2">{word("operationsRun")}: {operations.join(", ")}</Typography>}
     </>
   );

@@ -186,7 +186,11 @@ const states = {
   restart: ["restart", "重启"],
   rollout: ["rolling update", "滚动更新"],
   operation: ["operation", "操作"],
-  nothing: ["no restart", "无需重启"],
+  nothing: ["no effect", "无影响"],
+  // Risks of a values change
+  "data-loss": ["Data loss", "数据丢失"],
+  downtime: ["Downtime", "服务中断"],
+  precondition: ["Checked before the upgrade", "升级前检查"],
   // Redis servers
   well: ["healthy", "健康"],
   loading: ["loading", "加载中"],

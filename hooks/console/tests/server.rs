@@ -253,6 +253,37 @@ fn completions_cover_the_flags_and_reject_unknown_shells() {
     assert!(String::from_utf8(output.stderr).unwrap().contains("bash"));
 }
 
+#[tokio::test]
+async fn a_preview_reports_downtime_and_data_loss_in_both_languages() {
+    let user = json!({"status": {"userInfo": {"username": "operator"}}});
+    let shared = shared_with(axum::Router::new().fallback(async move || Json(user))).await;
+    for (storage, expected) in [
+        (json!({}), vec!["downtime"]),
+        (json!({"mode": "EmptyDir"}), vec!["data-loss", "downtime"]),
+    ] {
+        let values = |memory| {
+            let server = json!({"resources": {"limits": {"memory": memory}}});
+            json!({"persistence": {"storage": storage}, "server": server}).to_string()
+        };
+        let body = json!({"old": values("4Gi"), "new": values("8Gi")});
+        let request = Request::post("/api/v1/charts/redis/changes")
+            .header(header::AUTHORIZATION, "Bearer a")
+            .header(header::CONTENT_TYPE, "application/json");
+        let (status, _, body) =
+            answer(&shared, request.body(body.to_string().into()).unwrap()).await;
+        let preview: Value = serde_json::from_slice(&body).unwrap();
+        assert_eq!(status, StatusCode::OK, "{preview}");
+        let risks = preview["changes"]["risks"].as_array().unwrap();
+        let kinds: Vec<_> = risks.iter().map(|risk| &risk["kind"]).collect();
+        assert_eq!(kinds, expected, "{preview}");
+        for risk in risks {
+            assert_eq!(risk["paths"], json!(["server.resources.limits.memory"]));
+            assert_ne!(risk["text"].as_str().unwrap(), "");
+            assert!(!risk["textZh"].as_str().unwrap().is_ascii());
+        }
+    }
+}
+
 /// An API server with one release. Callers with the token `narrow` may not see its pods.
 #[derive(Debug, Default)]
 struct Fake {
