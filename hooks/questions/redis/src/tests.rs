@@ -370,7 +370,7 @@ fn who_does_not_answer_is_asked_once() {
     let told = topology(&nobody, FIRST);
     assert_eq!(
         told.text(),
-        "nobody answered\n\nproblem: 127.0.0.1:7770 cannot be reached: connection refused\n"
+        "no server responded\n\nproblem: 127.0.0.1:7770 cannot be reached: connection refused\n"
     );
     let key = &"a".into();
     let limits = Limits {
