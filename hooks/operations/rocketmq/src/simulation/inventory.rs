@@ -51,7 +51,7 @@ impl Cluster {
             _ => {
                 self.breach = Some(format!(
                     "unexpected change to a member that is in use: {change:?}"
-                ))
+                ));
             }
         }
     }

@@ -61,7 +61,7 @@ impl Helm {
                     cluster
                         .with_topic_at(pod, "orders")
                         .with_consumer(pod, "billing", "orders", 0)
-                })
+                });
             });
         }
         helm

@@ -312,7 +312,7 @@ impl Simulation for Platform {
                     self.volumes
                         .get_mut(&claim.name["data-".len()..])
                         .unwrap()
-                        .unused_at = *at
+                        .unused_at = *at;
                 }
                 Change::DeleteClaim(claim) => {
                     assert!(

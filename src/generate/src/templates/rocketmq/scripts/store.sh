@@ -31,7 +31,8 @@ peer_size() {
     0) peer="$(echo "$MIDSHIPS_HOST" | sed 's/-master\./-replica-1./')" distance=1 ;;
     *) peer="$(echo "$MIDSHIPS_HOST" | sed 's/-replica-[0-9]*\./-master./')" distance=$((-MIDSHIPS_BROKER_ID)) ;;
   esac
-  [ -z "${MIDSHIPS_PORT:-}" ] || peer="$peer:$((MIDSHIPS_PORT + distance * << nodePortsOfBroker >>))"
+  ports_per_broker='<< nodePortsOfBroker >>'
+  [ -z "${MIDSHIPS_PORT:-}" ] || peer="$peer:$((MIDSHIPS_PORT + distance * ports_per_broker))"
   if ask "$peer" 26 '' 2>/dev/null | grep -a -q 'edFileSizeCommitLog=1073741824'; then
     echo 1073741824
   fi
