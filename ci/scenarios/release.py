@@ -18,6 +18,7 @@ QUICK_START = {"env": [{"name": "JAVA_TOOL_OPTIONS", "value": ONE_COMPILER}]}
 WITHOUT_KEY = {"env": [{"name": "JAVA_TOOL_OPTIONS", "value": f"{ONE_COMPILER} -Dtls.server.mode=disabled"}]}
 # Short waits, small stores and heaps: what is tried is the order of things, not their size.
 SMALL = {
+    "hook": {"outputLogs": "Always"},
     "nameServers": {
         "count": 1,
         "storage": {"size": "64Mi"},

@@ -94,7 +94,8 @@ def host_path_pinning(trial: Trial) -> None:
         trial.equal(nodes(release), placed, "nodes after an eviction")
 
         term = {"matchFields": [{"key": "metadata.name", "operator": "NotIn", "values": [placed[broker]]}]}
-        elsewhere = {"pod": {"affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}}}}
+        required = {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}
+        elsewhere = {"pod": {"affinity": {"nodeAffinity": required}}}
         trial.note("helm upgrade with a node affinity that excludes the data")
         trial.check(release.begin("upgrade", {"brokers": elsewhere}, timeout="30s").finish().returncode != 0, "the broker was moved")
         until("the moved broker exits", lambda: release.broker_lives().get(broker, ("", 0))[1], 120)

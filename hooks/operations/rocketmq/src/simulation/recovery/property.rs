@@ -167,7 +167,12 @@ fn play(seed: u64) {
 
 #[test]
 fn good_values_recover_from_any_sequence_of_mistakes() {
-    let seeds = std::env::var("MIDSHIPS_SEEDS").unwrap_or_else(|_| "0..48".to_owned());
+    let default = if std::env::var_os("MIDSHIPS_EVERY_CASE").is_some() {
+        "0..130"
+    } else {
+        "0..48"
+    };
+    let seeds = std::env::var("MIDSHIPS_SEEDS").unwrap_or_else(|_| default.to_owned());
     let (first, end) = seeds
         .split_once("..")
         .expect("MIDSHIPS_SEEDS is FIRST..END");

@@ -1,4 +1,5 @@
 # Protects the data on a server's volume. Sourced by the start scripts.
+# shellcheck shell=sh
 
 # The hook records the node of each pod's HostPath data. On any other node, the server would start empty.
 require_data_node() {
@@ -28,8 +29,8 @@ file_size() {
 peer_size() {
   case "${MIDSHIPS_BROKER_ID:-}" in
     '') return 0 ;;
-    0) peer="$(echo "$MIDSHIPS_HOST" | sed 's/-master\./-replica-1./')" distance=1 ;;
-    *) peer="$(echo "$MIDSHIPS_HOST" | sed 's/-replica-[0-9]*\./-master./')" distance=$((-MIDSHIPS_BROKER_ID)) ;;
+    0) peer="$(echo "${MIDSHIPS_HOST:-}" | sed 's/-master\./-replica-1./')" distance=1 ;;
+    *) peer="$(echo "${MIDSHIPS_HOST:-}" | sed 's/-replica-[0-9]*\./-master./')" distance=$((-MIDSHIPS_BROKER_ID)) ;;
   esac
   ports_per_broker='<< nodePortsOfBroker >>'
   [ -z "${MIDSHIPS_PORT:-}" ] || peer="$peer:$((MIDSHIPS_PORT + distance * ports_per_broker))"
