@@ -191,10 +191,7 @@ brokers: {groups: 2, allowRestart: true, image: {tag: 5.5.0}, storage: {size: 40
         let refused = "New: brokers.groups: found 0; allowed: 1 to 32; the nearest allowed value is 1; the default is 2";
         assert_eq!(told("", "brokers: {groups: 0}"), refused);
         let refused = told("brokers: [", "");
-        assert!(
-            refused.starts_with("Old: found invalid YAML"),
-            "{refused}"
-        );
+        assert!(refused.starts_with("Old: found invalid YAML"), "{refused}");
     }
 
     #[test]

@@ -8,6 +8,7 @@
 mod catalogue;
 mod examples;
 mod existing_releases;
+mod hook_jobs;
 mod trees;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -14,6 +14,8 @@ redis | {persistence: {storage: {mode: EmptyDir}}} | {persistence: {storage: {mo
 redis | {persistence: {storage: {mode: EmptyDir}}, haproxy: {enabled: true}} | {persistence: {storage: {mode: EmptyDir}}, haproxy: {enabled: true, maxConnections: 500}} | safe
 redis | {persistence: {storage: {mode: EmptyDir}}} | {persistence: {storage: {mode: EmptyDir, size: 9Gi}}} | DataLoss Downtime
 redis | {} | {tuning: {databases: 2}} | Downtime Precondition
+redis | {server: {image: {tag: 7.4.1}}} | {} | Downtime Precondition
+redis | {} | {tuning: {databases: 2}, tls: {secretName: a}} | DataLoss Downtime Precondition
 redis | {} | {memory: {percent: 30}} | Precondition
 redis | {memory: {policy: allkeys-lru}} | {memory: {policy: allkeys-lru, percent: 30}} | DataLoss
 redis | {haproxy: {enabled: true}} | {} | Downtime

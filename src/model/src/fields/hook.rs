@@ -10,9 +10,9 @@ use super::{Image, Passed, Resources, annotations_schema, labels_schema};
 /// When Helm prints the log of a hook Job.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum OutputLogs {
-    /// Choose by Helm version; never in a cluster that runs Flux.
+    /// When the Job fails, but never in a cluster that runs Flux.
     #[default]
-    #[schemars(extend("x-help-zh" = "按 Helm 版本选择；集群中有 Flux 时不输出"))]
+    #[schemars(extend("x-help-zh" = "Job 失败时输出；集群中有 Flux 时不输出"))]
     Auto,
     /// Only when the Job fails.
     #[schemars(extend("x-help-zh" = "仅在 Job 失败时输出"))]

@@ -86,7 +86,7 @@ server.image.tag|{{ $image.tag }} with version {{ .Values.version }}
 }
 
 /// Whether a tag names another minor version, or moves between them. A private tagging scheme contradicts nothing.
-fn contradicts(tag: &str, version: Version) -> bool {
+pub(super) fn contradicts(tag: &str, version: Version) -> bool {
     let floats = !tag.contains('@');
     let name = tag
         .strip_prefix('v')

@@ -341,8 +341,7 @@ impl ChartValues for Values {
     }
 
     fn assess(&self, new: &Self, assessment: &mut Assessment) {
-        risks::servers(self, new, 0, assessment);
-        risks::password(&new.authentication, assessment);
+        risks::standalone(self, new, assessment);
     }
 
     fn estimate(&self, _: &[String]) -> Option<u32> {

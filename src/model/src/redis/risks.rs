@@ -1,6 +1,8 @@
 //! Downtime, data loss and refusals of an upgrade of the Redis charts. The refusals mirror those of the pre-upgrade Job.
 
+use super::Values;
 use super::authentication::{Authentication, PasswordSource};
+use super::image_rules::contradicts;
 use super::persistence::PersistenceMode;
 use super::server::Eviction;
 use super::servers::Servers;
@@ -25,6 +27,16 @@ pub(crate) fn servers<V: Servers>(old: &V, new: &V, replicas: u32, assessment: &
             "{to} 无法读取 {from} 的 RDB 快照和 AOF。如需降级，请将数据复制到新的 Release。"
         );
         assessment.refuse(&["version"], (&english, &chinese));
+    }
+    if contradicts(&before.server.image.tag, before.version) {
+        assessment.warn(
+            Precondition,
+            &["server.image.tag"],
+            (
+                "The old tag does not match version, so this may be a downgrade. It is refused if the new image cannot read the data.",
+                "原标签与 version 不符，此更改可能是降级。若新镜像无法读取数据，升级会被拒绝。",
+            ),
+        );
     }
     if after.tuning.databases < before.tuning.databases {
         let first = after.tuning.databases;
@@ -75,9 +87,23 @@ fn memory<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
     }
 }
 
-/// Assesses the password of a standalone server.
-pub(crate) fn password(new: &Authentication, assessment: &mut Assessment) {
-    if new.source != PasswordSource::None {
+/// Assesses a standalone server.
+pub(super) fn standalone(old: &Values, new: &Values, assessment: &mut Assessment) {
+    servers(old, new, 0, assessment);
+    let changes_login = old.authentication != new.authentication || old.tls != new.tls;
+    let shrinks =
+        new.tuning.databases < old.tuning.databases || new.data_megabytes() < old.data_megabytes();
+    if changes_login && shrinks {
+        assessment.warn(
+            DataLoss,
+            &["tuning.databases", MEMORY_LIMIT, "memory.percent"],
+            (
+                "The pre-upgrade Job may be unable to log in and check the data. Change authentication and TLS in a separate upgrade.",
+                "升级前 Job 可能无法登录并检查数据。请在单独的升级中更改认证和 TLS。",
+            ),
+        );
+    }
+    if new.authentication.source != PasswordSource::None {
         assessment.warn(
             Downtime,
             &["authentication"],
