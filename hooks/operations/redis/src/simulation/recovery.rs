@@ -1,6 +1,6 @@
 //! After any mistake, Helm alone restores service, and no data with a surviving copy is lost.
 //!
-//! `MIDSHIPS_SEEDS=FIRST..END` plays other seeds of the property test.
+//! `MIDSHIPS_SEEDS=FIRST..END` plays other seeds of the property test, and `MIDSHIPS_EVERY_CASE` plays more.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -510,6 +510,7 @@ fn play(mode: Mode, seed: u64) {
 }
 
 fn play_seeds(mode: Mode, count: u64) {
+    let count = std::env::var_os("MIDSHIPS_EVERY_CASE").map_or(count, |_| 150);
     let seeds = std::env::var("MIDSHIPS_SEEDS").map_or(0..count, |range| {
         let (first, end) = range.split_once("..").unwrap();
         first.parse().unwrap()..end.parse().unwrap()
