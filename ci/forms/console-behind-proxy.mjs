@@ -34,7 +34,7 @@ await browse(directory, async ({ page, judge, tab, faults }) => {
   // The release has one pod with a PVC, so a restart means downtime but no data loss.
   await tab("Settings");
   const limit = page.locator('[data-path="root.server.resources.limits.memory"]');
-  await limit.locator("input").fill("8Gi");
+  await limit.locator("input").fill("384Mi");
   await page.locator('[data-risk="downtime"]').getByText("server.resources.limits.memory").waitFor();
   await limit.getByText("Downtime", { exact: true }).waitFor();
   await page.locator('[data-risk="data-loss"]').waitFor({ state: "detached" });

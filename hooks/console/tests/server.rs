@@ -265,7 +265,7 @@ async fn a_preview_reports_downtime_and_data_loss_in_both_languages() {
             let server = json!({"resources": {"limits": {"memory": memory}}});
             json!({"persistence": {"storage": storage}, "server": server}).to_string()
         };
-        let body = json!({"old": values("4Gi"), "new": values("8Gi")});
+        let body = json!({"old": values("1Gi"), "new": values("2Gi")});
         let request = Request::post("/api/v1/charts/redis/changes")
             .header(header::AUTHORIZATION, "Bearer a")
             .header(header::CONTENT_TYPE, "application/json");
