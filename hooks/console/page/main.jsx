@@ -15,7 +15,8 @@ const cache = createCache({ key: "m", nonce: document.querySelector("script[nonc
 
 function themeOf(mode) {
   return createTheme({
-    palette: { mode, primary: { main: mode === "dark" ? "#8ab8e8" : "#0b5cad" } },
+    // The default warning color has too little contrast with white text for WCAG AA.
+    palette: { mode, primary: { main: mode === "dark" ? "#8ab8e8" : "#0b5cad" }, warning: { main: mode === "dark" ? "#ffa726" : "#b45309" } },
     shape: { borderRadius: 8 },
     typography: { fontFamily: "Inter, system-ui, 'Noto Sans CJK SC', 'Noto Sans SC', 'DejaVu Sans', sans-serif", fontSize: 13, button: { textTransform: "none" } },
     components: {
