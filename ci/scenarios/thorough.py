@@ -18,7 +18,7 @@ def ends_well(trial: Trial, *command: object) -> None:
 @scenario("every-case", alone=True)
 def every_case(trial: Trial) -> None:
     """Every command and answer of every step of all operations is disturbed in the simulator, and every schedule tried."""
-    ends_well(trial, "env", "MIDSHIPS_EVERY_CASE=1", "cargo", "test", "--release", "--workspace", "--test", "harness")
+    ends_well(trial, "env", "MIDSHIPS_EVERY_CASE=1", "cargo", "simulate")
 
 
 @scenario("charts-clean", alone=True)

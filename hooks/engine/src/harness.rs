@@ -24,6 +24,10 @@ use crate::simulation::{
 use crate::step::{Direction, Operation, Step};
 use crate::world::Interrupted;
 
+mod sample;
+
+pub use sample::exercise_sampled;
+
 /// The environment variable that names the one case to run.
 pub const ONLY: &str = "MIDSHIPS_CASE";
 
@@ -232,23 +236,7 @@ where
     O: Operation + Sync,
     O::Step: Step<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
-    let only = scenario.only.clone().or_else(|| std::env::var(ONLY).ok());
-    let counts = Counts {
-        name: scenario.name.to_owned(),
-        ..Counts::default()
-    };
-    let mut harness = Harness {
-        scenario,
-        every: only.is_some() || std::env::var_os(EVERY).is_some(),
-        only,
-        counts,
-        met: BTreeMap::new(),
-        budget: 0,
-        acting: BTreeSet::new(),
-        start: String::new(),
-        end: String::new(),
-        reversible: 0,
-    };
+    let mut harness = Harness::new(scenario);
     harness.exercise()?;
     Ok(harness.counts)
 }
@@ -309,6 +297,8 @@ struct Harness<'a, S, O> {
     only: Option<String>,
     /// Whether nothing is left out that resembles what was tried.
     every: bool,
+    /// Selects the only fault to inject at an interaction, modulo the number of possible faults.
+    single_fault: Option<usize>,
     counts: Counts,
     /// How many cases there are so far, tried or not.
     met: BTreeMap<(Option<Spot>, Kind), u64>,
@@ -322,12 +312,33 @@ struct Harness<'a, S, O> {
     reversible: usize,
 }
 
-impl<S, O> Harness<'_, S, O>
+impl<'a, S, O> Harness<'a, S, O>
 where
     S: Simulation + Send,
     O: Operation + Sync,
     O::Step: Step<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
+    fn new(scenario: Scenario<'a, S, O>) -> Self {
+        let only = scenario.only.clone().or_else(|| std::env::var(ONLY).ok());
+        let counts = Counts {
+            name: scenario.name.to_owned(),
+            ..Counts::default()
+        };
+        Self {
+            single_fault: None,
+            scenario,
+            every: only.is_some() || std::env::var_os(EVERY).is_some(),
+            only,
+            counts,
+            met: BTreeMap::new(),
+            budget: 0,
+            acting: BTreeSet::new(),
+            start: String::new(),
+            end: String::new(),
+            reversible: 0,
+        }
+    }
+
     fn exercise(&mut self) -> Result<(), Failure> {
         let trace = self.undisturbed()?;
         self.note_acting(&trace);
@@ -601,6 +612,9 @@ where
                     (Kind::Overtaken, Fault::Overtaken),
                 ]);
             }
+        }
+        if let Some(index) = self.single_fault {
+            faults = faults.into_iter().cycle().skip(index).take(1).collect();
         }
         for (kind, fault) in faults {
             let name = format!("{prefix}{at}:{fault:?}");

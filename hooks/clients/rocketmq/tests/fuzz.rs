@@ -17,7 +17,12 @@ use std::time::{Duration, Instant};
 use midships_client_rocketmq::request::requested;
 use midships_client_rocketmq::{Frame, Recording, Request, decode, fastjson, properties};
 
-const MUTATIONS: u64 = 1_000_000;
+/// `cargo simulate` runs the full number.
+const MUTATIONS: u64 = if cfg!(debug_assertions) {
+    20_000
+} else {
+    1_000_000
+};
 const SEED: u64 = 0x6d69_6473_6869_7073;
 /// Longest input: larger corpus entries are cut, so that a run takes seconds.
 const LONGEST: usize = 3072;

@@ -845,6 +845,10 @@ fn what_servers_refuse_is_in_the_table() {
 }
 
 #[test]
+#[cfg_attr(
+    debug_assertions,
+    ignore = "too slow unoptimized; run `cargo simulate`"
+)]
 fn operations_get_over_what_servers_refuse() {
     let recorded = recorded();
     let (sent, tried) = (Mutex::new(BTreeSet::new()), Mutex::new(BTreeSet::new()));

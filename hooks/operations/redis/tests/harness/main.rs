@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 use midships_client_redis::Request;
-use midships_engine::harness::{Counts, Scenario, exercise};
+use midships_engine::harness::{Counts, Scenario, exercise_sampled};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::simulation::{Ground, Obstacle, SimulatedWorld, locked};
@@ -95,7 +95,7 @@ fn exercised_waiting<O>(
 where
     O: Operation<Step = RedisStep> + Sync,
 {
-    let counts = exercise(Scenario {
+    let counts = exercise_sampled(Scenario {
         name,
         start,
         operation,

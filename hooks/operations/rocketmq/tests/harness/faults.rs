@@ -279,7 +279,17 @@ pub(super) fn replay(
     let steps = locked(&undisturbed.ground).plan.clone();
     // Other operations may do without keys, routes or any server.
     let is_transfer = steps.iter().any(|step| step == "topic_deleted");
-    for fault in Fault::ALL {
+    // An unoptimized build replays one fault per scenario; `cargo simulate` replays all of them.
+    let stride = if cfg!(debug_assertions) {
+        Fault::ALL.len()
+    } else {
+        1
+    };
+    for fault in Fault::ALL
+        .into_iter()
+        .skip(name.len() % stride)
+        .step_by(stride)
+    {
         let end = undisturbed.end(fault);
         let mut met = 0;
         for (index, step) in (1..).zip(&steps) {

@@ -1,6 +1,6 @@
 //! What the tests of operations share: an operation in the engine's harness, with the steps that can be tried in it.
 
-use midships_engine::harness::{Counts, Scenario, exercise};
+use midships_engine::harness::{Counts, Scenario, exercise_sampled};
 use midships_engine::simulation::Simulation;
 use midships_engine::step::Operation;
 use midships_operations_rocketmq::steps::RocketmqStep;
@@ -67,7 +67,7 @@ where
     let without = |acts: &dyn Fn(&str) -> bool| -> Vec<&str> {
         steps.iter().copied().filter(|step| !acts(step)).collect()
     };
-    let counts = exercise(Scenario {
+    let counts = exercise_sampled(Scenario {
         name,
         start,
         operation,
