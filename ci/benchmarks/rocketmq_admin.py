@@ -93,7 +93,7 @@ def brokers_listed(text: str) -> int:
 
 def lag_told(text: str) -> int:
     """The lag in total, as midships-hook tells it."""
-    found = re.search(r"^lag in total: (\d+)$", text, re.MULTILINE)
+    found = re.search(r"^total lag: (\d+)$", text, re.MULTILINE)
     return int(found[1]) if found else -1
 
 

@@ -43,7 +43,7 @@ def helm_test(trial: Trial, version: str) -> None:
         for major in (3, 4):
             passes(trial, release, major)
         set_permission(trial, release, 4)
-        fails(trial, release, "is closed for writing")
+        fails(trial, release, "is read-only")
         set_permission(trial, release, 6)
         passes(trial, release, 4)
         master = f"{release.full_name}-broker-1-master"
@@ -63,8 +63,8 @@ def passes(trial: Trial, release: Release, major: int, masters: int = 2) -> None
     result = release.helm("test", "--timeout", "5m", major=major)
     said = result.stdout + result.stderr
     trial.equal(result.returncode, 0, f"exit code of `helm test` of Helm {major}, which said {said[-3000:]}")
-    found = said.count("took a message and gave it back")
-    trial.equal(found, masters, f"masters that took a message and gave it back, as Helm {major} told of {said[-3000:]}")
+    found = said.count("test message sent and received")
+    trial.equal(found, masters, f"masters that passed, in the output of Helm {major}: {said[-3000:]}")
     trial.note(f"helm test of Helm {major} passes")
 
 

@@ -56,6 +56,7 @@ def released_checkout(trial: Trial) -> Path:
 
 def install_released(release: ChartRelease, checkout: Path) -> None:
     """Installs the released chart with the released hook image."""
+    release.values.pop("hook", None)  # the scenario defaults set hook.outputLogs, which the released charts do not have
     hook = f"--set=hook.image.repository={release.bed.registry}/{RELEASED}/hook"
     release.install(chart=[str(checkout / "charts" / release.chart_name), hook])
 
