@@ -59,84 +59,123 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- end }}
 {{- end }}
 
+{{- define "midships-console.rule.text-is-printable" -}}
+{{- include "midships-console.unprintable" (list "" (omit .Values "global")) }}
+{{- end }}
+
+{{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
+{{- define "midships-console.unprintable" -}}
+{{- $path := first . }}
+{{- $value := last . }}
+{{- if kindIs "string" $value }}
+{{- $verbatim := ternary `\x00-\x08\x0a-\x1f` "" (regexMatch `^[^.]+\.configuration(\.|$)` $path) }}
+{{- with regexFind (printf `[%s\x7f-\x9f\x{2028}\x{2029}\x{fffe}\x{ffff}]` $verbatim) $value }}
+{{ $path }}|the character {{ printf "%+q" . }}
+{{- end }}
+{{- else if regexMatch `[\\\x7f-\x9f\x{fffe}\x{ffff}]` (toJson $value) }}
+{{- range $key, $member := $value }}
+{{- if kindIs "string" $key }}
+{{- include "midships-console.unprintable" (list $path $key) }}
+{{- include "midships-console.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
+{{- else }}
+{{- include "midships-console.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* Everything that is refused, at once. What does not matter with these values is not looked at. */}}
 {{- define "midships-console.refuse" -}}
 {{- $findings := list }}
 {{- $hidden := list }}
-{{- if not (and true (has (toString .Values.ingress.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.ingress).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "ingress.className" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.ingress.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.ingress).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "ingress.host" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.ingress.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.ingress).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "ingress.tlsSecretName" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.ingress.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.ingress).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "ingress.annotations" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.route.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.route).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "route.gateway" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.route.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.route).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "route.gatewayNamespace" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.route.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.route).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "route.host" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.networkPolicy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.networkPolicy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "networkPolicy.clients" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.ingress.enabled) (list "true"))) (empty .Values.ingress.host) }}
-{{- $findings = append $findings "ingress.host: found nothing; allowed: a value, while ingress.enabled == true; fill in the field, or change ingress.enabled" }}
+{{- if and (and true (has (toString (.Values.ingress).enabled) (list "true"))) (empty .Values.ingress.host) }}
+{{- $findings = append $findings "ingress.host: found no value; allowed: a value when ingress.enabled == true; set the field, or change ingress.enabled" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.ingress.enabled) (list "true"))) (empty .Values.ingress.tlsSecretName) }}
-{{- $findings = append $findings "ingress.tlsSecretName: found nothing; allowed: a value, while ingress.enabled == true; fill in the field, or change ingress.enabled" }}
+{{- if and (and true (has (toString (.Values.ingress).enabled) (list "true"))) (empty .Values.ingress.tlsSecretName) }}
+{{- $findings = append $findings "ingress.tlsSecretName: found no value; allowed: a value when ingress.enabled == true; set the field, or change ingress.enabled" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.route.enabled) (list "true"))) (empty .Values.route.gateway) }}
-{{- $findings = append $findings "route.gateway: found nothing; allowed: a value, while route.enabled == true; fill in the field, or change route.enabled" }}
+{{- if and (and true (has (toString (.Values.route).enabled) (list "true"))) (empty .Values.route.gateway) }}
+{{- $findings = append $findings "route.gateway: found no value; allowed: a value when route.enabled == true; set the field, or change route.enabled" }}
 {{- end }}
 {{- $violations := list }}
 {{- range $line := splitList "\n" (include "midships-console.rule.requests-are-within-limits.console" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "midships-console.rule.labels-are-not-owned.commonLabels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "midships-console.rule.labels-are-not-owned.console.pod.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "midships-console.rule.annotations-are-not-hooks.commonAnnotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "midships-console.rule.annotations-are-not-hooks.console.pod.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "midships-console.rule.annotations-are-not-hooks.ingress.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "midships-console.rule.names-fit" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a full name of at most 63 characters; choose a shorter release name; one that contains midships-console gets no suffix")) }}
+{{- $advice := "; allowed: a full name of at most 63 characters; choose a shorter release name; the suffix -midships-console is omitted if the name already contains midships-console" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "midships-console.rule.text-is-printable" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: text without control characters or Unicode line separators; remove the character; it is usually invisible, so retype the value" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $violation := $violations }}
@@ -152,6 +191,6 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- end }}
 {{- end }}
 {{- if $findings }}
-{{- fail (printf "the values are refused:\n%s" (join "\n" (sortAlpha $findings))) }}
+{{- fail (printf "invalid values:\n%s" (join "\n" (sortAlpha $findings))) }}
 {{- end }}
 {{- end }}

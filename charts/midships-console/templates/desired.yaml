@@ -13,8 +13,8 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 data:
-  # By it, a return to an earlier revision is told from a change to smaller volumes.
+  # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   desired.json: {{ dict "format" 1 "chart" "midships-console" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" dict "values" (omit .Values "global" "enabled") | toJson | quote }}
-  # Defaults of this chart that came with its publication: who writes its values anew leaves them out.
+  # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"console\":{\"image\":{\"repository\":\"midships/console\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"

@@ -76,72 +76,113 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- end }}
 {{- end }}
 
+{{- define "nfs-storage.rule.text-is-printable" -}}
+{{- include "nfs-storage.unprintable" (list "" (omit .Values "global")) }}
+{{- end }}
+
+{{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
+{{- define "nfs-storage.unprintable" -}}
+{{- $path := first . }}
+{{- $value := last . }}
+{{- if kindIs "string" $value }}
+{{- $verbatim := ternary `\x00-\x08\x0a-\x1f` "" (regexMatch `^[^.]+\.configuration(\.|$)` $path) }}
+{{- with regexFind (printf `[%s\x7f-\x9f\x{2028}\x{2029}\x{fffe}\x{ffff}]` $verbatim) $value }}
+{{ $path }}|the character {{ printf "%+q" . }}
+{{- end }}
+{{- else if regexMatch `[\\\x7f-\x9f\x{fffe}\x{ffff}]` (toJson $value) }}
+{{- range $key, $member := $value }}
+{{- if kindIs "string" $key }}
+{{- include "nfs-storage.unprintable" (list $path $key) }}
+{{- include "nfs-storage.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
+{{- else }}
+{{- include "nfs-storage.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* Everything that is refused, at once. What does not matter with these values is not looked at. */}}
 {{- define "nfs-storage.refuse" -}}
 {{- $findings := list }}
 {{- $hidden := list }}
-{{- if not (and true (has (toString .Values.storageClass.reclaimPolicy) (list "Delete"))) }}
+{{- if not (and true (has (toString (.Values.storageClass).reclaimPolicy) (list "Delete"))) }}
 {{- $hidden = append $hidden "storageClass.onDelete" }}
 {{- end }}
 {{- if and (and true ) (empty .Values.nfs.server) }}
-{{- $findings = append $findings "nfs.server: found nothing; allowed: a value; fill in the field" }}
+{{- $findings = append $findings "nfs.server: found no value; allowed: a value; set the field" }}
 {{- end }}
 {{- if and (and true ) (empty .Values.nfs.path) }}
-{{- $findings = append $findings "nfs.path: found nothing; allowed: a value; fill in the field" }}
+{{- $findings = append $findings "nfs.path: found no value; allowed: a value; set the field" }}
 {{- end }}
 {{- $violations := list }}
 {{- range $line := splitList "\n" (include "nfs-storage.rule.mount-options-are-distinct" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each option once; remove the option that is named again")) }}
+{{- $advice := "; allowed: each option once; remove the duplicate option" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "nfs-storage.rule.nested-directories-are-not-deleted" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a pattern without slashes, while storageClass.onDelete is Delete; use a pattern without slashes, or set storageClass.onDelete to Retain: the provisioner looks for a directory right below the export, by the last part of its path, and would delete another one")) }}
+{{- $advice := "; allowed: a pattern without slashes while storageClass.onDelete is Delete; remove the slashes from storageClass.pathPattern, or set storageClass.onDelete to Retain; with a nested path the provisioner deletes the wrong directory" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "nfs-storage.rule.archives-have-names-of-their-own" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: no pattern, while storageClass.onDelete is Archive; remove the pattern, or set storageClass.onDelete to Retain: the archive of a claim that is made and deleted again would have the name of the first one, and the provisioner would fail")) }}
+{{- $advice := "; allowed: an empty pattern while storageClass.onDelete is Archive; clear storageClass.pathPattern, or set storageClass.onDelete to Retain; archiving a recreated PVC would collide with its earlier archive" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "nfs-storage.rule.requests-are-within-limits.provisioner" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "nfs-storage.rule.labels-are-not-owned.commonLabels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "nfs-storage.rule.labels-are-not-owned.provisioner.pod.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "nfs-storage.rule.annotations-are-not-hooks.commonAnnotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "nfs-storage.rule.annotations-are-not-hooks.provisioner.pod.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "nfs-storage.rule.names-fit" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a full name of at most 63 characters; choose a shorter release name; one that contains nfs-storage gets no suffix")) }}
+{{- $advice := "; allowed: a full name of at most 63 characters; choose a shorter release name; the suffix -nfs-storage is omitted if the name already contains nfs-storage" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "nfs-storage.rule.text-is-printable" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: text without control characters or Unicode line separators; remove the character; it is usually invisible, so retype the value" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $violation := $violations }}
@@ -157,6 +198,6 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- end }}
 {{- end }}
 {{- if $findings }}
-{{- fail (printf "the values are refused:\n%s" (join "\n" (sortAlpha $findings))) }}
+{{- fail (printf "invalid values:\n%s" (join "\n" (sortAlpha $findings))) }}
 {{- end }}
 {{- end }}

@@ -29,9 +29,9 @@ while sleep 5; do
   fi
   if read_anew; then
     read="$now"
-    echo 'the certificate was read anew'
+    echo 'reloaded the TLS certificate'
   elif [ "$told" != "$now" ]; then
     told="$now"
-    echo "the new certificate cannot be used, and the former one is presented: $said" >&2
+    echo "cannot load the new TLS certificate; still using the previous one: $said" >&2
   fi
 done

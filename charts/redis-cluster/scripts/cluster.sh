@@ -82,7 +82,7 @@ others() {
 # that nobody has, as far as they know, take these slots.
 begin_anew() {
   if [ -e "$forgotten" ]; then
-    echo 'the others had forgotten this server: it is a new one, and what it had copied is removed'
+    echo 'this server was removed from the cluster; deleting its replicated data and starting as a new node'
     rm -f "$nodes"
     if has_append_only_file; then
       remove_append_only_file
@@ -143,4 +143,17 @@ lacks_data() {
   answered="$(printf '%s\n' "$2" | sed -n "s/^${master:-none} [^ ]* [^ ]* [^ ]* [^ ]* \([0-9]*\)[0-9][0-9][0-9] .*$/\1/p")"
   # Neither time is exact to the second.
   [ "${answered:-0}" -gt $(($3 - ${lost:-$3} + 2)) ]
+}
+
+# Whether this server is new or lost its volume, and would answer CLUSTERDOWN until the hook Job has added it to the cluster. Takes its
+# `CLUSTER NODES`. A member stays ready during an outage of the cluster.
+awaits_joining() {
+  case "$1" in
+    *myself,master*) ;;
+    *) return 1 ;;
+  esac
+  if [ -n "$(printf '%s\n' "$1" | slots_of_itself)" ] && [ -n "$(printf '%s\n' "$1" | others)" ]; then
+    return 1
+  fi
+  ! ask cluster info | grep -q '^cluster_state:ok'
 }

@@ -39,12 +39,12 @@ hand_over() {
     [ -n "$candidates" ] || break
     for address in $candidates; do
       tries=$((tries + 1))
-      say "leave: $address takes over"
+      say "preStop: switching over to $address"
       ask_at "$address" cluster failover >/dev/null
       looks=0
       while [ "$looks" -lt "$most_looks" ]; do
         if is_replica; then
-          say "leave: $address has taken over"
+          say "preStop: $address is now the master"
           return
         fi
         sleep 0.1
@@ -52,7 +52,7 @@ hand_over() {
       done
     done
   done
-  say 'leave: no replica has taken over'
+  say 'preStop: no replica took over; stopping without a switchover'
 }
 
 # Whether a master with slots answers, and none that does knows this server.
@@ -85,6 +85,6 @@ list="$(ask cluster nodes)"
 identity="$(printf '%s\n' "$list" | itself)"
 identity="${identity%% *}"
 if [ -n "$identity" ] && [ -z "$(printf '%s\n' "$list" | slots_of_itself)" ] && has_nothing_of_its_own && is_forgotten; then
-  say 'leave: no server knows this one any more: it will come back as a new one'
+  say 'preStop: this server was removed from the cluster and will restart as a new node'
   : >"$forgotten"
 fi

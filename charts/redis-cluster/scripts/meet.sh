@@ -33,7 +33,7 @@ meet() {
   address="${place%@*}"
   # It may have answered before it has told itself where it is now.
   if [ "$(port="$reached" && ask_at "$address" cluster myid)" = "$identity" ]; then
-    echo "the server of $1 is at $address:$reached now"
+    echo "pod $1 moved to $address:$reached; sending CLUSTER MEET"
     ask cluster meet "$address" "$reached" "${place#*@}" >/dev/null || true
   fi
 }
@@ -73,4 +73,4 @@ while [ "$looks" -lt "$most_looks" ]; do
     sleep 10
   fi
 done
-echo "servers that this one knew did not answer within an hour: $(printf '%s' "$silent" | tr '\n' ' ')"
+echo "known nodes did not respond within an hour: $(printf '%s' "$silent" | tr '\n' ' ')"

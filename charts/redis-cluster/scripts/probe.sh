@@ -7,7 +7,7 @@ set -eu
 greet
 case "$answer" in
   '' | 'Could not connect'* | Error*)
-    echo "${answer:-no answer}" >&2
+    echo "${answer:-no response}" >&2
     exit 1
     ;;
   LOADING*)
@@ -23,9 +23,16 @@ case "$answer" in
       # Whatever becomes of metrics, the server lives.
       sh /scripts/exporter.sh || true
     fi
-    if [ "$1" = ready ] && lacks_data "$(ask info replication)" "$(ask cluster nodes)" "$(ask time | sed -n 1p)"; then
-      echo 'a replica that does not have the data of its master yet' >&2
-      exit 1
+    if [ "$1" = ready ]; then
+      list="$(ask cluster nodes)"
+      if lacks_data "$(ask info replication)" "$list" "$(ask time | sed -n 1p)"; then
+        echo 'this replica has not finished syncing with its master' >&2
+        exit 1
+      fi
+      if awaits_joining "$list"; then
+        echo 'this server has not joined the cluster yet; the hook Job of helm install, helm upgrade or selfHealing adds it' >&2
+        exit 1
+      fi
     fi
     ;;
 esac

@@ -67,7 +67,7 @@ copy_of() {
   while [ -e "$1.damaged-$number" ]; do
     number=$((number + 1))
     if [ "$number" -gt "$most_copies" ]; then
-      stop "$most_copies copies of damaged files are beside /data/$1: look at them, and delete those that nobody needs"
+      stop "$most_copies backups /data/$1.damaged-* exist already: delete those that you no longer need"
     fi
   done
   echo "$1.damaged-$number"
@@ -76,21 +76,21 @@ copy_of() {
 # Cuts the end off, after a copy.
 cut_end() {
   size="$(size_of "$1")"
-  need_space "$size" "a copy of /data/$1, whose end is damaged,"
+  need_space "$size" "a backup of the truncated AOF /data/$1"
   copy="$(copy_of "$1")"
   cp "$1" "$copy.part"
   mv "$copy.part" "$copy"
   if ! report="$(echo y | "$check" --fix "$1" 2>&1)"; then
-    stop "the end of /data/$1 could not be cut off: $(printf '%s' "$report" | tail -n 1)"
+    stop "cannot truncate /data/$1: $(printf '%s' "$report" | tail -n 1)"
   fi
-  echo "the last $((size - $2)) bytes of /data/$1 were a write that was never finished, and are cut off; the file as it was is /data/$copy"
+  echo "removed an incomplete write of $((size - $2)) bytes from the end of /data/$1; the original is saved as /data/$copy"
 }
 
 # Waits until somebody has made a damaged file sound.
 await_repair() {
-  say_why "/data/$1 is damaged at byte $2 of $(size_of "$1"), and sound writes follow. Nothing was changed, and nothing is served. Either \
-bring back a copy of the volume, or give up all writes from that byte on: kubectl exec $MIDSHIPS_POD_NAME -c server -- sh -c \
-'cp /data/$1 /data/$1.before && echo y | $check --fix /data/$1'. The server starts as soon as the file is sound."
+  say_why "/data/$1 is corrupt at byte $2 of $(size_of "$1"), and valid writes follow. The file is unchanged and the server is not running. \
+Restore the volume from a backup, or discard all writes from that byte on: kubectl exec $MIDSHIPS_POD_NAME -c server -- sh -c \
+'cp /data/$1 /data/$1.before && echo y | $check --fix /data/$1'. The server starts as soon as the file is valid."
   waited=0
   seen="$(ls -l "$1")"
   while [ "$waited" -lt "$most_wait" ]; do
@@ -100,7 +100,7 @@ bring back a copy of the volume, or give up all writes from that byte on: kubect
     if [ "$now" != "$seen" ]; then
       seen="$now"
       if is_sound "$1"; then
-        echo "/data/$1 is sound now"
+        echo "/data/$1 is valid now"
         return
       fi
     fi
@@ -114,7 +114,7 @@ repair() {
   if [ ! -e "$starting" ] || [ ! -s "$file" ]; then
     return 0
   fi
-  echo "the last start did not come to serve: checking /data/$file"
+  echo "the previous start failed: checking /data/$file"
   if is_sound "$file"; then
     return 0
   fi

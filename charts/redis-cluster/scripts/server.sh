@@ -29,7 +29,7 @@ program() {
       return
     fi
   done
-  stop "this image has neither redis-$1 nor valkey-$1: choose an official image or one that is made like it"
+  stop "this image has neither redis-$1 nor valkey-$1: set server.image to an official or compatible image"
 }
 
 server="$(program server)"
@@ -41,7 +41,7 @@ need_space() {
   wanted=$(($1 / 1024 + 1024))
   free="$(df -P -k /data | sed -n '2s/^.* \([0-9][0-9]*\)  *[0-9][0-9]*% .*$/\1/p')"
   if [ "${free:-0}" -lt "$wanted" ]; then
-    stop "the volume has ${free:-0} KiB free, and $2 takes $wanted KiB: nothing was changed; raise persistence.storage.size"
+    stop "the volume has ${free:-0} KiB free, but $2 needs $wanted KiB: nothing was changed; raise persistence.storage.size"
   fi
 }
 
@@ -57,7 +57,7 @@ take_both() {
   fi
   case "$("$server" --version)" in
     *'v=5.'*)
-      echo 'this version takes one password: the previous one of the Secret is left out' >&2
+      echo 'this version supports only one password; ignoring the previous password in the Secret' >&2
       return
       ;;
     *'v=6.0.'*) channels= ;;
@@ -112,6 +112,12 @@ greet() {
       answer="$(how_it_is)"
     fi
   done
+  # While authentication is being turned on, this pod has no Secret yet, but the hook Job has already configured the server.
+  if is_shut_out "$answer" && [ ! -e "$password" ] && [ -r "$configuration" ]; then
+    REDISCLI_AUTH="$(sed -n 's/^masterauth "\(.*\)"$/\1/p' "$configuration" | sed 's/\\\([\\"]\)/\1/g')"
+    export REDISCLI_AUTH
+    answer="$(how_it_is)"
+  fi
 }
 
 # Whether the server has read its data, which takes what it takes.

@@ -17,7 +17,7 @@ persistence.storage.mode|EmptyDir
 {{- define "redis-cluster.rule.replicas-have-other-nodes" -}}
 {{- $label := "kubernetes.io/hostname" }}
 {{- if and (eq .Values.shards.antiAffinity "Hard") (gt (int .Values.shards.replicasPerShard) 0) (hasKey .Values.server.pod.nodeSelector $label) }}
-shards.antiAffinity|Hard on the node {{ get .Values.server.pod.nodeSelector $label }}
+shards.antiAffinity|Hard with all pods on node {{ get .Values.server.pod.nodeSelector $label }}
 {{- end }}
 {{- end }}
 
@@ -39,7 +39,7 @@ tuning.databases|{{ $databases }}
 {{- $limit := .Values.server.resources.limits.memory }}
 {{- $data := include "redis-cluster.dataMegabytes" . | int }}
 {{- if or (lt $data 16) (gt (add $data 24 | int) (include "redis-cluster.mebibytes" $limit | int)) }}
-{{ ternary "memory.percent" "server.resources.limits.memory" (gt (int .Values.memory.percent) 0) }}|{{ $data }} MB for data with a limit of {{ $limit }}
+{{ ternary "memory.percent" "server.resources.limits.memory" (gt (int .Values.memory.percent) 0) }}|{{ $data }} MB of maxmemory with a limit of {{ $limit }}
 {{- end }}
 {{- end }}
 
@@ -48,7 +48,7 @@ tuning.databases|{{ $databases }}
 {{- $data := include "redis-cluster.dataMegabytes" . | int }}
 {{- $copies := get (dict "None" 0 "Snapshots" 2 "AppendOnly" 3 "Both" 3) .Values.persistence.mode }}
 {{- if gt (mul $data $copies | int) (include "redis-cluster.mebibytes" $size | int) }}
-persistence.storage.size|{{ $size }} with {{ $data }} MB of memory for data
+persistence.storage.size|{{ $size }} with {{ $data }} MB of maxmemory
 {{- end }}
 {{- end }}
 
@@ -56,7 +56,7 @@ persistence.storage.size|{{ $size }} with {{ $data }} MB of memory for data
 {{- $set := int .Values.server.pod.terminationGracePeriodSeconds }}
 {{- $needed := include "redis-cluster.stopSeconds" . | int }}
 {{- if and (ne $set 0) (lt $set $needed) }}
-server.pod.terminationGracePeriodSeconds|{{ $set }} s of {{ $needed }} s
+server.pod.terminationGracePeriodSeconds|{{ $set }} s where {{ $needed }} s are needed
 {{- end }}
 {{- end }}
 
@@ -353,312 +353,504 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- end }}
 {{- end }}
 
+{{- define "redis-cluster.rule.text-is-printable" -}}
+{{- include "redis-cluster.unprintable" (list "" (omit .Values "global")) }}
+{{- end }}
+
+{{- define "redis-cluster.rule.schedule-ranges-ascend" -}}
+{{- $schedule := (.Values.selfHealing).schedule | default "" }}
+{{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
+{{- $descends := false }}
+{{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
+{{- $ends := split "-" . }}
+{{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
+{{- end }}
+{{- if $descends }}
+selfHealing.schedule|{{ $schedule }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.image-matches-version" -}}
+{{- $image := .Values.server.image }}
+{{- $other := ternary "valkey/valkey" "library/redis" (hasPrefix "Redis" .Values.version) }}
+{{- if hasSuffix $other (ternary "library/redis" $image.repository (eq $image.repository "redis")) }}
+server.image.repository|{{ $image.repository }} with version {{ .Values.version }}
+{{- end }}
+{{- $wanted := regexFind "[0-9]+\\.[0-9]+" .Values.version }}
+{{- $name := regexFind "^[^_@-]*" (trimPrefix "v" $image.tag) }}
+{{- $name = get (dict "5" "5.0" "6" "6.2") $name | default $name }}
+{{- $floats := not (contains "@" $image.tag) }}
+{{- $wrong := and $floats (regexMatch "^(latest|alpine|bookworm|trixie)" $name) }}
+{{- if regexMatch "^[2-9]$" $name }}
+{{- $wrong = or $floats (not (hasPrefix $name $wanted)) }}
+{{- else if regexMatch "^[2-9]\\." $name }}
+{{- $wrong = not (hasPrefix (print $wanted ".") (print $name ".")) }}
+{{- end }}
+{{- if $wrong }}
+server.image.tag|{{ $image.tag }} with version {{ .Values.version }}
+{{- end }}
+{{- end }}
+
+{{/* The violated advisories, as a JSON object of messages by path. Reads only the values. */}}
+{{- define "redis-cluster.advisories" -}}
+{{- $found := dict }}
+{{- range include "redis-cluster.rule.image-matches-version" . | splitList "\n" | compact }}
+{{- $parts := splitn "|" 2 . }}
+{{- $_ := set $found $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: an image with the product, major and minor version that the version field names; set version to match the image, or clear server.image.tag and server.image.repository; on an existing release, do not move to an older image") }}
+{{- end }}
+{{- toJson $found }}
+{{- end }}
+
+{{/*
+The violations that this install or upgrade introduces. `helm template` and Argo CD report every render as an install and cannot
+look anything up, so nothing is refused there. With a cluster, a list lookup is never empty, even if it has no items.
+*/}}
+{{- define "redis-cluster.newViolations" -}}
+{{- $found := include "redis-cluster.advisories" . | fromJson }}
+{{- $new := dict }}
+{{- if $found }}
+{{- $stored := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-after" (include "redis-cluster.fullName" .)) }}
+{{- $old := get (dig "data" "desired.json" "{}" $stored | fromJson) "values" }}
+{{- if $old }}
+{{- $new = $found }}
+{{- range $path, $_ := include "redis-cluster.advisories" (dict "Values" $old) | fromJson }}
+{{- $new = omit $new $path }}
+{{- end }}
+{{- else if and .Release.IsInstall (lookup "v1" "ConfigMap" .Release.Namespace "") }}
+{{- $new = $found }}
+{{- end }}
+{{- end }}
+{{- toJson $new }}
+{{- end }}
+
+{{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
+{{- define "redis-cluster.unprintable" -}}
+{{- $path := first . }}
+{{- $value := last . }}
+{{- if kindIs "string" $value }}
+{{- $verbatim := ternary `\x00-\x08\x0a-\x1f` "" (regexMatch `^[^.]+\.configuration(\.|$)` $path) }}
+{{- with regexFind (printf `[%s\x7f-\x9f\x{2028}\x{2029}\x{fffe}\x{ffff}]` $verbatim) $value }}
+{{ $path }}|the character {{ printf "%+q" . }}
+{{- end }}
+{{- else if regexMatch `[\\\x7f-\x9f\x{fffe}\x{ffff}]` (toJson $value) }}
+{{- range $key, $member := $value }}
+{{- if kindIs "string" $key }}
+{{- include "redis-cluster.unprintable" (list $path $key) }}
+{{- include "redis-cluster.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
+{{- else }}
+{{- include "redis-cluster.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* Everything that is refused, at once. What does not matter with these values is not looked at. */}}
 {{- define "redis-cluster.refuse" -}}
 {{- $findings := list }}
 {{- $hidden := list }}
-{{- if not (and true (has (toString .Values.persistence.mode) (list "Snapshots" "Both"))) }}
+{{- if not (and true (has (toString (.Values.persistence).mode) (list "Snapshots" "Both"))) }}
 {{- $hidden = append $hidden "persistence.savePoints" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.mode) (list "AppendOnly" "Both"))) }}
+{{- if not (and true (has (toString (.Values.persistence).mode) (list "AppendOnly" "Both"))) }}
 {{- $hidden = append $hidden "persistence.flush" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.mode) (list "AppendOnly" "Both"))) }}
+{{- if not (and true (has (toString (.Values.persistence).mode) (list "AppendOnly" "Both"))) }}
 {{- $hidden = append $hidden "persistence.rewritePercent" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.mode) (list "AppendOnly" "Both"))) }}
+{{- if not (and true (has (toString (.Values.persistence).mode) (list "AppendOnly" "Both"))) }}
 {{- $hidden = append $hidden "persistence.rewriteLeastMegabytes" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.storage.mode) (list "EmptyDir" "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.persistence).storage.mode) (list "EmptyDir" "StorageClass"))) }}
 {{- $hidden = append $hidden "persistence.storage.size" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.persistence).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "persistence.storage.className" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.persistence).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "persistence.storage.accessMode" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.storage.mode) (list "HostPath"))) }}
+{{- if not (and true (has (toString (.Values.persistence).storage.mode) (list "HostPath"))) }}
 {{- $hidden = append $hidden "persistence.storage.hostPath" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.persistence).storage.mode) (list "HostPath"))) }}
+{{- $hidden = append $hidden "persistence.storage.lostNodes" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.persistence).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "persistence.storage.onScaleIn" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.persistence).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "persistence.storage.onUninstall" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.authentication.source) (list "Secret"))) }}
+{{- if not (and true (has (toString (.Values.authentication).source) (list "Secret"))) }}
 {{- $hidden = append $hidden "authentication.secretName" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.authentication.source) (list "Secret"))) }}
+{{- if not (and true (has (toString (.Values.authentication).source) (list "Secret"))) }}
 {{- $hidden = append $hidden "authentication.secretKey" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.networkPolicy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.networkPolicy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "networkPolicy.clients" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.outside.loadBalancers) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.outside).loadBalancers) (list "true"))) }}
 {{- $hidden = append $hidden "outside.loadBalancerClass" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.outside.loadBalancers) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.outside).loadBalancers) (list "true"))) }}
 {{- $hidden = append $hidden "outside.sourceRanges" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.outside.loadBalancers) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.outside).loadBalancers) (list "true"))) }}
 {{- $hidden = append $hidden "outside.externalDns" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.outside.nodePorts) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.outside).nodePorts) (list "true"))) }}
 {{- $hidden = append $hidden "outside.firstNodePort" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.outside.nodePorts) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.outside).nodePorts) (list "true"))) }}
 {{- $hidden = append $hidden "outside.firstTlsNodePort" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.outside.nodePorts) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.outside).nodePorts) (list "true"))) }}
 {{- $hidden = append $hidden "outside.firstBusNodePort" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.metrics.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.metrics).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.image" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.metrics.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.metrics).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.resources" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.metrics.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.metrics).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.serviceMonitor" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.metrics.enabled) (list "true")) (has (toString .Values.metrics.serviceMonitor.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.metrics).enabled) (list "true")) (has (toString (.Values.metrics).serviceMonitor.enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.serviceMonitor.intervalSeconds" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.metrics.enabled) (list "true")) (has (toString .Values.metrics.serviceMonitor.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.metrics).enabled) (list "true")) (has (toString (.Values.metrics).serviceMonitor.enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.serviceMonitor.labels" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.persistence.mode) (list "Snapshots" "Both"))) (empty .Values.persistence.savePoints) }}
-{{- $findings = append $findings "persistence.savePoints: found nothing; allowed: a value, while persistence.mode in [Snapshots, Both]; fill in the field, or change persistence.mode" }}
+{{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "selfHealing.schedule" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.persistence.storage.mode) (list "HostPath"))) (empty .Values.persistence.storage.hostPath) }}
-{{- $findings = append $findings "persistence.storage.hostPath: found nothing; allowed: a value, while persistence.storage.mode == HostPath; fill in the field, or change persistence.storage.mode" }}
+{{- if and (and true (has (toString (.Values.persistence).mode) (list "Snapshots" "Both"))) (empty .Values.persistence.savePoints) }}
+{{- $findings = append $findings "persistence.savePoints: found no value; allowed: a value when persistence.mode in [Snapshots, Both]; set the field, or change persistence.mode" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.authentication.source) (list "Secret"))) (empty .Values.authentication.secretName) }}
-{{- $findings = append $findings "authentication.secretName: found nothing; allowed: a value, while authentication.source == Secret; fill in the field, or change authentication.source" }}
+{{- if and (and true (has (toString (.Values.persistence).storage.mode) (list "HostPath"))) (empty .Values.persistence.storage.hostPath) }}
+{{- $findings = append $findings "persistence.storage.hostPath: found no value; allowed: a value when persistence.storage.mode == HostPath; set the field, or change persistence.storage.mode" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.authentication).source) (list "Secret"))) (empty .Values.authentication.secretName) }}
+{{- $findings = append $findings "authentication.secretName: found no value; allowed: a value when authentication.source == Secret; set the field, or change authentication.source" }}
 {{- end }}
 {{- $violations := list }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.servers-know-themselves" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: StorageClass or HostPath: the file by which a server knows who it is must outlive its pod; set persistence.storage.mode to StorageClass; where no data are kept, a small persistence.storage.size will do")) }}
+{{- $advice := "; allowed: StorageClass or HostPath, because nodes.conf must survive pod recreation; set persistence.storage.mode to StorageClass; without persistence, a small persistence.storage.size is enough" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.replicas-have-other-nodes" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: Soft or None, where a node selector names one node and shards have replicas; choose Soft, or a node selector that more nodes have: no replica would be started")) }}
+{{- $advice := "; allowed: Soft or None when shards have replicas and the node selector matches a single node; set shards.antiAffinity to Soft, or widen server.pod.nodeSelector; otherwise the replicas stay Pending" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.volumes-are-kept-alike" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: the same as persistence.storage.onUninstall; set both alike: for Kubernetes a shard that leaves is a StatefulSet that is deleted, as in an uninstall")) }}
+{{- $advice := "; allowed: the same as persistence.storage.onUninstall; set persistence.storage.onScaleIn and persistence.storage.onUninstall to the same value; scale-in deletes a shard's StatefulSet, just as uninstall does" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.cluster-has-one-database" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 1; remove tuning.databases: in a cluster there is the database 0 alone")) }}
+{{- $advice := "; allowed: 1; remove tuning.databases; Redis Cluster supports only database 0" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.memory-fits" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at least 16 MB for data, and at most the memory limit less 24 MB; raise server.resources.limits.memory or change memory.percent")) }}
+{{- $advice := "; allowed: a maxmemory of at least 16 MB and at most the memory limit minus 24 MB; raise server.resources.limits.memory or change memory.percent" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.volume-holds-data" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: twice the memory for data with snapshots, three times with an append-only file, which is there twice while it is written anew; raise persistence.storage.size or lower memory.percent")) }}
+{{- $advice := "; allowed: at least 2 times maxmemory with RDB snapshots, or 3 times with AOF, to leave room for rewrites; raise persistence.storage.size or lower memory.percent" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.grace-period-covers-stop" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or at least a minute and a second for each 32 MB of the memory limit; set server.pod.terminationGracePeriodSeconds to 0: it is then derived. Who is killed while it writes loses data")) }}
+{{- $advice := "; allowed: 0, or at least 60 seconds plus 1 second per 32 MB of the memory limit; set server.pod.terminationGracePeriodSeconds to 0 to derive it automatically; a server that is killed while saving loses data" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.deadline-covers-estimate" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or at least as long as a change takes by the estimate of the release's notes; set hook.deadlineSeconds to 0: it is then derived")) }}
+{{- $advice := "; allowed: 0, or at least the estimated duration of the longest operation; set hook.deadlineSeconds to 0 to derive it automatically" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.threads-are-of-version-6" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 1, or version 6.0 or newer; set tuning.threads to 1")) }}
+{{- $advice := "; allowed: 1 on versions before 6.0; set tuning.threads to 1, or set version to Redis 6.0 or newer" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.tls-is-of-version-6" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: no Secret, or version 6.0 or newer; choose a newer version, or leave tls.secretName empty")) }}
+{{- $advice := "; allowed: TLS only on version 6.0 or newer; set version to Redis 6.0 or newer, or clear tls.secretName" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.tls-has-certificates" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a Secret, with whose certificate servers speak TLS; name the Secret, or set tls.enforced to false")) }}
+{{- $advice := "; allowed: a Secret with a certificate while tls.enforced is true; set tls.secretName, or set tls.enforced to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.load-balancers-need-names" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: false before version 7.0: older servers send clients to addresses only, and have one for those inside and outside; set outside.nodePorts instead, which every version has, or choose a newer version")) }}
+{{- $advice := "; allowed: false on versions before 7.0, which cannot redirect clients by host name; use outside.nodePorts instead, or set version to Redis 7.0 or newer" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.servers-are-reached-in-one-way" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: false where servers have load balancers: a server announces one port, which is another one at nodes; set either outside.loadBalancers or outside.nodePorts")) }}
+{{- $advice := "; allowed: false while outside.loadBalancers is true, because a server advertises only one endpoint; enable either outside.loadBalancers or outside.nodePorts" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.node-ports-reach-the-last-server.firstNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a port from which that of the last server is at most 32767: each shard has five; set it to a lower port, or lower shards.count")) }}
+{{- $advice := "; allowed: a port range, five ports per shard, that ends at 32767 or lower; choose a lower first port, or lower shards.count" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.node-ports-reach-the-last-server.firstTlsNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a port from which that of the last server is at most 32767: each shard has five; set it to a lower port, or lower shards.count")) }}
+{{- $advice := "; allowed: a port range, five ports per shard, that ends at 32767 or lower; choose a lower first port, or lower shards.count" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.node-ports-reach-the-last-server.firstBusNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a port from which that of the last server is at most 32767: each shard has five; set it to a lower port, or lower shards.count")) }}
+{{- $advice := "; allowed: a port range, five ports per shard, that ends at 32767 or lower; choose a lower first port, or lower shards.count" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.node-ports-of-servers-differ.firstTlsNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a port from which those of all servers are free of the other kinds: each shard has five of each kind; set outside.firstNodePort, outside.firstTlsNodePort and outside.firstBusNodePort further apart")) }}
+{{- $advice := "; allowed: client, TLS and cluster bus port ranges that do not overlap; each has five ports per shard; set outside.firstNodePort, outside.firstTlsNodePort and outside.firstBusNodePort further apart" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.node-ports-of-servers-differ.firstBusNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a port from which those of all servers are free of the other kinds: each shard has five of each kind; set outside.firstNodePort, outside.firstTlsNodePort and outside.firstBusNodePort further apart")) }}
+{{- $advice := "; allowed: client, TLS and cluster bus port ranges that do not overlap; each has five ports per shard; set outside.firstNodePort, outside.firstTlsNodePort and outside.firstBusNodePort further apart" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.configuration-is-not-owned" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that the chart does not set itself; remove the key; what it sets has a field of its own or follows from the release")) }}
+{{- $advice := "; allowed: keys that the chart does not manage; remove the key; the chart does not support overriding it" }}
+{{- $advice = get (dict
+  "tuning.configuration.activedefrag" "; allowed: keys that the chart does not manage; remove the key and set tuning.activeDefragmentation instead"
+  "tuning.configuration.appendfsync" "; allowed: keys that the chart does not manage; remove the key and set persistence.flush instead"
+  "tuning.configuration.appendonly" "; allowed: keys that the chart does not manage; remove the key and set persistence.mode instead"
+  "tuning.configuration.auto-aof-rewrite-min-size" "; allowed: keys that the chart does not manage; remove the key and set persistence.rewriteLeastMegabytes instead"
+  "tuning.configuration.auto-aof-rewrite-percentage" "; allowed: keys that the chart does not manage; remove the key and set persistence.rewritePercent instead"
+  "tuning.configuration.cluster-node-timeout" "; allowed: keys that the chart does not manage; remove the key and set shards.nodeTimeoutMilliseconds instead"
+  "tuning.configuration.cluster-require-full-coverage" "; allowed: keys that the chart does not manage; remove the key and set shards.requireFullCoverage instead"
+  "tuning.configuration.databases" "; allowed: keys that the chart does not manage; remove the key and set tuning.databases instead"
+  "tuning.configuration.dir" "; allowed: keys that the chart does not manage; remove the key and set persistence.storage instead"
+  "tuning.configuration.hash-max-listpack-entries" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactHashFields instead"
+  "tuning.configuration.hash-max-listpack-value" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactHashBytes instead"
+  "tuning.configuration.hash-max-ziplist-entries" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactHashFields instead"
+  "tuning.configuration.hash-max-ziplist-value" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactHashBytes instead"
+  "tuning.configuration.io-threads" "; allowed: keys that the chart does not manage; remove the key and set tuning.threads instead"
+  "tuning.configuration.latency-monitor-threshold" "; allowed: keys that the chart does not manage; remove the key and set tuning.latencyMilliseconds instead"
+  "tuning.configuration.lazyfree-lazy-eviction" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.lazyfree-lazy-expire" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.lazyfree-lazy-server-del" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.lazyfree-lazy-user-del" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.lazyfree-lazy-user-flush" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.masterauth" "; allowed: keys that the chart does not manage; remove the key and set authentication.source instead"
+  "tuning.configuration.maxclients" "; allowed: keys that the chart does not manage; remove the key and set tuning.maxClients instead"
+  "tuning.configuration.maxmemory" "; allowed: keys that the chart does not manage; remove the key and set memory.percent instead"
+  "tuning.configuration.maxmemory-policy" "; allowed: keys that the chart does not manage; remove the key and set memory.policy instead"
+  "tuning.configuration.notify-keyspace-events" "; allowed: keys that the chart does not manage; remove the key and set tuning.keyspaceEvents instead"
+  "tuning.configuration.primaryauth" "; allowed: keys that the chart does not manage; remove the key and set authentication.source instead"
+  "tuning.configuration.replica-lazy-flush" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.requirepass" "; allowed: keys that the chart does not manage; remove the key and set authentication.source instead"
+  "tuning.configuration.save" "; allowed: keys that the chart does not manage; remove the key and set persistence.savePoints instead"
+  "tuning.configuration.slave-lazy-flush" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.slowlog-log-slower-than" "; allowed: keys that the chart does not manage; remove the key and set tuning.slowMicroseconds instead"
+  "tuning.configuration.slowlog-max-len" "; allowed: keys that the chart does not manage; remove the key and set tuning.slowRemembered instead"
+  "tuning.configuration.tcp-keepalive" "; allowed: keys that the chart does not manage; remove the key and set tuning.tcpKeepaliveSeconds instead"
+  "tuning.configuration.timeout" "; allowed: keys that the chart does not manage; remove the key and set tuning.timeoutSeconds instead"
+  "tuning.configuration.tls-ca-cert-file" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "tuning.configuration.tls-cert-file" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "tuning.configuration.tls-key-file" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "tuning.configuration.tls-port" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "tuning.configuration.zset-max-listpack-entries" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactSortedSetMembers instead"
+  "tuning.configuration.zset-max-listpack-value" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactSortedSetBytes instead"
+  "tuning.configuration.zset-max-ziplist-entries" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactSortedSetMembers instead"
+  "tuning.configuration.zset-max-ziplist-value" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactSortedSetBytes instead"
+) $parts._0 | default $advice }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.release-name-makes-services" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: lower-case letters, digits and dashes, beginning with a letter; choose another release name: Services cannot be named after this one")) }}
+{{- $advice := "; allowed: lower-case letters, digits and dashes, beginning with a letter; choose another release name; it must be valid as a Service name" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.names-fit" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: StatefulSets with names of at most 52 characters; choose a shorter release name; one that contains redis-cluster gets no suffix")) }}
+{{- $advice := "; allowed: StatefulSet names of at most 52 characters; choose a shorter release name; the suffix -redis-cluster is omitted if the name already contains redis-cluster" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.requests-are-within-limits.server" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.requests-are-within-limits.metrics" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.requests-are-within-limits.hook" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.labels-are-not-owned.commonLabels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.labels-are-not-owned.server.pod.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.labels-are-not-owned.metrics.serviceMonitor.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.labels-are-not-owned.hook.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.annotations-are-not-hooks.commonAnnotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.annotations-are-not-hooks.server.pod.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.annotations-are-not-hooks.outside.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.annotations-are-not-hooks.hook.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.environment-is-distinct.server" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name once, none that begins with MIDSHIPS_, and not both value and valueFrom; remove or rename the variable")) }}
+{{- $advice := "; allowed: each name once, no MIDSHIPS_ prefix, and only one of value and valueFrom; remove or rename the variable" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.volumes-are-distinct.server" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name once, none of certificates, configuration, data, password, run, scripts, temporary; rename the volume and its mounts")) }}
+{{- $advice := "; allowed: each name once, and none of the reserved names certificates, configuration, data, password, run, scripts, temporary; rename the volume and its mounts" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.mounted-volumes-exist.server" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: the name of one of the pod's additional volumes; add the volume to pod.volumes")) }}
+{{- $advice := "; allowed: the name of a volume in pod.volumes; add the volume to pod.volumes" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.mounts-are-not-owned.server" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: directories other than /config/password, /config/server, /config/tls, /data, /run/redis, /scripts and /tmp; mount the volume elsewhere; the chart has a volume of its own there")) }}
+{{- $advice := "; allowed: directories other than /config/password, /config/server, /config/tls, /data, /run/redis, /scripts and /tmp; change mountPath; the chart already mounts a volume there" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.network-clients-select" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: labels of namespaces, of pods or of both; name labels, or remove the entry; an empty list lets all pods of the cluster connect")) }}
+{{- $advice := "; allowed: namespace labels, pod labels or both; add labels under namespaces or pods, or remove the entry; an empty networkPolicy.clients allows all pods in the cluster" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.text-is-printable" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: text without control characters or Unicode line separators; remove the character; it is usually invisible, so retype the value" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.schedule-ranges-ascend" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: cron ranges from a lower to a higher value; split a range that wraps around, such as 22-2, into 22-23,0-2" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $violation := $violations }}
@@ -673,7 +865,10 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- $findings = append $findings (last $violation) }}
 {{- end }}
 {{- end }}
+{{- if not $findings }}
+{{- $findings = include "redis-cluster.newViolations" . | fromJson | values }}
+{{- end }}
 {{- if $findings }}
-{{- fail (printf "the values are refused:\n%s" (join "\n" (sortAlpha $findings))) }}
+{{- fail (printf "invalid values:\n%s" (join "\n" (sortAlpha $findings))) }}
 {{- end }}
 {{- end }}

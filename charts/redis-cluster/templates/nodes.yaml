@@ -78,16 +78,23 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: "-8"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
+    {{- $apis := $.Capabilities.APIVersions }}
+    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
+    {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- end }}
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
   backoffLimit: 3
   activeDeadlineSeconds: {{ include "redis-cluster.deadlineSeconds" . }}
-  # Helm deletes one that succeeded; one that failed can be looked at for a day.
+  # Helm deletes a successful Job. A failed one is kept for a day.
   ttlSecondsAfterFinished: 86400
-  # An outcome is final, only a crash is tried again. Replacement waits until a pod has failed: with this policy always.
+  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
   podFailurePolicy:
     rules:
       - action: FailJob
@@ -147,6 +154,7 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+          terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "redis-cluster.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:

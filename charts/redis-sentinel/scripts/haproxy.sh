@@ -37,9 +37,9 @@ watch() {
       # An empty line says yes.
       if [ "$(printf 'set map %s login %s\n' "$login" "$now" | tell && echo .)" = "$newline." ]; then
         shown="$now"
-        echo 'HAProxy shows servers the passwords that the Secret has now'
+        echo 'HAProxy reloaded the passwords from the Secret'
       else
-        echo 'HAProxy was not told of the new password: its image needs nc or bash; restart it' >&2
+        echo 'cannot reload the password, because the HAProxy image has neither nc nor bash: restart this pod' >&2
       fi
     fi
   done

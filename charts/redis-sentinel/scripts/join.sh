@@ -57,7 +57,7 @@ lead() {
   if [ -z "$named" ] && ! claim; then
     return
   fi
-  echo "this server has the newest data of those that answer: it is the master"
+  echo "becoming the master: this server has the newest data of the reachable servers"
   ask config set replica-priority 1 >/dev/null
   ask replicaof no one >/dev/null
 }
@@ -130,7 +130,7 @@ while true; do
   role="$(printf '%s\n' "$state" | sed -n 's/^role:\([a-z]*\)$/\1/p')"
   if is_settled; then
     open
-    echo "this server takes part as ${role:-nothing}"
+    echo "joined with role ${role:-unknown}"
     exit 0
   fi
   act

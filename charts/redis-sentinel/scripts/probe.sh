@@ -8,7 +8,7 @@ set -eu
 greet
 case "$answer" in
   '' | 'Could not connect'* | Error*)
-    echo "${answer:-no answer}" >&2
+    echo "${answer:-no response}" >&2
     exit 1
     ;;
   LOADING*)
@@ -28,7 +28,7 @@ case "$answer" in
       state="$(ask info replication)"
       record "$state"
       if lacks_data "$state"; then
-        echo 'a server that does not have the data of the master yet, or that most Sentinels do not name yet' >&2
+        echo 'this server has not finished syncing, or a majority of Sentinels has not confirmed it as the master' >&2
         exit 1
       fi
     fi

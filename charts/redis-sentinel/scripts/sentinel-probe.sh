@@ -7,7 +7,7 @@ set -eu
 greet
 case "$answer" in
   '' | 'Could not connect'* | Error*)
-    echo "${answer:-no answer}" >&2
+    echo "${answer:-no response}" >&2
     exit 1
     ;;
 esac

@@ -73,7 +73,7 @@ await_announced() {
   while [ -z "$own" ]; do
     tries=$((tries + 1))
     if [ "$tries" -ge 120 ]; then
-      stop "the name $(name_of "$me") is not found: without an address, nobody could be told where this pod is"
+      stop "cannot resolve $(name_of "$me"), which this pod must announce: check clusterDomain and the cluster DNS"
     fi
     sleep 0.5
     own="$(announced "$me" || true)"

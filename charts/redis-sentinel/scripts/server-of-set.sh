@@ -62,7 +62,7 @@ stand_back() {
       return
     fi
     if [ "$waited_for" -eq 0 ]; then
-      echo 'this server was the master, and another one can take its place: it waits until Sentinels have chosen one'
+      echo 'this server was the master; waiting for the Sentinels to fail over to a replica'
     fi
     waited_for=$((waited_for + 1))
     sleep 1

@@ -9,6 +9,14 @@ set -eu
 # A shell that is the first process of its container passes over a signal that it has no answer to.
 trap 'exit 143' TERM
 
+# With HostPath storage, the hook Job records the node of each pod's data. On another node the server would start empty.
+for entry in ${MIDSHIPS_DATA_NODES:-}; do
+  if [ "${entry%%=*}" = "$MIDSHIPS_POD_NAME" ] && [ "${entry#*=}" != "$MIDSHIPS_NODE" ]; then
+    stop "the HostPath data of this pod is on node ${entry#*=}, not on $MIDSHIPS_NODE. Run helm upgrade to move the pod back. If that node \
+is gone for good, add it to persistence.storage.lostNodes"
+  fi
+done
+
 kept="$(kept_passwords)"
 (umask 077 && : >"$configuration")
 cat /config/server/redis.conf >"$configuration"
@@ -16,10 +24,14 @@ rm -f "$used_password"
 if [ -e "$password" ]; then
   secret="$(cat "$password")"
   case "$secret" in
-    '' | *"$newline"*) stop 'the password must be one line of at least one character: correct the Secret that authentication names' ;;
+    '' | *"$newline"*) stop 'the password is empty or has several lines: correct it in the Secret (authentication.secretName)' ;;
   esac
+  bytes="$(printf '%s' "$secret" | wc -c)"
+  if [ "$bytes" -ne "$(size_of "$password")" ]; then
+    echo 'warning: the password in the Secret has a trailing newline or a NUL byte. The server ignores it, so clients must strip it too' >&2
+  fi
   if [ "${#secret}" -gt 512 ]; then
-    stop 'the password is longer than the 512 characters that servers take: correct the Secret that authentication names'
+    stop 'the password is longer than 512 characters: shorten it in the Secret (authentication.secretName)'
   fi
   quoted="$(printf '%s' "$secret" | sed 's/[\\"]/\\&/g')"
   # A replica shows its master the same.

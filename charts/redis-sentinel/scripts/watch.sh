@@ -115,7 +115,7 @@ read_certificate() {
   fi
   since="${since:-$(date +%s)}"
   if has_turn && { is_well || [ $(($(date +%s) - since)) -ge 600 ]; }; then
-    echo 'the certificate was renewed: this Sentinel starts again to read it'
+    echo 'restarting this Sentinel to load the renewed TLS certificate'
     kill 1
   fi
 }
@@ -134,7 +134,7 @@ forget() {
   fi
   # A failover that has begun since it looked would be forgotten half way, and with it who the new master is.
   if ask sentinel master "$master_name" | is_at_rest; then
-    echo 'this Sentinel remembers pods that have left: it begins anew with the master'
+    echo 'running SENTINEL RESET to forget removed pods'
     printf 'sentinel reset %s\n' "$master_name" | tell
   fi
 }
@@ -146,7 +146,7 @@ mend_password() {
   fi
   its_own="$(ask sentinel config get sentinel-pass | sed -n 2p)"
   if [ -n "$its_own" ] && [ "$its_own" != "$REDISCLI_AUTH" ] && is_shut_out "$(REDISCLI_AUTH="$its_own" how_it_is)"; then
-    echo 'this Sentinel shows a password that is no longer taken: it is told the one that is'
+    echo 'updating the outdated password that this Sentinel authenticates with'
     show_password | tell
   fi
 }
@@ -162,7 +162,7 @@ reconnect() {
   fi
   if [ "$false_alarms" -ge "$most_doubts" ] && ask sentinel master "$master_name" | is_missed; then
     false_alarms=0
-    echo 'this Sentinel holds a master to be down that answers: it connects anew'
+    echo 'running SENTINEL RESET to reconnect: the master is flagged as down but responds'
     printf 'sentinel reset %s\n' "$master_name" | tell
   fi
 }

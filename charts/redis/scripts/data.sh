@@ -6,6 +6,10 @@
 snapshot=dump.rdb
 # How long a second server may take to read everything, and to write it.
 most_tenths=864000
+# The RDB file that the temporary server writes. It replaces the real one only after it has been verified.
+converted=midships-converted.rdb
+# The `databases` setting of the last start, which bounds the database numbers in the AOF.
+last_databases=midships-databases
 
 has_append_only_file() {
   [ -s "$manifest" ] || [ -s "$single" ]
@@ -19,18 +23,18 @@ major() {
 # An older server does not see the directory in which newer ones keep the append-only file.
 refuse_directory_of_newer() {
   if [ -s "$manifest" ] && [ "$(major)" -lt 7 ]; then
-    stop "/data/appendonlydir was written by a server of version 7.0 or newer. This one is older, does not see it, and would start \
-without data: set the version back"
+    stop "/data/appendonlydir was written by version 7.0 or later. This older server would ignore it and start \
+empty: restore the previous value of version"
   fi
 }
 
 # What an append-only file may begin with is a snapshot, and after nothing else it may end.
 snapshot_becomes_append_only_file() {
-  need_space "$(size_of "$snapshot")" "an append-only file made of /data/$snapshot"
+  need_space "$(size_of "$snapshot")" "creating an AOF from /data/$snapshot"
   cp "$snapshot" "$single.part"
   sync
   mv "$single.part" "$single"
-  echo "there was no append-only file: it begins with /data/$snapshot"
+  echo "no AOF found; created one from /data/$snapshot"
 }
 
 ask_second() {
@@ -69,27 +73,76 @@ remove_append_only_file() {
   rm -f "$single"
 }
 
-# A second server, which nobody else reaches, reads the append-only file and writes a snapshot.
-append_only_file_becomes_snapshot() {
-  echo 'snapshots are kept instead of an append-only file: one is made of it'
+# The number of databases needed to replay the AOF. A server with fewer ignores the failed SELECT and applies the following commands,
+# FLUSHDB included, to the wrong database. Volumes of older charts have no record, so their AOF is searched once.
+databases_in_append_only_file() {
+  if [ -s "$last_databases" ]; then
+    cat "$last_databases"
+    return
+  fi
+  highest="$(LC_ALL=C grep -a -h -s -A 4 -E '^(SELECT|[Ss][Ww][Aa][Pp][Dd][Bb]).$' "$single" appendonlydir/*.aof |
+    tr -d '\r' | LC_ALL=C grep -a -x -E '[1-9][0-9]{0,3}|1[0-9]{4}' | sort -n -u | tail -n 1)"
+  echo $((${highest:-0} + 1))
+}
+
+# Starts a temporary server that only this script can reach. Arguments: `appendonly` and `databases`.
+#
+# It inherits the real configuration, because settings such as proto-max-bulk-len change how a file is loaded. As a replica without a
+# master it neither expires nor evicts keys, so its key counts are stable.
+start_second() {
   {
-    printf 'port 0\nunixsocket %s/second.sock\ndir /data\n' "$run"
-    printf 'appendonly yes\naof-load-truncated no\nauto-aof-rewrite-percentage 0\nsave ""\n'
+    grep -v -E '^(tls-|cluster-|min-replicas-|save |maxmemory )' /config/server/redis.conf
+    printf 'port 0\nunixsocket %s/second.sock\ndbfilename %s\nappendonly %s\ndatabases %s\n' "$run" "$converted" "$1" "$2"
+    printf 'auto-aof-rewrite-percentage 0\nsave ""\nreplicaof 127.0.0.1 1\nreplica-serve-stale-data yes\n'
   } >"$run/second.conf"
   "$server" "$run/second.conf" &
   second=$!
   trap 'kill "$second" 2>/dev/null; exit 143' TERM
-  if ! await_second has_read; then
-    stop 'the append-only file could not be read, and nothing was changed: see the lines above'
-  fi
-  saved="$(ask_second save)"
+  await_second has_read
+}
+
+stop_second() {
   ask_second shutdown nosave
   await_second has_gone || true
   wait "$second" || true
   trap 'exit 143' TERM
-  if [ "$saved" != OK ]; then
-    stop "no snapshot could be made of the append-only file, which was left alone: ${saved:-no answer}"
+}
+
+# The temporary server's key count per database, such as `db0=5 db9=1 `.
+key_counts() {
+  ask_second info keyspace | sed -n 's/^\(db[0-9]*\):keys=\([0-9]*\),.*$/\1=\2/p' | tr '\n' ' '
+}
+
+abort_conversion() {
+  stop_second
+  rm -f "$converted"
+  stop "$1"
+}
+
+# Replaces the AOF with an RDB file, after loading that file with the new settings and comparing key counts.
+append_only_file_becomes_snapshot() {
+  echo 'converting the AOF to an RDB file'
+  if ! start_second yes $((needed > databases ? needed : databases)); then
+    abort_conversion 'cannot load the AOF, which is unchanged: see the log lines above, and roll back the last change of values'
   fi
+  expected="$(key_counts)"
+  last="${expected##*db}"
+  if [ -n "$last" ] && [ "${last%=*}" -ge "$databases" ]; then
+    abort_conversion "tuning.databases is $databases, but database ${last%=*} has keys (${expected% }). The data is unchanged: set \
+tuning.databases to at least $((${last%=*} + 1))"
+  fi
+  saved="$(ask_second save)"
+  if [ "$saved" != OK ]; then
+    abort_conversion "cannot write an RDB file (${saved:-no response}). The AOF is unchanged: check persistence.storage.size"
+  fi
+  stop_second
+  if ! start_second no "$databases" || [ "$(key_counts)" != "$expected" ]; then
+    abort_conversion "the new RDB file does not have the AOF's key counts (${expected% }). The AOF is unchanged: roll back the last \
+change of values"
+  fi
+  stop_second
+  mv "$converted" "$snapshot"
+  sync
   remove_append_only_file
 }
 
@@ -102,11 +155,16 @@ prepare_data() {
   if [ "$MIDSHIPS_KEEPS" = append-only ] || has_append_only_file; then
     : >"$starting"
   fi
-  if [ "$MIDSHIPS_KEEPS" = append-only ]; then
-    if [ -s "$snapshot" ] && ! has_append_only_file; then
-      snapshot_becomes_append_only_file
+  databases="$(sed -n 's/^databases //p' /config/server/redis.conf)"
+  if has_append_only_file; then
+    needed="$(databases_in_append_only_file)"
+    if [ "$MIDSHIPS_KEEPS" != append-only ] || [ "$needed" -gt "$databases" ]; then
+      append_only_file_becomes_snapshot
     fi
-  elif has_append_only_file; then
-    append_only_file_becomes_snapshot
   fi
+  if [ "$MIDSHIPS_KEEPS" = append-only ] && [ -s "$snapshot" ] && ! has_append_only_file; then
+    snapshot_becomes_append_only_file
+  fi
+  # On a full volume the server must still start; without the record, the next start searches the AOF.
+  echo "$databases" >"$last_databases" || rm -f "$last_databases"
 }

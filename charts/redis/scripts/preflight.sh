@@ -5,7 +5,7 @@ check_secret() {
   keys="$(ls /config/secret | tr '\n' ' ')"
   # One that is not there may be made by the same installation, as part of a parent chart.
   if [ -n "$keys" ] && [ ! -s "/config/secret/$2" ]; then
-    echo "authentication.secretKey: the Secret $1 has no password under the key $2; its keys are: ${keys% }; name one of them, or add that one"
+    echo "authentication.secretKey: the Secret $1 has no password under the key $2; its keys are: ${keys% }; use one of them, or add the key"
   fi
 }
 
@@ -15,10 +15,10 @@ check_setting() {
   case "$said" in
     *'FATAL CONFIG FILE ERROR'*) why="$(printf '%s\n' "$said" | tail -n 1)" ;;
     # What it does not know it takes for a setting of a module.
-    *'Module Configuration detected'* | *'Unresolved Configuration'*) why='no such setting' ;;
+    *'Module Configuration detected'* | *'Unresolved Configuration'*) why='unknown setting' ;;
     *) return ;;
   esac
-  echo "tuning.configuration.${1%% *}: $MIDSHIPS_VERSION does not start with \"$1\" ($why); correct it, or take it out"
+  echo "tuning.configuration.${1%% *}: $MIDSHIPS_VERSION does not start with \"$1\" ($why); correct or remove it"
 }
 
 findings="$(

@@ -12,7 +12,7 @@ cluster- hash-max- lazyfree- loadmodule rdma- replica-announce replica-lazy- sen
 {{- $limit := .Values.server.resources.limits.memory }}
 {{- $data := include "redis.dataMegabytes" . | int }}
 {{- if or (lt $data 16) (gt (add $data 24 | int) (include "redis.mebibytes" $limit | int)) }}
-{{ ternary "memory.percent" "server.resources.limits.memory" (gt (int .Values.memory.percent) 0) }}|{{ $data }} MB for data with a limit of {{ $limit }}
+{{ ternary "memory.percent" "server.resources.limits.memory" (gt (int .Values.memory.percent) 0) }}|{{ $data }} MB of maxmemory with a limit of {{ $limit }}
 {{- end }}
 {{- end }}
 
@@ -27,7 +27,7 @@ persistence.storage.mode|{{ .Values.persistence.storage.mode }}
 {{- $data := include "redis.dataMegabytes" . | int }}
 {{- $copies := get (dict "None" 0 "Snapshots" 2 "AppendOnly" 3 "Both" 3) .Values.persistence.mode }}
 {{- if gt (mul $data $copies | int) (include "redis.mebibytes" $size | int) }}
-persistence.storage.size|{{ $size }} with {{ $data }} MB of memory for data
+persistence.storage.size|{{ $size }} with {{ $data }} MB of maxmemory
 {{- end }}
 {{- end }}
 
@@ -35,7 +35,7 @@ persistence.storage.size|{{ $size }} with {{ $data }} MB of memory for data
 {{- $set := int .Values.server.pod.terminationGracePeriodSeconds }}
 {{- $needed := include "redis.stopSeconds" . | int }}
 {{- if and (ne $set 0) (lt $set $needed) }}
-server.pod.terminationGracePeriodSeconds|{{ $set }} s of {{ $needed }} s
+server.pod.terminationGracePeriodSeconds|{{ $set }} s where {{ $needed }} s are needed
 {{- end }}
 {{- end }}
 
@@ -374,345 +374,536 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- end }}
 {{- end }}
 
+{{- define "redis.rule.text-is-printable" -}}
+{{- include "redis.unprintable" (list "" (omit .Values "global")) }}
+{{- end }}
+
+{{- define "redis.rule.schedule-ranges-ascend" -}}
+{{- $schedule := (.Values.selfHealing).schedule | default "" }}
+{{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
+{{- $descends := false }}
+{{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
+{{- $ends := split "-" . }}
+{{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
+{{- end }}
+{{- if $descends }}
+selfHealing.schedule|{{ $schedule }}
+{{- end }}
+{{- end }}
+
+{{- define "redis.rule.image-matches-version" -}}
+{{- $image := .Values.server.image }}
+{{- $other := ternary "valkey/valkey" "library/redis" (hasPrefix "Redis" .Values.version) }}
+{{- if hasSuffix $other (ternary "library/redis" $image.repository (eq $image.repository "redis")) }}
+server.image.repository|{{ $image.repository }} with version {{ .Values.version }}
+{{- end }}
+{{- $wanted := regexFind "[0-9]+\\.[0-9]+" .Values.version }}
+{{- $name := regexFind "^[^_@-]*" (trimPrefix "v" $image.tag) }}
+{{- $name = get (dict "5" "5.0" "6" "6.2") $name | default $name }}
+{{- $floats := not (contains "@" $image.tag) }}
+{{- $wrong := and $floats (regexMatch "^(latest|alpine|bookworm|trixie)" $name) }}
+{{- if regexMatch "^[2-9]$" $name }}
+{{- $wrong = or $floats (not (hasPrefix $name $wanted)) }}
+{{- else if regexMatch "^[2-9]\\." $name }}
+{{- $wrong = not (hasPrefix (print $wanted ".") (print $name ".")) }}
+{{- end }}
+{{- if $wrong }}
+server.image.tag|{{ $image.tag }} with version {{ .Values.version }}
+{{- end }}
+{{- end }}
+
+{{/* The violated advisories, as a JSON object of messages by path. Reads only the values. */}}
+{{- define "redis.advisories" -}}
+{{- $found := dict }}
+{{- range include "redis.rule.image-matches-version" . | splitList "\n" | compact }}
+{{- $parts := splitn "|" 2 . }}
+{{- $_ := set $found $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: an image with the product, major and minor version that the version field names; set version to match the image, or clear server.image.tag and server.image.repository; on an existing release, do not move to an older image") }}
+{{- end }}
+{{- toJson $found }}
+{{- end }}
+
+{{/*
+The violations that this install or upgrade introduces. `helm template` and Argo CD report every render as an install and cannot
+look anything up, so nothing is refused there. With a cluster, a list lookup is never empty, even if it has no items.
+*/}}
+{{- define "redis.newViolations" -}}
+{{- $found := include "redis.advisories" . | fromJson }}
+{{- $new := dict }}
+{{- if $found }}
+{{- $stored := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-after" (include "redis.fullName" .)) }}
+{{- $old := get (dig "data" "desired.json" "{}" $stored | fromJson) "values" }}
+{{- if $old }}
+{{- $new = $found }}
+{{- range $path, $_ := include "redis.advisories" (dict "Values" $old) | fromJson }}
+{{- $new = omit $new $path }}
+{{- end }}
+{{- else if and .Release.IsInstall (lookup "v1" "ConfigMap" .Release.Namespace "") }}
+{{- $new = $found }}
+{{- end }}
+{{- end }}
+{{- toJson $new }}
+{{- end }}
+
+{{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
+{{- define "redis.unprintable" -}}
+{{- $path := first . }}
+{{- $value := last . }}
+{{- if kindIs "string" $value }}
+{{- $verbatim := ternary `\x00-\x08\x0a-\x1f` "" (regexMatch `^[^.]+\.configuration(\.|$)` $path) }}
+{{- with regexFind (printf `[%s\x7f-\x9f\x{2028}\x{2029}\x{fffe}\x{ffff}]` $verbatim) $value }}
+{{ $path }}|the character {{ printf "%+q" . }}
+{{- end }}
+{{- else if regexMatch `[\\\x7f-\x9f\x{fffe}\x{ffff}]` (toJson $value) }}
+{{- range $key, $member := $value }}
+{{- if kindIs "string" $key }}
+{{- include "redis.unprintable" (list $path $key) }}
+{{- include "redis.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
+{{- else }}
+{{- include "redis.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* Everything that is refused, at once. What does not matter with these values is not looked at. */}}
 {{- define "redis.refuse" -}}
 {{- $findings := list }}
 {{- $hidden := list }}
-{{- if not (and true (has (toString .Values.persistence.mode) (list "Snapshots" "Both"))) }}
+{{- if not (and true (has (toString (.Values.persistence).mode) (list "Snapshots" "Both"))) }}
 {{- $hidden = append $hidden "persistence.savePoints" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.mode) (list "AppendOnly" "Both"))) }}
+{{- if not (and true (has (toString (.Values.persistence).mode) (list "AppendOnly" "Both"))) }}
 {{- $hidden = append $hidden "persistence.flush" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.mode) (list "AppendOnly" "Both"))) }}
+{{- if not (and true (has (toString (.Values.persistence).mode) (list "AppendOnly" "Both"))) }}
 {{- $hidden = append $hidden "persistence.rewritePercent" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.mode) (list "AppendOnly" "Both"))) }}
+{{- if not (and true (has (toString (.Values.persistence).mode) (list "AppendOnly" "Both"))) }}
 {{- $hidden = append $hidden "persistence.rewriteLeastMegabytes" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.storage.mode) (list "EmptyDir" "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.persistence).storage.mode) (list "EmptyDir" "StorageClass"))) }}
 {{- $hidden = append $hidden "persistence.storage.size" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.persistence).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "persistence.storage.className" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.persistence).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "persistence.storage.accessMode" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.storage.mode) (list "HostPath"))) }}
+{{- if not (and true (has (toString (.Values.persistence).storage.mode) (list "HostPath"))) }}
 {{- $hidden = append $hidden "persistence.storage.hostPath" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.persistence).storage.mode) (list "HostPath"))) }}
+{{- $hidden = append $hidden "persistence.storage.lostNodes" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.persistence).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "persistence.storage.onScaleIn" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.persistence.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.persistence).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "persistence.storage.onUninstall" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.authentication.source) (list "Secret"))) }}
+{{- if not (and true (has (toString (.Values.authentication).source) (list "Secret"))) }}
 {{- $hidden = append $hidden "authentication.secretName" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.authentication.source) (list "Secret"))) }}
+{{- if not (and true (has (toString (.Values.authentication).source) (list "Secret"))) }}
 {{- $hidden = append $hidden "authentication.secretKey" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.networkPolicy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.networkPolicy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "networkPolicy.clients" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.outside.type) (list "NodePort"))) }}
+{{- if not (and true (has (toString (.Values.outside).type) (list "NodePort"))) }}
 {{- $hidden = append $hidden "outside.nodePort" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.outside.type) (list "NodePort"))) }}
+{{- if not (and true (has (toString (.Values.outside).type) (list "NodePort"))) }}
 {{- $hidden = append $hidden "outside.tlsNodePort" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.outside.type) (list "LoadBalancer"))) }}
+{{- if not (and true (has (toString (.Values.outside).type) (list "LoadBalancer"))) }}
 {{- $hidden = append $hidden "outside.loadBalancerClass" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.outside.type) (list "LoadBalancer"))) }}
+{{- if not (and true (has (toString (.Values.outside).type) (list "LoadBalancer"))) }}
 {{- $hidden = append $hidden "outside.sourceRanges" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.outside.type) (list "NodePort" "LoadBalancer"))) }}
+{{- if not (and true (has (toString (.Values.outside).type) (list "NodePort" "LoadBalancer"))) }}
 {{- $hidden = append $hidden "outside.annotations" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.haproxy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.haproxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "haproxy.replicas" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.haproxy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.haproxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "haproxy.maxConnections" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.haproxy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.haproxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "haproxy.service" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.haproxy.enabled) (list "true")) (has (toString .Values.haproxy.service.type) (list "NodePort"))) }}
+{{- if not (and true (has (toString (.Values.haproxy).enabled) (list "true")) (has (toString (.Values.haproxy).service.type) (list "NodePort"))) }}
 {{- $hidden = append $hidden "haproxy.service.nodePort" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.haproxy.enabled) (list "true")) (has (toString .Values.haproxy.service.type) (list "NodePort"))) }}
+{{- if not (and true (has (toString (.Values.haproxy).enabled) (list "true")) (has (toString (.Values.haproxy).service.type) (list "NodePort"))) }}
 {{- $hidden = append $hidden "haproxy.service.tlsNodePort" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.haproxy.enabled) (list "true")) (has (toString .Values.haproxy.service.type) (list "LoadBalancer"))) }}
+{{- if not (and true (has (toString (.Values.haproxy).enabled) (list "true")) (has (toString (.Values.haproxy).service.type) (list "LoadBalancer"))) }}
 {{- $hidden = append $hidden "haproxy.service.loadBalancerClass" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.haproxy.enabled) (list "true")) (has (toString .Values.haproxy.service.type) (list "LoadBalancer"))) }}
+{{- if not (and true (has (toString (.Values.haproxy).enabled) (list "true")) (has (toString (.Values.haproxy).service.type) (list "LoadBalancer"))) }}
 {{- $hidden = append $hidden "haproxy.service.sourceRanges" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.haproxy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.haproxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "haproxy.image" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.haproxy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.haproxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "haproxy.resources" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.haproxy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.haproxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "haproxy.pod" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.metrics.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.metrics).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.image" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.metrics.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.metrics).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.resources" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.metrics.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.metrics).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.serviceMonitor" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.metrics.enabled) (list "true")) (has (toString .Values.metrics.serviceMonitor.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.metrics).enabled) (list "true")) (has (toString (.Values.metrics).serviceMonitor.enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.serviceMonitor.intervalSeconds" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.metrics.enabled) (list "true")) (has (toString .Values.metrics.serviceMonitor.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.metrics).enabled) (list "true")) (has (toString (.Values.metrics).serviceMonitor.enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.serviceMonitor.labels" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.persistence.mode) (list "Snapshots" "Both"))) (empty .Values.persistence.savePoints) }}
-{{- $findings = append $findings "persistence.savePoints: found nothing; allowed: a value, while persistence.mode in [Snapshots, Both]; fill in the field, or change persistence.mode" }}
+{{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "selfHealing.schedule" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.persistence.storage.mode) (list "HostPath"))) (empty .Values.persistence.storage.hostPath) }}
-{{- $findings = append $findings "persistence.storage.hostPath: found nothing; allowed: a value, while persistence.storage.mode == HostPath; fill in the field, or change persistence.storage.mode" }}
+{{- if and (and true (has (toString (.Values.persistence).mode) (list "Snapshots" "Both"))) (empty .Values.persistence.savePoints) }}
+{{- $findings = append $findings "persistence.savePoints: found no value; allowed: a value when persistence.mode in [Snapshots, Both]; set the field, or change persistence.mode" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.authentication.source) (list "Secret"))) (empty .Values.authentication.secretName) }}
-{{- $findings = append $findings "authentication.secretName: found nothing; allowed: a value, while authentication.source == Secret; fill in the field, or change authentication.source" }}
+{{- if and (and true (has (toString (.Values.persistence).storage.mode) (list "HostPath"))) (empty .Values.persistence.storage.hostPath) }}
+{{- $findings = append $findings "persistence.storage.hostPath: found no value; allowed: a value when persistence.storage.mode == HostPath; set the field, or change persistence.storage.mode" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.authentication).source) (list "Secret"))) (empty .Values.authentication.secretName) }}
+{{- $findings = append $findings "authentication.secretName: found no value; allowed: a value when authentication.source == Secret; set the field, or change authentication.source" }}
 {{- end }}
 {{- $violations := list }}
 {{- range $line := splitList "\n" (include "redis.rule.memory-fits" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at least 16 MB for data, and at most the memory limit less 24 MB; raise server.resources.limits.memory or change memory.percent")) }}
+{{- $advice := "; allowed: a maxmemory of at least 16 MB and at most the memory limit minus 24 MB; raise server.resources.limits.memory or change memory.percent" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.nothing-kept-needs-no-volume" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: EmptyDir, while nothing is kept; set persistence.storage.mode to EmptyDir, or choose with persistence.mode what is kept")) }}
+{{- $advice := "; allowed: EmptyDir while persistence.mode is None; set persistence.storage.mode to EmptyDir, or set persistence.mode to Snapshots, AppendOnly or Both" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.volume-holds-data" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: twice the memory for data with snapshots, three times with an append-only file, which is there twice while it is written anew; raise persistence.storage.size or lower memory.percent")) }}
+{{- $advice := "; allowed: at least 2 times maxmemory with RDB snapshots, or 3 times with AOF, to leave room for rewrites; raise persistence.storage.size or lower memory.percent" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.grace-period-covers-stop" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or at least a minute and a second for each 32 MB of the memory limit; set server.pod.terminationGracePeriodSeconds to 0: it is then derived. Who is killed while it writes loses data")) }}
+{{- $advice := "; allowed: 0, or at least 60 seconds plus 1 second per 32 MB of the memory limit; set server.pod.terminationGracePeriodSeconds to 0 to derive it automatically; a server that is killed while saving loses data" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.deadline-covers-estimate" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or at least as long as a change takes by the estimate of the release's notes; set hook.deadlineSeconds to 0: it is then derived")) }}
+{{- $advice := "; allowed: 0, or at least the estimated duration of the longest operation; set hook.deadlineSeconds to 0 to derive it automatically" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.threads-are-of-version-6" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 1, or version 6.0 or newer; set tuning.threads to 1")) }}
+{{- $advice := "; allowed: 1 on versions before 6.0; set tuning.threads to 1, or set version to Redis 6.0 or newer" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.tls-is-of-version-6" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: no Secret, or version 6.0 or newer; choose a newer version, or leave tls.secretName empty")) }}
+{{- $advice := "; allowed: TLS only on version 6.0 or newer; set version to Redis 6.0 or newer, or clear tls.secretName" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.tls-has-certificates" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a Secret, with whose certificate servers speak TLS; name the Secret, or set tls.enforced to false")) }}
+{{- $advice := "; allowed: a Secret with a certificate while tls.enforced is true; set tls.secretName, or set tls.enforced to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.node-ports-are-ports-of-nodes.outside.nodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or a port from 30000 to 32767; set it to 0: the cluster then chooses one")) }}
+{{- $advice := "; allowed: 0, or a port from 30000 to 32767; set the port to 0 to let Kubernetes assign one" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.node-ports-are-ports-of-nodes.outside.tlsNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or a port from 30000 to 32767; set it to 0: the cluster then chooses one")) }}
+{{- $advice := "; allowed: 0, or a port from 30000 to 32767; set the port to 0 to let Kubernetes assign one" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.node-ports-are-ports-of-nodes.haproxy.service.nodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or a port from 30000 to 32767; set it to 0: the cluster then chooses one")) }}
+{{- $advice := "; allowed: 0, or a port from 30000 to 32767; set the port to 0 to let Kubernetes assign one" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.node-ports-are-ports-of-nodes.haproxy.service.tlsNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or a port from 30000 to 32767; set it to 0: the cluster then chooses one")) }}
+{{- $advice := "; allowed: 0, or a port from 30000 to 32767; set the port to 0 to let Kubernetes assign one" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.node-ports-differ.outside.tlsNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or a port that no other field names; choose another port, or set one of them to 0")) }}
+{{- $advice := "; allowed: 0, or a port that no other NodePort field uses; choose another port, or set it to 0 to let Kubernetes assign one" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.node-ports-differ.haproxy.service.nodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or a port that no other field names; choose another port, or set one of them to 0")) }}
+{{- $advice := "; allowed: 0, or a port that no other NodePort field uses; choose another port, or set it to 0 to let Kubernetes assign one" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.node-ports-differ.haproxy.service.tlsNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or a port that no other field names; choose another port, or set one of them to 0")) }}
+{{- $advice := "; allowed: 0, or a port that no other NodePort field uses; choose another port, or set it to 0 to let Kubernetes assign one" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.configuration-is-not-owned" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that the chart does not set itself; remove the key; what it sets has a field of its own or follows from the release")) }}
+{{- $advice := "; allowed: keys that the chart does not manage; remove the key; the chart does not support overriding it" }}
+{{- $advice = get (dict
+  "tuning.configuration.activedefrag" "; allowed: keys that the chart does not manage; remove the key and set tuning.activeDefragmentation instead"
+  "tuning.configuration.appendfsync" "; allowed: keys that the chart does not manage; remove the key and set persistence.flush instead"
+  "tuning.configuration.appendonly" "; allowed: keys that the chart does not manage; remove the key and set persistence.mode instead"
+  "tuning.configuration.auto-aof-rewrite-min-size" "; allowed: keys that the chart does not manage; remove the key and set persistence.rewriteLeastMegabytes instead"
+  "tuning.configuration.auto-aof-rewrite-percentage" "; allowed: keys that the chart does not manage; remove the key and set persistence.rewritePercent instead"
+  "tuning.configuration.databases" "; allowed: keys that the chart does not manage; remove the key and set tuning.databases instead"
+  "tuning.configuration.dir" "; allowed: keys that the chart does not manage; remove the key and set persistence.storage instead"
+  "tuning.configuration.hash-max-listpack-entries" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactHashFields instead"
+  "tuning.configuration.hash-max-listpack-value" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactHashBytes instead"
+  "tuning.configuration.hash-max-ziplist-entries" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactHashFields instead"
+  "tuning.configuration.hash-max-ziplist-value" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactHashBytes instead"
+  "tuning.configuration.io-threads" "; allowed: keys that the chart does not manage; remove the key and set tuning.threads instead"
+  "tuning.configuration.latency-monitor-threshold" "; allowed: keys that the chart does not manage; remove the key and set tuning.latencyMilliseconds instead"
+  "tuning.configuration.lazyfree-lazy-eviction" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.lazyfree-lazy-expire" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.lazyfree-lazy-server-del" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.lazyfree-lazy-user-del" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.lazyfree-lazy-user-flush" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.masterauth" "; allowed: keys that the chart does not manage; remove the key and set authentication.source instead"
+  "tuning.configuration.maxclients" "; allowed: keys that the chart does not manage; remove the key and set tuning.maxClients instead"
+  "tuning.configuration.maxmemory" "; allowed: keys that the chart does not manage; remove the key and set memory.percent instead"
+  "tuning.configuration.maxmemory-policy" "; allowed: keys that the chart does not manage; remove the key and set memory.policy instead"
+  "tuning.configuration.notify-keyspace-events" "; allowed: keys that the chart does not manage; remove the key and set tuning.keyspaceEvents instead"
+  "tuning.configuration.primaryauth" "; allowed: keys that the chart does not manage; remove the key and set authentication.source instead"
+  "tuning.configuration.replica-lazy-flush" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.requirepass" "; allowed: keys that the chart does not manage; remove the key and set authentication.source instead"
+  "tuning.configuration.save" "; allowed: keys that the chart does not manage; remove the key and set persistence.savePoints instead"
+  "tuning.configuration.slave-lazy-flush" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.slowlog-log-slower-than" "; allowed: keys that the chart does not manage; remove the key and set tuning.slowMicroseconds instead"
+  "tuning.configuration.slowlog-max-len" "; allowed: keys that the chart does not manage; remove the key and set tuning.slowRemembered instead"
+  "tuning.configuration.tcp-keepalive" "; allowed: keys that the chart does not manage; remove the key and set tuning.tcpKeepaliveSeconds instead"
+  "tuning.configuration.timeout" "; allowed: keys that the chart does not manage; remove the key and set tuning.timeoutSeconds instead"
+  "tuning.configuration.tls-ca-cert-file" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "tuning.configuration.tls-cert-file" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "tuning.configuration.tls-key-file" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "tuning.configuration.tls-port" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "tuning.configuration.zset-max-listpack-entries" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactSortedSetMembers instead"
+  "tuning.configuration.zset-max-listpack-value" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactSortedSetBytes instead"
+  "tuning.configuration.zset-max-ziplist-entries" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactSortedSetMembers instead"
+  "tuning.configuration.zset-max-ziplist-value" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactSortedSetBytes instead"
+) $parts._0 | default $advice }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.release-name-makes-services" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: lower-case letters, digits and dashes, beginning with a letter; choose another release name: Services cannot be named after this one")) }}
+{{- $advice := "; allowed: lower-case letters, digits and dashes, beginning with a letter; choose another release name; it must be valid as a Service name" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.names-fit" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: StatefulSets with names of at most 52 characters; choose a shorter release name; one that contains redis gets no suffix")) }}
+{{- $advice := "; allowed: StatefulSet names of at most 52 characters; choose a shorter release name; the suffix -redis is omitted if the name already contains redis" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.requests-are-within-limits.server" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.requests-are-within-limits.haproxy" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.requests-are-within-limits.metrics" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.requests-are-within-limits.hook" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.labels-are-not-owned.commonLabels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.labels-are-not-owned.server.pod.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.labels-are-not-owned.haproxy.pod.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.labels-are-not-owned.metrics.serviceMonitor.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.labels-are-not-owned.hook.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.annotations-are-not-hooks.commonAnnotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.annotations-are-not-hooks.server.pod.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.annotations-are-not-hooks.outside.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.annotations-are-not-hooks.haproxy.pod.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.annotations-are-not-hooks.haproxy.service.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.annotations-are-not-hooks.hook.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.environment-is-distinct.server" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name once, none that begins with MIDSHIPS_, and not both value and valueFrom; remove or rename the variable")) }}
+{{- $advice := "; allowed: each name once, no MIDSHIPS_ prefix, and only one of value and valueFrom; remove or rename the variable" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.volumes-are-distinct.server" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name once, none of certificates, configuration, data, password, run, scripts, temporary; rename the volume and its mounts")) }}
+{{- $advice := "; allowed: each name once, and none of the reserved names certificates, configuration, data, password, run, scripts, temporary; rename the volume and its mounts" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.mounted-volumes-exist.server" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: the name of one of the pod's additional volumes; add the volume to pod.volumes")) }}
+{{- $advice := "; allowed: the name of a volume in pod.volumes; add the volume to pod.volumes" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.mounts-are-not-owned.server" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: directories other than /config/password, /config/server, /config/tls, /data, /run/redis, /scripts and /tmp; mount the volume elsewhere; the chart has a volume of its own there")) }}
+{{- $advice := "; allowed: directories other than /config/password, /config/server, /config/tls, /data, /run/redis, /scripts and /tmp; change mountPath; the chart already mounts a volume there" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.network-clients-select" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: labels of namespaces, of pods or of both; name labels, or remove the entry; an empty list lets all pods of the cluster connect")) }}
+{{- $advice := "; allowed: namespace labels, pod labels or both; add labels under namespaces or pods, or remove the entry; an empty networkPolicy.clients allows all pods in the cluster" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis.rule.text-is-printable" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: text without control characters or Unicode line separators; remove the character; it is usually invisible, so retype the value" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis.rule.schedule-ranges-ascend" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: cron ranges from a lower to a higher value; split a range that wraps around, such as 22-2, into 22-23,0-2" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $violation := $violations }}
@@ -727,7 +918,10 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- $findings = append $findings (last $violation) }}
 {{- end }}
 {{- end }}
+{{- if not $findings }}
+{{- $findings = include "redis.newViolations" . | fromJson | values }}
+{{- end }}
 {{- if $findings }}
-{{- fail (printf "the values are refused:\n%s" (join "\n" (sortAlpha $findings))) }}
+{{- fail (printf "invalid values:\n%s" (join "\n" (sortAlpha $findings))) }}
 {{- end }}
 {{- end }}

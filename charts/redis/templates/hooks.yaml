@@ -5,9 +5,9 @@
 spec:
   backoffLimit: 3
   activeDeadlineSeconds: {{ include "redis.deadlineSeconds" . }}
-  # Helm deletes one that succeeded; one that failed can be looked at for a day.
+  # Helm deletes a successful Job. A failed one is kept for a day.
   ttlSecondsAfterFinished: 86400
-  # An outcome is final, only a crash is tried again. Replacement waits until a pod has failed: with this policy always.
+  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
   podFailurePolicy:
     rules:
       - action: FailJob
@@ -67,6 +67,13 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: MIDSHIPS_JOB
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['job-name']
+            - name: MIDSHIPS_LOG
+              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+          terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "redis.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
@@ -94,7 +101,7 @@ spec:
           configMap:
             name: {{ include "redis.fullName" $ }}-after
       {{- with (include "redis.passwordSecret" $) }}
-        # The program itself says what is missing; a pod that waits for a Secret would not.
+        # Optional, so that the hook starts and reports a missing Secret.
         - name: credentials
           secret:
             secretName: {{ . | quote }}
@@ -199,7 +206,7 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
@@ -216,7 +223,7 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
@@ -231,31 +238,50 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-after"]
     verbs: [get]
+  # To yield to the Job of a newer revision.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-before"]
+    verbs: [get]
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [list]
   - apiGroups: [""]
-    resources: [pods]
+    resources: [pods, persistentvolumeclaims]
     verbs: [list]
+  # Quota, provisioning and mount errors appear only in Events.
   - apiGroups: [""]
     resources: [events]
-    verbs: [create]
+    verbs: [create, list]
   - apiGroups: [""]
     resources: [pods/eviction]
-    resourceNames: ["{{ $name }}-server-0"]
+    resourceNames:
+      - {{ $name }}-server-0
     verbs: [create]
-  # A volume grows before Helm applies its new size, which only a StatefulSet that is made anew can have.
+  # Volume expansion patches PVCs and recreates StatefulSets. Only PVCs that were never bound are deleted.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    resourceNames: ["data-{{ $name }}-server-0"]
-    verbs: [patch]
+    resourceNames:
+      - data-{{ $name }}-server-0
+    verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
-    resourceNames: ["{{ $name }}-server"]
+    resourceNames:
+      - {{ $name }}-server
     verbs: [delete]
+  {{- if eq "HostPath" $.Values.persistence.storage.mode }}
+  # To pin pods to the nodes that hold their HostPath data.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      - {{ $name }}-server
+    verbs: [patch]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      - {{ $name }}-server-0
+    verbs: [patch]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -266,7 +292,7 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
@@ -290,17 +316,17 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 data:
-  # By it, a return to an earlier revision is told from a change to smaller volumes.
+  # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   desired.json: {{ dict "format" 1 "chart" "redis" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" (omit .Values "global" "enabled") | toJson | quote }}
-  # Defaults of this chart that came with its publication: who writes its values anew leaves them out.
+  # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
 apiVersion: batch/v1
@@ -312,19 +338,26 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
+    {{- $apis := $.Capabilities.APIVersions }}
+    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
+    {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- end }}
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
   backoffLimit: 3
   activeDeadlineSeconds: {{ include "redis.deadlineSeconds" . }}
-  # Helm deletes one that succeeded; one that failed can be looked at for a day.
+  # Helm deletes a successful Job. A failed one is kept for a day.
   ttlSecondsAfterFinished: 86400
-  # An outcome is final, only a crash is tried again. Replacement waits until a pod has failed: with this policy always.
+  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
   podFailurePolicy:
     rules:
       - action: FailJob
@@ -384,6 +417,13 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: MIDSHIPS_JOB
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['job-name']
+            - name: MIDSHIPS_LOG
+              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+          terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "redis.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
@@ -411,7 +451,7 @@ spec:
           configMap:
             name: {{ include "redis.fullName" $ }}-before
       {{- with (include "redis.passwordSecret" $) }}
-        # The program itself says what is missing; a pod that waits for a Secret would not.
+        # Optional, so that the hook starts and reports a missing Secret.
         - name: credentials
           secret:
             secretName: {{ . | quote }}
@@ -466,19 +506,39 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
     verbs: [get, update]
+  # To yield to the Job of a newer revision.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-before", "{{ $name }}-after"]
+    verbs: [get]
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [list]
   - apiGroups: [""]
-    resources: [pods]
+    resources: [pods, persistentvolumeclaims]
     verbs: [list]
+  # Quota, provisioning and mount errors appear only in Events.
   - apiGroups: [""]
     resources: [events]
-    verbs: [create]
+    verbs: [create, list]
   - apiGroups: [""]
     resources: [pods/eviction]
-    resourceNames: ["{{ $name }}-server-0"]
+    resourceNames:
+      - {{ $name }}-server-0
     verbs: [create]
+  {{- if eq "HostPath" $.Values.persistence.storage.mode }}
+  # To pin pods to the nodes that hold their HostPath data.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      - {{ $name }}-server
+    verbs: [patch]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      - {{ $name }}-server-0
+    verbs: [patch]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -514,10 +574,10 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 data:
-  # By it, a return to an earlier revision is told from a change to smaller volumes.
+  # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   desired.json: {{ dict "format" 1 "chart" "redis" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" (omit .Values "global" "enabled") | toJson | quote }}
-  # Defaults of this chart that came with its publication: who writes its values anew leaves them out.
+  # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
 apiVersion: batch/v1
@@ -532,7 +592,19 @@ metadata:
     helm.sh/hook: post-install,post-upgrade,post-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
+    {{- $apis := $.Capabilities.APIVersions }}
+    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
+    {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- end }}
+    {{- range $key, $value := dict "argocd.argoproj.io/hook" "Sync" "argocd.argoproj.io/sync-wave" "0" }}
+    {{- if not (hasKey (default (dict) $.Values.commonAnnotations) $key) }}
+    {{ $key }}: {{ quote $value }}
+    {{- end }}
+    {{- end }}
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -547,14 +619,21 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    kubernetes.io/description: "Brings the release to what its values ask for, again"
+    kubernetes.io/description: "Reconciles the release with its values; scheduled runs only repair it"
     argocd.argoproj.io/ignore-healthcheck: "true"
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
+  {{- $healing := $.Values.selfHealing | default (dict) }}
+  {{- if $healing.enabled }}
+  suspend: false
+  schedule: {{ $healing.schedule | default "*/5 * * * *" | quote }}
+  startingDeadlineSeconds: 300
+  {{- else }}
   suspend: true
   schedule: "0 0 1 1 *"
+  {{- end }}
   concurrencyPolicy: Forbid
   successfulJobsHistoryLimit: 1
   failedJobsHistoryLimit: 1

@@ -2,19 +2,19 @@
 
 {{- define "rocketmq-topic-transfer.rule.sides-are-named.source" -}}
 {{- if not (or .Values.source.release .Values.source.cluster) }}
-source.release|nothing
+source.release|no value
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.sides-are-named.target" -}}
 {{- if not (or .Values.target.release .Values.target.cluster) }}
-target.release|nothing
+target.release|no value
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.name-servers-are-found" -}}
 {{- if not (or .Values.source.release .Values.nameServers.addresses) }}
-nameServers.addresses|none
+nameServers.addresses|no address
 {{- end }}
 {{- end }}
 
@@ -84,78 +84,121 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- end }}
 {{- end }}
 
+{{- define "rocketmq-topic-transfer.rule.text-is-printable" -}}
+{{- include "rocketmq-topic-transfer.unprintable" (list "" (omit .Values "global")) }}
+{{- end }}
+
+{{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
+{{- define "rocketmq-topic-transfer.unprintable" -}}
+{{- $path := first . }}
+{{- $value := last . }}
+{{- if kindIs "string" $value }}
+{{- $verbatim := ternary `\x00-\x08\x0a-\x1f` "" (regexMatch `^[^.]+\.configuration(\.|$)` $path) }}
+{{- with regexFind (printf `[%s\x7f-\x9f\x{2028}\x{2029}\x{fffe}\x{ffff}]` $verbatim) $value }}
+{{ $path }}|the character {{ printf "%+q" . }}
+{{- end }}
+{{- else if regexMatch `[\\\x7f-\x9f\x{fffe}\x{ffff}]` (toJson $value) }}
+{{- range $key, $member := $value }}
+{{- if kindIs "string" $key }}
+{{- include "rocketmq-topic-transfer.unprintable" (list $path $key) }}
+{{- include "rocketmq-topic-transfer.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
+{{- else }}
+{{- include "rocketmq-topic-transfer.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* Everything that is refused, at once. What does not matter with these values is not looked at. */}}
 {{- define "rocketmq-topic-transfer.refuse" -}}
 {{- $findings := list }}
 {{- $hidden := list }}
 {{- if and (and true ) (empty .Values.topic) }}
-{{- $findings = append $findings "topic: found nothing; allowed: a value; fill in the field" }}
+{{- $findings = append $findings "topic: found no value; allowed: a value; set the field" }}
 {{- end }}
 {{- $violations := list }}
 {{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.sides-are-named.source" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a release or a cluster; set release to a release of the chart rocketmq, or cluster to the name that its brokers register")) }}
+{{- $advice := "; allowed: a release name or a cluster name; set release to a release of the rocketmq chart, or set cluster to a brokerClusterName" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.sides-are-named.target" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a release or a cluster; set release to a release of the chart rocketmq, or cluster to the name that its brokers register")) }}
+{{- $advice := "; allowed: a release name or a cluster name; set release to a release of the rocketmq chart, or set cluster to a brokerClusterName" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.name-servers-are-found" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at least one address while source.release is empty; name a name server that both sides use, such as shop-rocketmq-name-server-0.shop-rocketmq-name-server:9876")) }}
+{{- $advice := "; allowed: at least one address while source.release is empty; add a name server shared by source and target to nameServers.addresses, such as shop-rocketmq-name-server-0.shop-rocketmq-name-server:9876" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.sides-differ" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: another release, cluster or groups than those of the source; name the release, the cluster or the groups that the topic goes to")) }}
+{{- $advice := "; allowed: a target that differs from the source; change target.release, target.cluster or target.groups" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.deadline-covers-estimate" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or at least as long as a transfer takes by the estimate of the release's notes; set hook.deadlineSeconds to 0: it is then derived")) }}
+{{- $advice := "; allowed: 0, or at least the estimated duration of the longest operation; set hook.deadlineSeconds to 0 to derive it automatically" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.requests-are-within-limits.hook" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.labels-are-not-owned.commonLabels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.labels-are-not-owned.hook.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.annotations-are-not-hooks.commonAnnotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.annotations-are-not-hooks.hook.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.names-fit" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a full name of at most 63 characters; choose a shorter release name; one that contains rocketmq-topic-transfer gets no suffix")) }}
+{{- $advice := "; allowed: a full name of at most 63 characters; choose a shorter release name; the suffix -rocketmq-topic-transfer is omitted if the name already contains rocketmq-topic-transfer" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.text-is-printable" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: text without control characters or Unicode line separators; remove the character; it is usually invisible, so retype the value" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $violation := $violations }}
@@ -171,6 +214,6 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- end }}
 {{- end }}
 {{- if $findings }}
-{{- fail (printf "the values are refused:\n%s" (join "\n" (sortAlpha $findings))) }}
+{{- fail (printf "invalid values:\n%s" (join "\n" (sortAlpha $findings))) }}
 {{- end }}
 {{- end }}

@@ -69,10 +69,10 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 data:
-  # By it, a return to an earlier revision is told from a change to smaller volumes.
+  # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   desired.json: {{ dict "format" 1 "chart" "rocketmq-topic-transfer" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" dict "values" (omit .Values "global" "enabled") | toJson | quote }}
-  # Defaults of this chart that came with its publication: who writes its values anew leaves them out.
+  # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
 apiVersion: batch/v1
@@ -87,16 +87,23 @@ metadata:
     helm.sh/hook: pre-delete
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
+    {{- $apis := $.Capabilities.APIVersions }}
+    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
+    {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- end }}
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
   backoffLimit: 3
   activeDeadlineSeconds: {{ include "rocketmq-topic-transfer.deadlineSeconds" . }}
-  # Helm deletes one that succeeded; one that failed can be looked at for a day.
+  # Helm deletes a successful Job. A failed one is kept for a day.
   ttlSecondsAfterFinished: 86400
-  # An outcome is final, only a crash is tried again. Replacement waits until a pod has failed: with this policy always.
+  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
   podFailurePolicy:
     rules:
       - action: FailJob
@@ -156,6 +163,13 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: MIDSHIPS_JOB
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['job-name']
+            - name: MIDSHIPS_LOG
+              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+          terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rocketmq-topic-transfer.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
@@ -183,7 +197,7 @@ spec:
           configMap:
             name: {{ include "rocketmq-topic-transfer.fullName" $ }}-transfer
       {{- with $.Values.accessControl.secretName }}
-        # The program itself says what is missing; a pod that waits for a Secret would not.
+        # Optional, so that the hook starts and reports a missing Secret.
         - name: credentials
           secret:
             secretName: {{ . | quote }}
@@ -219,16 +233,23 @@ metadata:
     helm.sh/hook: post-install,post-upgrade,post-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
+    {{- $apis := $.Capabilities.APIVersions }}
+    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
+    {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- end }}
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
   backoffLimit: 3
   activeDeadlineSeconds: {{ include "rocketmq-topic-transfer.deadlineSeconds" . }}
-  # Helm deletes one that succeeded; one that failed can be looked at for a day.
+  # Helm deletes a successful Job. A failed one is kept for a day.
   ttlSecondsAfterFinished: 86400
-  # An outcome is final, only a crash is tried again. Replacement waits until a pod has failed: with this policy always.
+  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
   podFailurePolicy:
     rules:
       - action: FailJob
@@ -288,6 +309,13 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: MIDSHIPS_JOB
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['job-name']
+            - name: MIDSHIPS_LOG
+              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+          terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rocketmq-topic-transfer.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
@@ -315,7 +343,7 @@ spec:
           configMap:
             name: {{ include "rocketmq-topic-transfer.fullName" $ }}-transfer
       {{- with $.Values.accessControl.secretName }}
-        # The program itself says what is missing; a pod that waits for a Secret would not.
+        # Optional, so that the hook starts and reports a missing Secret.
         - name: credentials
           secret:
             secretName: {{ . | quote }}

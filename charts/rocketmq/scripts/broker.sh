@@ -1,6 +1,9 @@
 # Starts a broker when its name is known, with the name server list of this moment.
 . /scripts/java.sh
 . /scripts/credentials.sh
+. /scripts/asking.sh
+. /scripts/store.sh
+require_data_node brokers
 
 # Whether the cluster's DNS knows the name that this broker registers. Not every getent takes the option -s, and an nslookup
 # may end well without an answer: what counts is an address after the name.
@@ -14,7 +17,7 @@ is_known() {
 
 if command -v getent >/dev/null || command -v nslookup >/dev/null; then
   until is_known; do
-    echo "waiting until the name $MIDSHIPS_HOST is known"
+    echo "waiting for DNS to resolve $MIDSHIPS_HOST"
     sleep 1
   done
 fi
@@ -39,6 +42,7 @@ configuration=/var/rocketmq/broker.conf
   printf 'pullMessageThreadPoolNums=%s\nendTransactionThreadPoolNums=%s\n' "$(threads 25)" "$(threads 64)"
   cat /config/brokers/broker.conf
   echo
+  file_size_settings
   printf 'namesrvAddr=%s\n' "$(cat /config/brokers/name-servers)"
   printf 'brokerClusterName=%s\n' "$MIDSHIPS_CLUSTER"
   printf 'brokerName=%s\n' "$MIDSHIPS_BROKER"

@@ -1,5 +1,7 @@
 # Starts a controller, which is the one of its pod's number.
 . /scripts/java.sh
+. /scripts/store.sh
+require_data_node controllers
 
 configuration=/var/rocketmq/controller.conf
 {

@@ -9,7 +9,7 @@ read_credential() {
     '' | *[!A-Za-z0-9$2]*) content='' ;;
   esac
   if [ -z "$content" ] || [ "${#content}" -gt 64 ]; then
-    echo "accessControl.secretName: the Secret's key $1 is missing or no text of at most 64 letters, digits and $2" >&2
+    echo "accessControl.secretName: the Secret's key $1 must exist and contain at most 64 letters, digits and $2" >&2
     return 1
   fi
   printf '%s' "$content"
@@ -19,7 +19,7 @@ signs=no
 if [ -d "$credentials" ]; then
   for tool in bash sha1sum base64; do
     if ! command -v "$tool" >/dev/null; then
-      echo "this image has no $tool, without which nothing can be signed when a broker is to be drained" >&2
+      echo "$tool is missing from this image; it is required to sign drain requests when access control is enabled" >&2
       exit 1
     fi
   done
@@ -38,7 +38,7 @@ credentials_as_json() {
 accounts_with_administrator() {
   accounts="$credentials/plain_acl.yml"
   if [ "${#access_key}" -lt 7 ] || [ "${#secret_key}" -lt 7 ]; then
-    echo 'accessControl.secretName: this broker takes no accessKey and no secretKey of fewer than 7 characters' >&2
+    echo 'accessControl.secretName: this RocketMQ version requires an accessKey and a secretKey of at least 7 characters' >&2
     return 1
   fi
   indentation='  .'
@@ -46,7 +46,7 @@ accounts_with_administrator() {
     first="$(sed -n '/^accounts: *$/,$ { /^accounts: *$/d; /^ *#/d; /^ *$/d; p; q; }' "$accounts")"
     indentation="$(printf '%s\n' "$first" | sed -n 's/^\( *\)- .*$/\1./p')"
     if [ -z "$indentation" ] || [ "$(grep -c '^accounts:' "$accounts")" != 1 ]; then
-      echo 'accessControl.secretName: plain_acl.yml has no line `accounts:` with the accounts in lines below it' >&2
+      echo 'accessControl.secretName: plain_acl.yml must have one `accounts:` line followed by a block-style YAML list' >&2
       return 1
     fi
   fi

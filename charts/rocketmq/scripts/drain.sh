@@ -36,7 +36,7 @@ if [ -n "${MIDSHIPS_GROUP_HOSTS:-}" ]; then
   case "$(id "$own")" in
     0 | '') ;;
     *)
-      say 'no master now: nobody writes here'
+      say 'skipped: this broker is not the master'
       exit 0
       ;;
   esac
@@ -44,11 +44,11 @@ fi
 
 case "$(permission "$own")" in
   4)
-    say 'drained already'
+    say 'already drained'
     exit 0
     ;;
   '')
-    say 'the broker does not answer: not drained'
+    say 'skipped: the broker is not responding'
     exit 0
     ;;
 esac
@@ -59,7 +59,7 @@ else
   others="$(grep -v -x -F "$MIDSHIPS_HOST${MIDSHIPS_PORT:+:$MIDSHIPS_PORT}" /config/brokers/masters)"
 fi
 if [ -z "$others" ]; then
-  say 'no other group could take what this one refuses: not drained'
+  say 'skipped: there is no other broker group'
   exit 0
 fi
 
@@ -67,16 +67,16 @@ fi
 end=$(($(date +%s) + 30))
 until another_takes; do
   if [ "$(date +%s)" -ge "$end" ]; then
-    say 'no other master takes messages: not drained'
+    say 'skipped: no other master is writable'
     exit 0
   fi
   sleep 1
 done
 
 if permit 4; then
-  say "producers move to other groups; waiting $MIDSHIPS_DRAIN_SECONDS s until they have seen it"
+  say "broker is read-only; waiting $MIDSHIPS_DRAIN_SECONDS s for producers to switch to other groups"
   sleep "$MIDSHIPS_DRAIN_SECONDS"
   say 'drained'
 else
-  say 'the broker refused the command: not drained'
+  say 'failed: the broker rejected the request to become read-only'
 fi

@@ -9,7 +9,7 @@ find_home() {
       return
     fi
   done
-  echo 'no directory with the lib and conf of RocketMQ in this image: set ROCKETMQ_HOME in pod.env' >&2
+  echo 'RocketMQ (lib and conf directories) not found in this image: set ROCKETMQ_HOME in pod.env' >&2
   return 1
 }
 
@@ -17,7 +17,7 @@ find_java() {
   if [ -n "${JAVA_HOME:-}" ] && [ -x "$JAVA_HOME/bin/java" ]; then
     printf '%s\n' "$JAVA_HOME/bin/java"
   elif ! command -v java; then
-    echo 'no java in this image: set JAVA_HOME in pod.env' >&2
+    echo 'java not found in this image: set JAVA_HOME in pod.env' >&2
     return 1
   fi
 }

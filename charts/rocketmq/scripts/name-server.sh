@@ -1,5 +1,7 @@
 # Starts a name server.
 . /scripts/java.sh
+. /scripts/store.sh
+require_data_node nameServers
 
 configuration=/var/rocketmq/name-server.conf
 {

@@ -10,7 +10,7 @@ has_socket() {
 
 port="${own#*:}"
 if ! has_socket "$port" 0A; then
-  echo "the broker does not listen at port $port yet"
+  echo "the broker is not listening on port $port yet"
   exit 1
 fi
 
@@ -20,22 +20,22 @@ fi
 
 now="$(date +%s)"
 [ -s /var/rocketmq/started-closed ] || echo $((now + 30)) >/var/rocketmq/started-closed
-why='no replica has come within 30 s'
+why='no replica connected within 30 s'
 if has_socket $((port + 1)) 01; then
   why='a replica is connected'
   # Before 5.0 it is sent nothing until its first heartbeat, which comes five to six seconds after it has connected.
   [ "$(cat /var/rocketmq/started-closed)" -le $((now + 7)) ] || echo $((now + 7)) >/var/rocketmq/started-closed
 fi
 if [ "$now" -lt "$(cat /var/rocketmq/started-closed)" ]; then
-  echo 'the master takes no messages until a replica follows it, for 30 s at most'
+  echo 'the master stays read-only until a replica connects, for up to 30 s'
   exit 1
 fi
 
 # Twice: a first registration that is under way may tell the new version of the topics with the permission of before, and name
 # servers pass over a version that they know.
 if ! { permit 6 && permit 6; }; then
-  echo 'the master does not take the command to open: see that it knows the keys of accessControl.secretName, and that the certificate of tls.secretName is valid'
+  echo 'cannot make the master writable: check the credentials in accessControl.secretName and the certificate in tls.secretName'
   exit 1
 fi
 rm /var/rocketmq/started-closed
-echo "the master takes messages: $why" >/proc/1/fd/1
+echo "the master is writable: $why" >/proc/1/fd/1

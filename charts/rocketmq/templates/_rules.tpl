@@ -12,16 +12,776 @@ brokerConfigPath enableAclRpcHookForClusterMode grpcServerPort grpcShutdownTimeS
 aclEnable authConfigPath authenticationEnabled authenticationMetadataProvider authenticationProvider authorizationEnabled authorizationMetadataProvider authorizationProvider enableACL initAuthenticationUser innerClientAuthenticationCredentials migrateAuthFromV1Enabled
 {{- end }}
 
+{{/* The Java type of a key of brokers.configuration. Empty if RocketMQ has no such property. */}}
+{{- define "rocketmq.propertyType.brokers" -}}
+{{- regexFind (printf "(?m)^%s [a-z]+" (regexQuoteMeta .)) `
+accessMessageInMemoryHotRatio int
+accessMessageInMemoryMaxRatio int
+accountStatsEnable boolean
+accountStatsPrintZeroValues boolean
+ackMessageThreadPoolNums int
+ackThreadPoolQueueCapacity int
+aclCacheExpiredSecond int
+aclCacheMaxNum int
+aclCacheRefreshSecond int
+aclEnable boolean
+adminBrokerThreadPoolNums int
+adminBrokerThreadPoolQueueCapacity int
+allAckInSyncStateSet boolean
+allowRecallWhenBrokerNotWriteable boolean
+appendAckAsync boolean
+appendCkAsync boolean
+appendTopicForTimerDeleteKey boolean
+asyncLearner boolean
+asyncSendEnable boolean
+authConfigPath string
+authenticationEnabled boolean
+authenticationMetadataProvider string
+authenticationProvider string
+authenticationStrategy string
+authenticationWhitelist string
+authorizationEnabled boolean
+authorizationMetadataProvider string
+authorizationProvider string
+authorizationStrategy string
+authorizationWhitelist string
+autoCreateSubscriptionGroup boolean
+autoCreateTopicEnable boolean
+autoDeleteUnusedStats boolean
+autoMessageVersionOnTopicLen boolean
+batchDispatchRequestThreadPoolNums int
+batchWriteKvCqSize int
+bindAddress string
+bitMapLengthConsumeQueueExt int
+bottomMostCompressionTypeForConsumeQueueStore string
+broadcastOffsetExpireMaxSecond long
+broadcastOffsetExpireSecond long
+brokerClusterName string
+brokerConfigPath string
+brokerElectionPriority int
+brokerFastFailureEnable boolean
+brokerHeartbeatInterval int
+brokerIP1 string
+brokerIP2 string
+brokerId long
+brokerName string
+brokerNotActiveTimeoutMillis long
+brokerPermission int
+brokerRole string
+brokerTopicEnable boolean
+cgColdReadThreshold long
+channelExpiredTimeout long
+channelNotActiveInterval long
+checkCRCOnRecover boolean
+checkCommitLogOffsetOnRecover boolean
+checkSyncStateSetPeriod long
+cleanFileForciblyEnable boolean
+cleanOfflineBrokerInterval int
+cleanResourceInterval int
+cleanRocksDBDirtyCQIntervalMin long
+cleanSwapedMapInterval long
+clearRetryTopicWhenDeleteTopic boolean
+clientAsyncSemaphoreValue int
+clientCallbackExecutorThreads int
+clientChannelMaxIdleTimeSeconds int
+clientCloseSocketIfTimeout boolean
+clientManageThreadPoolNums int
+clientManagerThreadPoolQueueCapacity int
+clientOnewaySemaphoreValue int
+clientPooledByteBufAllocatorEnable boolean
+clientSocketRcvBufSize int
+clientSocketSndBufSize int
+clientWorkerThreads int
+clusterName string
+clusterTopicEnable boolean
+coldCtrStrategyEnable boolean
+coldDataFlowControlEnable boolean
+coldDataScanEnable boolean
+combineAssignOffsetCQType string
+combineCQEnableCheckSelf boolean
+combineCQLoadingCQTypes string
+combineCQMaxExtraSearchCommitLogFiles int
+combineCQPreferCQType string
+combineCQUseRocksdbForLmq boolean
+commercialBaseCount int
+commercialBigCount int
+commercialEnable boolean
+commercialSizePerMsg int
+commercialTimerCount int
+commercialTransCount int
+commitCommitLogLeastPages int
+commitCommitLogThoroughInterval int
+commitIntervalCommitLog int
+commitLogForceSwapMapInterval long
+commitLogRecoverMaxNum int
+commitLogRollingInterval int
+commitLogRollingMinimumSize int
+commitLogSwapMapInterval long
+commitLogSwapMapReserveFileNum int
+compactionCqMappedFileSize int
+compactionMappedFileSize int
+compactionScheduleInternal int
+compactionThreadNum int
+compatibleWithOldNameSrv boolean
+compressedRegister boolean
+configBlackList string
+configManagerVersion string
+configName string
+connectTimeoutMillis int
+consumerFallbehindThreshold long
+consumerManageThreadPoolNums int
+consumerManagerThreadPoolQueueCapacity int
+consumerOffsetUpdateVersionStep long
+controllerAddr string
+controllerHeartBeatTimeoutMills long
+correctLogicMinOffsetForceInterval int
+correctLogicMinOffsetSleepInterval int
+dLegerGroup string
+dLegerPeers string
+dLegerSelfId string
+dataReadAheadEnable boolean
+debugLockEnable boolean
+defaultMessageRequestMode string
+defaultPopShareQueueNum int
+defaultQueryMaxNum int
+defaultTopicQueueNums int
+delayOffsetUpdateVersionStep long
+deleteCommitLogFilesInterval int
+deleteConsumeQueueFilesInterval int
+deleteFileBatchMax int
+deleteWhen string
+destroyMapedFileIntervalForcibly int
+disableCallbackExecutor boolean
+disableConsumeIfConsumerReadSlowly boolean
+disableNettyWorkerGroup boolean
+disappearTimeAfterStart int
+diskFallRecorded boolean
+diskMaxUsedSpaceRatio int
+diskSpaceCleanForciblyRatio int
+diskSpaceWarningLevelRatio int
+dispatchCqCacheNum int
+dispatchCqThreads int
+dispatchFromSenderThread boolean
+duplicationEnable boolean
+enableAcceleratedRecovery boolean
+enableAsyncReput boolean
+enableAutoInSyncReplicas boolean
+enableBatchPush boolean
+enableBroadcastOffsetStore boolean
+enableBuildConsumeQueueConcurrently boolean
+enableCalcFilterBitMap boolean
+enableCleanExpiredOffset boolean
+enableCompaction boolean
+enableConnectionMetrics boolean
+enableConsumeQueueExt boolean
+enableControllerMode boolean
+enableCreateSysGroup boolean
+enableDLegerCommitLog boolean
+enableDetailStat boolean
+enableFastChannelEventProcess boolean
+enableLagAndDlqMetrics boolean
+enableLiteEventMode boolean
+enableLitePopLog boolean
+enableLmq boolean
+enableLmqQuota boolean
+enableLmqStats boolean
+enableLogConsumeQueueRepeatedlyBuildWhenRecover boolean
+enableMessageStoreMetrics boolean
+enableMixedMessageType boolean
+enableMultiDispatch boolean
+enableNetWorkFlowControl boolean
+enableNotifyAfterPopOrderLockRelease boolean
+enableNotifyBeforePopCalculateLag boolean
+enablePopBatchAck boolean
+enablePopBufferMerge boolean
+enablePopLog boolean
+enablePopMessageThreshold boolean
+enablePopMetrics boolean
+enablePropertyFilter boolean
+enableReconnectForGoAway boolean
+enableRegisterProducer boolean
+enableRemoteEscape boolean
+enableRemotingMetrics boolean
+enableRequestMetrics boolean
+enableRetryTopicV2 boolean
+enableRocksDBLog boolean
+enableRunningFlagsInFlush boolean
+enableScheduleAsyncDeliver boolean
+enableScheduleMessageStats boolean
+enableShutdownGracefully boolean
+enableSingleTopicRegister boolean
+enableSkipLongAwaitingAck boolean
+enableSlaveActingMaster boolean
+enableSplitMetadata boolean
+enableSplitRegistration boolean
+enableStatsMetrics boolean
+enableTransactionMetrics boolean
+enableTransparentRetry boolean
+enabledAppendPropCRC boolean
+endTransactionPoolQueueCapacity int
+endTransactionThreadPoolNums int
+estimateAccumulation boolean
+expectConsumerNumUseFilter int
+fastFailIfNoBufferInStorePool boolean
+fetchControllerAddrByDnsLookup boolean
+fetchNameSrvAddrByDnsLookup boolean
+fetchNamesrvAddrByAddressServer boolean
+fetchNamesrvAddrInterval long
+fileReservedTime int
+filterDataCleanTimeSpan long
+filterServerNums int
+filterSupportRetry boolean
+flushCommitLogLeastPages int
+flushCommitLogThoroughInterval int
+flushCommitLogTimed boolean
+flushConsumeQueueLeastPages int
+flushConsumeQueueThoroughInterval int
+flushConsumerOffsetHistoryInterval int
+flushConsumerOffsetInterval int
+flushDelayOffsetInterval long
+flushDiskType string
+flushIntervalCommitLog int
+flushIntervalConsumeQueue int
+flushLeastPagesWhenWarmMapedFile int
+forceRegister boolean
+forceVerifyPropCRC boolean
+forwardTimeout long
+globalColdReadThreshold long
+haFlowControlEnable boolean
+haHousekeepingInterval int
+haListenPort int
+haMasterAddress string
+haMaxGapNotInSync int
+haMaxTimeSlaveNotCatchup long
+haSendHeartbeatInterval int
+haSlaveFallbehindMax int
+haTransferBatchSize int
+heartbeatThreadPoolNums int
+heartbeatThreadPoolQueueCapacity int
+highSpeedMode boolean
+inBrokerContainer boolean
+inSyncReplicas int
+indexFileReadEnable boolean
+indexFileWriteEnable boolean
+indexRocksDBEnable boolean
+initAuthenticationUser string
+initPopOffsetByCheckMsgInMem boolean
+innerClientAuthenticationCredentials string
+isolateLogEnable boolean
+iteratorWhenUseRocksdbConsumeQueue boolean
+listenPort int
+liteEventCheckInterval long
+liteEventFullDispatchDelayTime long
+liteEventFullDispatchDelayTimeForWildcardGroup long
+liteLagCountMetricsEnable boolean
+liteLagLatencyCollectEnable boolean
+liteLagLatencyMetricsEnable boolean
+liteLagLatencyTopK int
+litePullMessageEnable boolean
+litePullMessageThreadPoolNums int
+litePullThreadPoolQueueCapacity int
+liteSubscriptionCheckInterval long
+liteSubscriptionCheckTimeoutMills long
+liteTtlCheckInterval long
+loadBalancePollNameServerInterval long
+loadBalanceProcessorThreadPoolNums int
+loadBalanceThreadPoolQueueCapacity int
+lockInStrictMode boolean
+logicQueueForceSwapMapInterval long
+logicQueueSwapMapInterval long
+logicQueueSwapMapReserveFileNum int
+logicalDiskSpaceCleanForciblyThreshold double
+longPollingEnable boolean
+mapedFileSizeCommitLog int
+mapedFileSizeConsumeQueue int
+mappedFileSizeCommitLog int
+mappedFileSizeConsumeQueue int
+mappedFileSizeConsumeQueueExt int
+mappedFileSizeTimerLog int
+mappedFileSwapEnable boolean
+mapperFileSizeBatchConsumeQueue int
+maxAsyncPutMessageRequests int
+maxBatchDeleteFilesNum int
+maxChecksumRange long
+maxClientEventCount int
+maxCommitJitter int
+maxConsumeQueueScan int
+maxDelayTime int
+maxErrorRateOfBloomFilter int
+maxFilterMessageSize int
+maxHaTransferByteInSecond long
+maxHashSlotNum int
+maxIndexNum int
+maxLiteSubscriptionCount long
+maxLmqConsumeQueueNum int
+maxMessageFilterNumForNotification int
+maxMessageSize int
+maxMsgsNumBatch int
+maxOffsetMapSize int
+maxPopPollingSize long
+maxReconnectIntervalTimeSeconds long
+maxRecoveryCommitlogFiles int
+maxRocksDBIndexQueryDays int
+maxSlaveResendLength long
+maxStatsIdleTimeInMinutes int
+maxTopicLength int
+maxTransferBytesOnMessageInDisk int
+maxTransferBytesOnMessageInMemory int
+maxTransferCountOnMessageInDisk int
+maxTransferCountOnMessageInMemory int
+memTableFlushInterval long
+memTableFlushIntervalMs long
+messageDelayLevel string
+messageIndexEnable boolean
+messageIndexSafe boolean
+messageStorePlugIn string
+metricGrpcExporterIntervalInMills long
+metricGrpcExporterTimeOutInMills long
+metricLoggingExporterIntervalInMills long
+metricsExportBatchMaxDataPoints int
+metricsExporterType string
+metricsGrpcExporterHeader string
+metricsGrpcExporterTarget string
+metricsInDelta boolean
+metricsLabel string
+metricsOtelCardinalityLimit int
+metricsPromExporterHost string
+metricsPromExporterPort int
+migrateAuthFromV1Enabled boolean
+minInSyncReplicas int
+minLiteTTl long
+msgTraceTopicName string
+namesrvAddr string
+notifyConsumerIdsChangedEnable boolean
+objectStoreAccessKey string
+objectStoreBucket string
+objectStoreEndpoint string
+objectStoreSecretKey string
+offsetCheckInSlave boolean
+osPageCacheBusyTimeOutMills long
+persistConsumerOffsetIncrementally boolean
+popCkMaxBufferSize int
+popCkOffsetMaxQueueSize int
+popCkStayBufferTime int
+popCkStayBufferTimeOut int
+popConsumerFSServiceInit boolean
+popConsumerKVServiceEnable boolean
+popConsumerKVServiceInit boolean
+popConsumerKVServiceLog boolean
+popFromRetryProbability int
+popFromRetryProbabilityForPriority int
+popInflightMessageThreshold long
+popLongPollingForceNotifyInterval long
+popPollingMapExpireTimeSeconds int
+popPollingMapSize int
+popPollingSize int
+popResponseReturnActualRetryTopic boolean
+popReviveConcurrency int
+popReviveMaxAttemptTimes int
+popReviveMaxReturnSizePerRead int
+popReviveSkipIfGroupAbsent boolean
+preferredLeaderId string
+printChannelGroups boolean
+printChannelGroupsMinNum int
+priorityOrderAsc boolean
+processReplyMessageThreadPoolNums int
+pullBatchMaxMessageCount int
+pullMessageThreadPoolNums int
+pullThreadPoolQueueCapacity int
+putConsumeQueueDataByFileChannel boolean
+putMessageFutureThreadPoolNums int
+putMessageTimeout int
+putMsgIndexHightWater int
+putThreadPoolQueueCapacity int
+queryMessageThreadPoolNums int
+queryThreadPoolQueueCapacity int
+readAheadCacheEnable boolean
+readAheadCacheExpireDuration long
+readAheadCacheSizeThresholdRate double
+readAheadMessageCountThreshold int
+readAheadMessageSizeThreshold int
+readOnlyCommitLogStorePaths string
+readUnCommitted boolean
+realTimeNotifyConsumerChange boolean
+realTimePersistRocksDBConfig boolean
+recallMessageEnable boolean
+recheckReputOffsetFromCq boolean
+recordGetMessageResult boolean
+recoverConcurrently boolean
+recoverThreadPoolNums int
+redeleteHangedFileInterval int
+regionId string
+registerBrokerTimeoutMills int
+registerNameServerPeriod int
+rejectPullConsumerEnable boolean
+rejectTransactionMessage boolean
+replicasPerDiskPartition int
+replyThreadPoolQueueCapacity int
+retrieveMessageFromPopRetryTopicV1 boolean
+reviveAckWaitMs long
+reviveInterval long
+reviveMaxSlow long
+reviveQueueNum int
+reviveScanTime long
+rocketmqHome string
+rocksdbCQDoubleWriteEnable boolean
+rocksdbCompressionType string
+rocksdbFlushWalFrequency int
+rocksdbWalFileRollingThreshold long
+sampleCountThreshold int
+sampleSteps int
+scanAvailableNameSrv boolean
+scheduleAsyncDeliverMaxPendingLimit int
+scheduleAsyncDeliverMaxResendNum2Blocked int
+searchBcqByCacheEnable boolean
+sendHeartbeatTimeoutMillis int
+sendMessageThreadPoolNums int
+sendThreadPoolQueueCapacity int
+serverAsyncSemaphoreValue int
+serverCallbackExecutorThreads int
+serverChannelMaxIdleTimeSeconds int
+serverLoadBalancerEnable boolean
+serverNettyWorkerGroupEnable boolean
+serverOnewaySemaphoreValue int
+serverPooledByteBufAllocatorEnable boolean
+serverSelectorThreads int
+serverSocketBacklog int
+serverSocketRcvBufSize int
+serverSocketSndBufSize int
+serverWorkerThreads int
+sharedByteBufferNum int
+shortPollingTimeMills long
+shutdownWaitTimeSeconds int
+skipPreOnline boolean
+skipWhenCKRePutReachMaxTimes boolean
+slaveReadEnable boolean
+slaveTimeout int
+socksProxyConfig string
+spinLockCollisionRetreatOptimalDegree int
+splitMetadataSize int
+splitRegistrationSize int
+startAcceptSendRequestTimeStamp long
+statRocksDBCQIntervalSec long
+statefulAuthenticationCacheExpiredSecond int
+statefulAuthenticationCacheMaxNum int
+statefulAuthorizationCacheExpiredSecond int
+statefulAuthorizationCacheMaxNum int
+storePathBrokerIdentity string
+storePathCommitLog string
+storePathDLedgerCommitLog string
+storePathEpochFile string
+storePathRootDir string
+storeReplyMessageEnable boolean
+storeType string
+subscriptionExpiredTimeout long
+syncBrokerMemberGroupPeriod int
+syncBrokerMetadataPeriod long
+syncControllerMetadataPeriod long
+syncFlushTimeout int
+syncFromLastFile boolean
+syncMasterFlushOffsetWhenStartup boolean
+tieredBackendServiceProvider string
+tieredMetadataServiceProvider string
+tieredStorageLevel string
+tieredStoreCommitLogMaxSize long
+tieredStoreConsumeQueueMaxSize long
+tieredStoreCrcCheckEnable boolean
+tieredStoreDeleteFileEnable boolean
+tieredStoreDeleteFileInterval long
+tieredStoreFilePath string
+tieredStoreFileReservedTime int
+tieredStoreGroupCommit boolean
+tieredStoreGroupCommitCount int
+tieredStoreGroupCommitSize int
+tieredStoreGroupCommitTimeout int
+tieredStoreIndexFileMaxHashSlotNum int
+tieredStoreIndexFileMaxIndexNum int
+tieredStoreIndexFileRollingIdleInterval int
+tieredStoreMaxFallBehindSize long
+tieredStoreMaxGroupCommitCount int
+tieredStoreMaxPendingLimit int
+timerColdDataCheckIntervalMs int
+timerCongestNumEachSlot int
+timerEnableCheckMetrics boolean
+timerEnableRetryUntilSuccess boolean
+timerFlushIntervalMs int
+timerGetMessageThreadNum int
+timerInterceptDelayLevel boolean
+timerMaxDelaySec int
+timerMetricSmallThreshold int
+timerPrecisionMs int
+timerProgressLogIntervalMs int
+timerPutMessageThreadNum int
+timerRecallToTimeWheelEnable boolean
+timerRecallToTimelineEnable boolean
+timerReputServiceCorePoolSize int
+timerReputServiceMaxPoolSize int
+timerReputServiceQueueCapacity int
+timerRocksDBEnable boolean
+timerRocksDBPrecisionMs long
+timerRocksDBRollIntervalHours int
+timerRocksDBRollMaxTps double
+timerRocksDBRollRangeHours int
+timerRocksDBStopScan boolean
+timerRocksDBTimeExpiredMaxTps double
+timerRollWindowSlot int
+timerSkipUnknownError boolean
+timerStopEnqueue boolean
+timerWheelEnable boolean
+timerWheelSnapshotFlush boolean
+timerWheelSnapshotIntervalMs int
+topicQueueLockNum int
+totalReplicas int
+traceOn boolean
+traceTopicEnable boolean
+transRocksDBEnable boolean
+transWriteOriginTransHalfEnable boolean
+transactionCheckInterval long
+transactionCheckMax int
+transactionCheckRocksdbCoreThreads int
+transactionCheckRocksdbMaxThreads int
+transactionCheckRocksdbQueueCapacity int
+transactionMetricFlushInterval long
+transactionOpBatchInterval int
+transactionOpMsgMaxSize int
+transactionTimeOut long
+transferMetadataJsonToRocksdb boolean
+transferMsgByHeap boolean
+transferOffsetJsonToRocksdb boolean
+transientStorePoolEnable boolean
+transientStorePoolSize int
+travelCqFileNumWhenGetMessage int
+updateNameServerAddrPeriod int
+useABSLock boolean
+useEpollNativeSelector boolean
+useMessageFilterForNotification boolean
+usePIDColdCtrStrategy boolean
+useReentrantLockWhenPutMessage boolean
+useSeparateRetryQueue boolean
+useSeparateStorePathForRocksdbCQ boolean
+useServerSideResetOffset boolean
+useSingleRocksDBForAllConfigs boolean
+useStaticSubscription boolean
+useTLS boolean
+userCacheExpiredSecond int
+userCacheMaxNum int
+userCacheRefreshSecond int
+validateSystemTopicWhenUpdateTopic boolean
+waitTimeMillsInAckQueue long
+waitTimeMillsInAdminBrokerQueue long
+waitTimeMillsInHeartbeatQueue long
+waitTimeMillsInLitePullQueue long
+waitTimeMillsInPullQueue long
+waitTimeMillsInSendQueue long
+waitTimeMillsInTransactionQueue long
+wakeCommitWhenPutMessage boolean
+wakeFlushWhenPutMessage boolean
+warmMapedFileEnable boolean
+writeBufferHighWaterMark int
+writeBufferLowWaterMark int
+writeWithoutMmap boolean
+` | splitList " " | last }}
+{{- end }}
+
+{{/* The Java type of a key of proxy.configuration. Empty if RocketMQ has no such property. */}}
+{{- define "rocketmq.propertyType.proxy" -}}
+{{- regexFind (printf "(?m)^%s [a-z]+" (regexQuoteMeta .)) `
+aclCacheExpiredSecond int
+aclCacheExpiredSeconds int
+aclCacheMaxNum int
+aclCacheRefreshSecond int
+aclCacheRefreshSeconds int
+authConfigPath string
+authenticationEnabled boolean
+authenticationMetadataProvider string
+authenticationProvider string
+authenticationStrategy string
+authenticationWhitelist string
+authorizationEnabled boolean
+authorizationMetadataProvider string
+authorizationProvider string
+authorizationStrategy string
+authorizationWhitelist string
+brokerConfigPath string
+channelExpiredInSeconds int
+channelExpiredTimeout long
+clusterName string
+configName string
+consumerProcessorThreadPoolNums int
+consumerProcessorThreadPoolQueueCapacity int
+contextExpiredInSeconds int
+defaultInvisibleTimeMills long
+detectInterval int
+detectTimeout int
+enableACL boolean
+enableAclRpcHookForClusterMode boolean
+enableBatchAck boolean
+enableGrpcEpoll boolean
+enableMessageBodyEmptyCheck boolean
+enablePrintJstack boolean
+enableProxyAutoRenew boolean
+enableRemotingLocalProxyGrpc boolean
+enableTopicMessageTypeCheck boolean
+grpcBossLoopNum int
+grpcClientConsumerLongPollingBatchSize int
+grpcClientConsumerMaxLongPollingTimeoutMillis long
+grpcClientConsumerMinLongPollingTimeoutMillis long
+grpcClientIdleTimeMills long
+grpcClientManagerThreadPoolNums int
+grpcClientManagerThreadQueueCapacity int
+grpcClientProducerBackoffInitialMillis long
+grpcClientProducerBackoffMaxMillis long
+grpcClientProducerBackoffMultiplier int
+grpcClientProducerMaxAttempts int
+grpcConsumerThreadPoolNums int
+grpcConsumerThreadQueueCapacity int
+grpcMaxConcurrentCallsPerConnection int
+grpcMaxInboundMessageSize int
+grpcProducerThreadPoolNums int
+grpcProducerThreadQueueCapacity int
+grpcProxyRelayRequestTimeoutInSeconds long
+grpcRouteThreadPoolNums int
+grpcRouteThreadQueueCapacity int
+grpcServerPort int
+grpcShutdownTimeSeconds long
+grpcThreadPoolNums int
+grpcThreadPoolQueueCapacity int
+grpcTransactionThreadPoolNums int
+grpcTransactionThreadQueueCapacity int
+grpcWorkerLoopNum int
+heartbeatSyncerThreadPoolNums int
+heartbeatSyncerThreadPoolQueueCapacity int
+heartbeatSyncerTopicClusterName string
+heartbeatSyncerTopicName string
+initAuthenticationUser string
+innerClientAuthenticationCredentials string
+invisibleTimeMillisWhenClear long
+localProxyConnectTimeoutMs int
+localServeAddr string
+lockTimeoutMsInHandleGroup long
+longPollingReserveTimeInMillis long
+maxDelayTimeMills long
+maxInvisibleTimeMills long
+maxLiteRenewNumPerChannel int
+maxLiteTopicSize int
+maxMessageGroupSize int
+maxMessageSize int
+maxRenewRetryTimes int
+maxSyncLiteSubscriptionRate int
+maxTransactionRecoverySecond long
+maxUserPropertySize int
+messageDelayLevel string
+metadataThreadPoolNums int
+metadataThreadPoolQueueCapacity int
+metricCollectorAddress string
+metricCollectorMode string
+metricGrpcExporterIntervalInMills long
+metricGrpcExporterTimeOutInMills long
+metricLoggingExporterIntervalInMills long
+metricsExporterType string
+metricsGrpcExporterHeader string
+metricsGrpcExporterTarget string
+metricsInDelta boolean
+metricsLabel string
+metricsPromExporterHost string
+metricsPromExporterPort int
+migrateAuthFromV1Enabled boolean
+minInvisibleTimeMillsForRecv long
+namesrvAddr string
+namesrvDomain string
+namesrvDomainSubgroup string
+printJstackInMillis long
+printThreadPoolStatusInMillis long
+producerProcessorThreadPoolNums int
+producerProcessorThreadPoolQueueCapacity int
+proxyClusterName string
+proxyMode string
+proxyName string
+regionId string
+remotingAccessAddr string
+remotingDefaultThreadPoolNums int
+remotingDefaultThreadPoolQueueCapacity int
+remotingHeartbeatThreadPoolNums int
+remotingHeartbeatThreadPoolQueueCapacity int
+remotingListenPort int
+remotingPullMessageThreadPoolNums int
+remotingPullThreadPoolQueueCapacity int
+remotingSendMessageThreadPoolNums int
+remotingSendThreadPoolQueueCapacity int
+remotingTopicRouteThreadPoolNums int
+remotingTopicRouteThreadPoolQueueCapacity int
+remotingUpdateOffsetThreadPoolNums int
+remotingUpdateOffsetThreadPoolQueueCapacity int
+remotingWaitTimeMillsInDefaultQueue long
+remotingWaitTimeMillsInHeartbeatQueue long
+remotingWaitTimeMillsInPullQueue long
+remotingWaitTimeMillsInSendQueue long
+remotingWaitTimeMillsInTopicRouteQueue long
+remotingWaitTimeMillsInUpdateOffsetQueue long
+renewAheadTimeMillis long
+renewMaxThreadPoolNums int
+renewMaxTimeMillis long
+renewSchedulePeriodMillis long
+renewThreadPoolNums int
+renewThreadPoolQueueCapacity int
+returnHandleGroupThreadPoolNums int
+rocketMQClusterName string
+rocketmqMQClientNum int
+sendLatencyEnable boolean
+startDetectorEnable boolean
+statefulAuthenticationCacheExpiredSecond int
+statefulAuthenticationCacheMaxNum int
+statefulAuthorizationCacheExpiredSecond int
+statefulAuthorizationCacheMaxNum int
+subscriptionGroupConfigCacheExpiredInSeconds int
+subscriptionGroupConfigCacheExpiredSeconds int
+subscriptionGroupConfigCacheMaxNum int
+subscriptionGroupConfigCacheRefreshSeconds int
+tlsCertPath string
+tlsCertWatchIntervalMs int
+tlsKeyPassword string
+tlsKeyPath string
+tlsTestModeEnable boolean
+topicConfigCacheExpiredInSeconds int
+topicConfigCacheExpiredSeconds int
+topicConfigCacheMaxNum int
+topicConfigCacheRefreshSeconds int
+topicRouteServiceCacheExpiredInSeconds int
+topicRouteServiceCacheExpiredSeconds int
+topicRouteServiceCacheMaxNum int
+topicRouteServiceCacheRefreshSeconds int
+topicRouteServiceThreadPoolNums int
+topicRouteServiceThreadPoolQueueCapacity int
+traceOn boolean
+transactionDataExpireMillis long
+transactionDataExpireScanPeriodMillis long
+transactionDataMaxNum int
+transactionDataMaxWaitClearMillis long
+transactionHeartbeatBatchNum int
+transactionHeartbeatPeriodSecond int
+transactionHeartbeatThreadPoolNums int
+transactionHeartbeatThreadPoolQueueCapacity int
+useDelayLevel boolean
+useEndpointPortFromRequest boolean
+userCacheExpiredSecond int
+userCacheExpiredSeconds int
+userCacheMaxNum int
+userCacheRefreshSecond int
+userCacheRefreshSeconds int
+userPropertyMaxNum int
+` | splitList " " | last }}
+{{- end }}
+
 {{- define "rocketmq.rule.something-is-installed" -}}
 {{- if and (not .Values.brokers.enabled) (ne .Values.nameServers.source "Own") }}
-brokers.enabled|false without own name servers
+brokers.enabled|false with external name servers
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.other-release-is-another" -}}
 {{- $other := .Values.nameServers.release }}
 {{- if and (eq $other.name .Release.Name) (eq (default .Release.Namespace $other.namespace) .Release.Namespace) }}
-nameServers.release.name|this release itself
+nameServers.release.name|the name of this release
 {{- end }}
 {{- end }}
 
@@ -786,768 +1546,1077 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- end }}
 {{- end }}
 
+{{- define "rocketmq.rule.text-is-printable" -}}
+{{- include "rocketmq.unprintable" (list "" (omit .Values "global")) }}
+{{- end }}
+
+{{- define "rocketmq.rule.schedule-ranges-ascend" -}}
+{{- $schedule := (.Values.selfHealing).schedule | default "" }}
+{{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
+{{- $descends := false }}
+{{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
+{{- $ends := split "-" . }}
+{{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
+{{- end }}
+{{- if $descends }}
+selfHealing.schedule|{{ $schedule }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.configuration-key-is-known.brokers" -}}
+{{- $section := .Values.brokers }}
+{{- $tag := $section.image.tag }}
+{{- if and $section.enabled (regexMatch "^(4\\.|5\\.[0-3]\\.|5\\.[45]\\.0)" $tag) (not (contains "-custom" $tag)) }}
+{{- range $key, $_ := $section.configuration }}
+{{- if not (include "rocketmq.propertyType.brokers" $key) }}
+brokers.configuration.{{ $key }}|an unknown key, which RocketMQ ignores
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.configuration-key-is-known.proxy" -}}
+{{- $section := .Values.proxy }}
+{{- $tag := $section.image.tag }}
+{{- if and $section.enabled (regexMatch "^(4\\.|5\\.[0-3]\\.|5\\.[45]\\.0)" $tag) (not (contains "-custom" $tag)) }}
+{{- range $key, $_ := $section.configuration }}
+{{- if not (include "rocketmq.propertyType.proxy" $key) }}
+proxy.configuration.{{ $key }}|an unknown key, which RocketMQ ignores
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.configuration-value-parses.brokers" -}}
+{{- $patterns := dict "boolean" "(?i)^(true|false)$" "int" "^[+-]?[0-9]+$" "long" "^[+-]?[0-9]+$" "double" "^[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][+-]?[0-9]+)?[dDfF]?$" }}
+{{- $limits := dict "int" 2147483647.0 "long" 9223372036854775807.0 }}
+{{- if .Values.brokers.enabled }}
+{{- range $key, $value := .Values.brokers.configuration }}
+{{- $type := include "rocketmq.propertyType.brokers" $key }}
+{{- $text := ternary $value (toJson $value) (kindIs "string" $value) }}
+{{- $limit := get $limits $type }}
+{{- if or (not (regexMatch (get $patterns $type) $text)) (and $limit (or (gt (float64 $text) $limit) (lt (float64 $text) (subf -1 $limit)))) }}
+brokers.configuration.{{ $key }}|"{{ $text }}", which RocketMQ cannot parse as {{ $type }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.configuration-value-parses.proxy" -}}
+{{- $patterns := dict "boolean" "(?i)^(true|false)$" "int" "^[+-]?[0-9]+$" "long" "^[+-]?[0-9]+$" "double" "^[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][+-]?[0-9]+)?[dDfF]?$" }}
+{{- $limits := dict "int" 2147483647.0 "long" 9223372036854775807.0 }}
+{{- if .Values.proxy.enabled }}
+{{- range $key, $value := .Values.proxy.configuration }}
+{{- $type := include "rocketmq.propertyType.proxy" $key }}
+{{- $text := ternary $value (toJson $value) (kindIs "string" $value) }}
+{{- $limit := get $limits $type }}
+{{- if or (not (regexMatch (get $patterns $type) $text)) (and $limit (or (gt (float64 $text) $limit) (lt (float64 $text) (subf -1 $limit)))) }}
+proxy.configuration.{{ $key }}|"{{ $text }}", which RocketMQ cannot parse as {{ $type }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The violated advisories, as a JSON object of messages by path. Reads only the values. */}}
+{{- define "rocketmq.advisories" -}}
+{{- $found := dict }}
+{{- range include "rocketmq.rule.configuration-key-is-known.brokers" . | splitList "\n" | compact }}
+{{- $parts := splitn "|" 2 . }}
+{{- $_ := set $found $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: RocketMQ property names, which are case-sensitive; correct or remove the key; for a build with additional properties, use an image tag that contains -custom") }}
+{{- end }}
+{{- range include "rocketmq.rule.configuration-key-is-known.proxy" . | splitList "\n" | compact }}
+{{- $parts := splitn "|" 2 . }}
+{{- $_ := set $found $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: RocketMQ property names, which are case-sensitive; correct or remove the key; for a build with additional properties, use an image tag that contains -custom") }}
+{{- end }}
+{{- range include "rocketmq.rule.configuration-value-parses.brokers" . | splitList "\n" | compact }}
+{{- $parts := splitn "|" 2 . }}
+{{- $_ := set $found $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: true or false for a boolean, and a number without a unit for an int (up to 2147483647), long or double; convert the value to the property's unit, such as 168 (hours) for 7d or 8388608 (bytes) for 8M") }}
+{{- end }}
+{{- range include "rocketmq.rule.configuration-value-parses.proxy" . | splitList "\n" | compact }}
+{{- $parts := splitn "|" 2 . }}
+{{- $_ := set $found $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: true or false for a boolean, and a number without a unit for an int (up to 2147483647), long or double; convert the value to the property's unit, such as 168 (hours) for 7d or 8388608 (bytes) for 8M") }}
+{{- end }}
+{{- toJson $found }}
+{{- end }}
+
+{{/*
+The violations that this install or upgrade introduces. `helm template` and Argo CD report every render as an install and cannot
+look anything up, so nothing is refused there. With a cluster, a list lookup is never empty, even if it has no items.
+*/}}
+{{- define "rocketmq.newViolations" -}}
+{{- $found := include "rocketmq.advisories" . | fromJson }}
+{{- $new := dict }}
+{{- if $found }}
+{{- $stored := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-after" (include "rocketmq.fullName" .)) }}
+{{- $old := get (dig "data" "desired.json" "{}" $stored | fromJson) "values" }}
+{{- if $old }}
+{{- $new = $found }}
+{{- range $path, $_ := include "rocketmq.advisories" (dict "Values" $old) | fromJson }}
+{{- $new = omit $new $path }}
+{{- end }}
+{{- else if and .Release.IsInstall (lookup "v1" "ConfigMap" .Release.Namespace "") }}
+{{- $new = $found }}
+{{- end }}
+{{- end }}
+{{- toJson $new }}
+{{- end }}
+
+{{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
+{{- define "rocketmq.unprintable" -}}
+{{- $path := first . }}
+{{- $value := last . }}
+{{- if kindIs "string" $value }}
+{{- $verbatim := ternary `\x00-\x08\x0a-\x1f` "" (regexMatch `^[^.]+\.configuration(\.|$)` $path) }}
+{{- with regexFind (printf `[%s\x7f-\x9f\x{2028}\x{2029}\x{fffe}\x{ffff}]` $verbatim) $value }}
+{{ $path }}|the character {{ printf "%+q" . }}
+{{- end }}
+{{- else if regexMatch `[\\\x7f-\x9f\x{fffe}\x{ffff}]` (toJson $value) }}
+{{- range $key, $member := $value }}
+{{- if kindIs "string" $key }}
+{{- include "rocketmq.unprintable" (list $path $key) }}
+{{- include "rocketmq.unprintable" (list (print $path "." $key | trimPrefix ".") $member) }}
+{{- else }}
+{{- include "rocketmq.unprintable" (list (printf "%s[%d]" $path $key) $member) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* Everything that is refused, at once. What does not matter with these values is not looked at. */}}
 {{- define "rocketmq.refuse" -}}
 {{- $findings := list }}
 {{- $hidden := list }}
-{{- if not (and true (has (toString .Values.networkPolicy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.networkPolicy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "networkPolicy.clients" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.nameServers.source) (list "Own"))) }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own"))) }}
 {{- $hidden = append $hidden "nameServers.count" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.nameServers.source) (list "Release"))) }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Release"))) }}
 {{- $hidden = append $hidden "nameServers.release" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.nameServers.source) (list "Addresses"))) }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Addresses"))) }}
 {{- $hidden = append $hidden "nameServers.addresses" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.nameServers.source) (list "Own"))) }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own"))) }}
 {{- $hidden = append $hidden "nameServers.image" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.nameServers.source) (list "Own"))) }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own"))) }}
 {{- $hidden = append $hidden "nameServers.resources" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.nameServers.source) (list "Own"))) }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own"))) }}
 {{- $hidden = append $hidden "nameServers.heapMegabytes" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.nameServers.source) (list "Own"))) }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own"))) }}
 {{- $hidden = append $hidden "nameServers.storage" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.nameServers.source) (list "Own")) (has (toString .Values.nameServers.storage.mode) (list "EmptyDir" "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own")) (has (toString (.Values.nameServers).storage.mode) (list "EmptyDir" "StorageClass"))) }}
 {{- $hidden = append $hidden "nameServers.storage.size" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.nameServers.source) (list "Own")) (has (toString .Values.nameServers.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own")) (has (toString (.Values.nameServers).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "nameServers.storage.className" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.nameServers.source) (list "Own")) (has (toString .Values.nameServers.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own")) (has (toString (.Values.nameServers).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "nameServers.storage.accessMode" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.nameServers.source) (list "Own")) (has (toString .Values.nameServers.storage.mode) (list "HostPath"))) }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own")) (has (toString (.Values.nameServers).storage.mode) (list "HostPath"))) }}
 {{- $hidden = append $hidden "nameServers.storage.hostPath" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.nameServers.source) (list "Own")) (has (toString .Values.nameServers.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own")) (has (toString (.Values.nameServers).storage.mode) (list "HostPath"))) }}
+{{- $hidden = append $hidden "nameServers.storage.lostNodes" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own")) (has (toString (.Values.nameServers).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "nameServers.storage.onScaleIn" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.nameServers.source) (list "Own")) (has (toString .Values.nameServers.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own")) (has (toString (.Values.nameServers).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "nameServers.storage.onUninstall" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.nameServers.source) (list "Own"))) }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own"))) }}
 {{- $hidden = append $hidden "nameServers.pod" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.clusterName" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.groups" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.replicasPerGroup" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.replication" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.flush" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.allowRestart" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.newGroupsFrom" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.orderedTopics" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.keptVolumes" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.drainMinutes" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.discardDeadLetters" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "brokers.discardUnreadMessages" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.clientRouteRefreshSeconds" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.commitLogFileMegabytes" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.configuration" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.image" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.resources" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.heapMegabytes" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.directMemoryMegabytes" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.storage" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true")) (has (toString .Values.brokers.storage.mode) (list "EmptyDir" "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true")) (has (toString (.Values.brokers).storage.mode) (list "EmptyDir" "StorageClass"))) }}
 {{- $hidden = append $hidden "brokers.storage.size" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true")) (has (toString .Values.brokers.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true")) (has (toString (.Values.brokers).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "brokers.storage.className" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true")) (has (toString .Values.brokers.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true")) (has (toString (.Values.brokers).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "brokers.storage.accessMode" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true")) (has (toString .Values.brokers.storage.mode) (list "HostPath"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true")) (has (toString (.Values.brokers).storage.mode) (list "HostPath"))) }}
 {{- $hidden = append $hidden "brokers.storage.hostPath" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true")) (has (toString .Values.brokers.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true")) (has (toString (.Values.brokers).storage.mode) (list "HostPath"))) }}
+{{- $hidden = append $hidden "brokers.storage.lostNodes" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true")) (has (toString (.Values.brokers).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "brokers.storage.onScaleIn" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true")) (has (toString .Values.brokers.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true")) (has (toString (.Values.brokers).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "brokers.storage.onUninstall" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.brokers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.pod" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.controllers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "controllers.count" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.controllers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "controllers.consensus" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.controllers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "controllers.image" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.controllers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "controllers.resources" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.controllers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "controllers.heapMegabytes" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.controllers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "controllers.storage" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.controllers.enabled) (list "true")) (has (toString .Values.controllers.storage.mode) (list "EmptyDir" "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true")) (has (toString (.Values.controllers).storage.mode) (list "EmptyDir" "StorageClass"))) }}
 {{- $hidden = append $hidden "controllers.storage.size" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.controllers.enabled) (list "true")) (has (toString .Values.controllers.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true")) (has (toString (.Values.controllers).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "controllers.storage.className" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.controllers.enabled) (list "true")) (has (toString .Values.controllers.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true")) (has (toString (.Values.controllers).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "controllers.storage.accessMode" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.controllers.enabled) (list "true")) (has (toString .Values.controllers.storage.mode) (list "HostPath"))) }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true")) (has (toString (.Values.controllers).storage.mode) (list "HostPath"))) }}
 {{- $hidden = append $hidden "controllers.storage.hostPath" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.controllers.enabled) (list "true")) (has (toString .Values.controllers.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true")) (has (toString (.Values.controllers).storage.mode) (list "HostPath"))) }}
+{{- $hidden = append $hidden "controllers.storage.lostNodes" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true")) (has (toString (.Values.controllers).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "controllers.storage.onScaleIn" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.controllers.enabled) (list "true")) (has (toString .Values.controllers.storage.mode) (list "StorageClass"))) }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true")) (has (toString (.Values.controllers).storage.mode) (list "StorageClass"))) }}
 {{- $hidden = append $hidden "controllers.storage.onUninstall" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.controllers.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "controllers.pod" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.proxy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.proxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "proxy.replicas" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.proxy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.proxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "proxy.configuration" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.proxy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.proxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "proxy.service" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.proxy.enabled) (list "true")) (has (toString .Values.proxy.service.type) (list "NodePort"))) }}
+{{- if not (and true (has (toString (.Values.proxy).enabled) (list "true")) (has (toString (.Values.proxy).service.type) (list "NodePort"))) }}
 {{- $hidden = append $hidden "proxy.service.grpcNodePort" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.proxy.enabled) (list "true")) (has (toString .Values.proxy.service.type) (list "LoadBalancer"))) }}
+{{- if not (and true (has (toString (.Values.proxy).enabled) (list "true")) (has (toString (.Values.proxy).service.type) (list "LoadBalancer"))) }}
 {{- $hidden = append $hidden "proxy.service.loadBalancerClass" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.proxy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.proxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "proxy.remotingHost" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.proxy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.proxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "proxy.image" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.proxy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.proxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "proxy.resources" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.proxy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.proxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "proxy.heapMegabytes" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.proxy.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.proxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "proxy.pod" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.console.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.console).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "console.usersSecretName" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.console.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.console).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "console.image" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.console.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.console).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "console.resources" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.console.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.console).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "console.heapMegabytes" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.console.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.console).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "console.pod" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.outside.loadBalancers) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.outside).loadBalancers) (list "true"))) }}
 {{- $hidden = append $hidden "outside.loadBalancerClass" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.outside.loadBalancers) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.outside).loadBalancers) (list "true"))) }}
 {{- $hidden = append $hidden "outside.sourceRanges" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.outside.nodePorts) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.outside).nodePorts) (list "true"))) }}
 {{- $hidden = append $hidden "outside.firstNodePort" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.metrics.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.metrics).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.serviceMonitor" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.metrics.enabled) (list "true")) (has (toString .Values.metrics.serviceMonitor.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.metrics).enabled) (list "true")) (has (toString (.Values.metrics).serviceMonitor.enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.serviceMonitor.intervalSeconds" }}
 {{- end }}
-{{- if not (and true (has (toString .Values.metrics.enabled) (list "true")) (has (toString .Values.metrics.serviceMonitor.enabled) (list "true"))) }}
+{{- if not (and true (has (toString (.Values.metrics).enabled) (list "true")) (has (toString (.Values.metrics).serviceMonitor.enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.serviceMonitor.labels" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.nameServers.source) (list "Release"))) (empty .Values.nameServers.release.name) }}
-{{- $findings = append $findings "nameServers.release.name: found nothing; allowed: a value, while nameServers.source == Release; fill in the field, or change nameServers.source" }}
+{{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "selfHealing.schedule" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.nameServers.source) (list "Addresses"))) (empty .Values.nameServers.addresses) }}
-{{- $findings = append $findings "nameServers.addresses: found nothing; allowed: a value, while nameServers.source == Addresses; fill in the field, or change nameServers.source" }}
+{{- if and (and true (has (toString (.Values.nameServers).source) (list "Release"))) (empty .Values.nameServers.release.name) }}
+{{- $findings = append $findings "nameServers.release.name: found no value; allowed: a value when nameServers.source == Release; set the field, or change nameServers.source" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.nameServers.source) (list "Own")) (has (toString .Values.nameServers.storage.mode) (list "HostPath"))) (empty .Values.nameServers.storage.hostPath) }}
-{{- $findings = append $findings "nameServers.storage.hostPath: found nothing; allowed: a value, while nameServers.source == Own && nameServers.storage.mode == HostPath; fill in the field, or change nameServers.storage.mode" }}
+{{- if and (and true (has (toString (.Values.nameServers).source) (list "Addresses"))) (empty .Values.nameServers.addresses) }}
+{{- $findings = append $findings "nameServers.addresses: found no value; allowed: a value when nameServers.source == Addresses; set the field, or change nameServers.source" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.brokers.enabled) (list "true")) (has (toString .Values.brokers.storage.mode) (list "HostPath"))) (empty .Values.brokers.storage.hostPath) }}
-{{- $findings = append $findings "brokers.storage.hostPath: found nothing; allowed: a value, while brokers.enabled == true && brokers.storage.mode == HostPath; fill in the field, or change brokers.storage.mode" }}
+{{- if and (and true (has (toString (.Values.nameServers).source) (list "Own")) (has (toString (.Values.nameServers).storage.mode) (list "HostPath"))) (empty .Values.nameServers.storage.hostPath) }}
+{{- $findings = append $findings "nameServers.storage.hostPath: found no value; allowed: a value when nameServers.source == Own && nameServers.storage.mode == HostPath; set the field, or change nameServers.storage.mode" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.controllers.enabled) (list "true")) (has (toString .Values.controllers.storage.mode) (list "HostPath"))) (empty .Values.controllers.storage.hostPath) }}
-{{- $findings = append $findings "controllers.storage.hostPath: found nothing; allowed: a value, while controllers.enabled == true && controllers.storage.mode == HostPath; fill in the field, or change controllers.storage.mode" }}
+{{- if and (and true (has (toString (.Values.brokers).enabled) (list "true")) (has (toString (.Values.brokers).storage.mode) (list "HostPath"))) (empty .Values.brokers.storage.hostPath) }}
+{{- $findings = append $findings "brokers.storage.hostPath: found no value; allowed: a value when brokers.enabled == true && brokers.storage.mode == HostPath; set the field, or change brokers.storage.mode" }}
 {{- end }}
-{{- if and (and true (has (toString .Values.console.enabled) (list "true"))) (empty .Values.console.usersSecretName) }}
-{{- $findings = append $findings "console.usersSecretName: found nothing; allowed: a value, while console.enabled == true; fill in the field, or change console.enabled" }}
+{{- if and (and true (has (toString (.Values.controllers).enabled) (list "true")) (has (toString (.Values.controllers).storage.mode) (list "HostPath"))) (empty .Values.controllers.storage.hostPath) }}
+{{- $findings = append $findings "controllers.storage.hostPath: found no value; allowed: a value when controllers.enabled == true && controllers.storage.mode == HostPath; set the field, or change controllers.storage.mode" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.console).enabled) (list "true"))) (empty .Values.console.usersSecretName) }}
+{{- $findings = append $findings "console.usersSecretName: found no value; allowed: a value when console.enabled == true; set the field, or change console.enabled" }}
 {{- end }}
 {{- $violations := list }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.something-is-installed" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: name servers, brokers or both; set brokers.enabled to true, or nameServers.source to Own")) }}
+{{- $advice := "; allowed: name servers, brokers or both; set brokers.enabled to true, or nameServers.source to Own" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.other-release-is-another" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: the name of another release; name the release that has the name servers, or set nameServers.source to Own")) }}
+{{- $advice := "; allowed: the name of another release; set nameServers.release.name to the release that runs the name servers, or set nameServers.source to Own" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.addresses-are-distinct" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name server once, in capitals or not; remove the address that is named again")) }}
+{{- $advice := "; allowed: each name server once, ignoring case; remove the duplicate address" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.key-value-namespaces-are-additional" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: namespaces other than ORDER_TOPIC_CONFIG; remove the entry: the order configuration is always copied")) }}
+{{- $advice := "; allowed: namespaces other than ORDER_TOPIC_CONFIG; remove the entry; ORDER_TOPIC_CONFIG is always copied" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.name-server-heap-fits" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit less 72 MB; raise nameServers.resources.limits.memory or lower nameServers.heapMegabytes")) }}
+{{- $advice := "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 72 MB; raise nameServers.resources.limits.memory or lower nameServers.heapMegabytes" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.broker-memory-fits" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit less 160 MB; raise brokers.resources.limits.memory, or lower brokers.heapMegabytes or brokers.directMemoryMegabytes")) }}
+{{- $advice := "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 160 MB; raise brokers.resources.limits.memory, or lower brokers.heapMegabytes or brokers.directMemoryMegabytes" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.proxy-memory-fits" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit less 160 MB; raise proxy.resources.limits.memory or lower proxy.heapMegabytes")) }}
+{{- $advice := "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 160 MB; raise proxy.resources.limits.memory or lower proxy.heapMegabytes" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.proxy-serves-brokers-of-version-5" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: brokers of this release with an image of version 5.0 or newer, and proxies with one of 5.1.1 or newer; set brokers.enabled to true and the tags to such versions, or proxy.enabled to false")) }}
+{{- $advice := "; allowed: brokers in this release at version 5.0 or newer, and proxies at 5.1.1 or newer; set brokers.enabled to true and raise brokers.image.tag and proxy.image.tag, or set proxy.enabled to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.metrics-are-of-version-5-1" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: brokers with an image of version 5.1 or newer; set metrics.enabled to false, or the tag to a version that serves metrics")) }}
+{{- $advice := "; allowed: broker version 5.1 or newer while metrics.enabled is true; raise brokers.image.tag, or set metrics.enabled to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.metrics-are-set-once.brokers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: no keys of metrics while metrics.enabled is true; remove the key, or set metrics.enabled to false to set up an exporter of another kind")) }}
+{{- $advice := "; allowed: no metrics exporter keys while metrics.enabled is true; remove the key, or set metrics.enabled to false to configure a different exporter" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.metrics-are-set-once.proxy" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: no keys of metrics while metrics.enabled is true; remove the key, or set metrics.enabled to false to set up an exporter of another kind")) }}
+{{- $advice := "; allowed: no metrics exporter keys while metrics.enabled is true; remove the key, or set metrics.enabled to false to configure a different exporter" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.node-port-is-one" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or a port from 30000 to 32767; set proxy.service.grpcNodePort to 0: the cluster then chooses one")) }}
+{{- $advice := "; allowed: 0, or a port from 30000 to 32767; set proxy.service.grpcNodePort to 0 to let Kubernetes assign a port" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.node-ports-reach-the-last-broker" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: from 30000, and so that the last broker's port is at most 32767; set outside.firstNodePort to 30000, or lower brokers.groups")) }}
+{{- $advice := "; allowed: a port range that starts at 30000 or higher and whose last port is at most 32767; set outside.firstNodePort to 30000, or lower brokers.groups" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.node-ports-are-not-taken" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or a port outside of those from outside.firstNodePort to the last broker's; set proxy.service.grpcNodePort to 0: the cluster then chooses one")) }}
+{{- $advice := "; allowed: 0, or a port outside the broker range that starts at outside.firstNodePort; set proxy.service.grpcNodePort to 0 to let Kubernetes assign a port" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.proxy-grace-period-covers-its-stop" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or at least 60 seconds; set proxy.pod.terminationGracePeriodSeconds to 0: it is then derived")) }}
+{{- $advice := "; allowed: 0, or at least 60 seconds; set proxy.pod.terminationGracePeriodSeconds to 0 to derive it automatically" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.controller-memory-fits" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit less 96 MB; raise controllers.resources.limits.memory or lower controllers.heapMegabytes")) }}
+{{- $advice := "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 96 MB; raise controllers.resources.limits.memory or lower controllers.heapMegabytes" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.controllers-are-odd" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: an odd number: 1, 3, 5 or 7; set controllers.count to 3: with one more than an odd number no more of them may be away")) }}
+{{- $advice := "; allowed: an odd number: 1, 3, 5 or 7; set controllers.count to 3; an even count tolerates no additional failure" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.controllers-have-somebody-to-elect" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: brokers of this release, with at least one replica per group; set brokers.enabled to true and brokers.replicasPerGroup to at least 1, or controllers.enabled to false")) }}
+{{- $advice := "; allowed: brokers in this release, with at least one replica per group; set brokers.enabled to true and brokers.replicasPerGroup to at least 1, or controllers.enabled to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.controllers-are-of-version-5-2.brokers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: brokers and controllers with an image of version 5.2.0 or newer; set the tag to such a version, or controllers.enabled to false")) }}
+{{- $advice := "; allowed: broker and controller version 5.2.0 or newer; raise brokers.image.tag and controllers.image.tag, or set controllers.enabled to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.controllers-are-of-version-5-2.controllers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: brokers and controllers with an image of version 5.2.0 or newer; set the tag to such a version, or controllers.enabled to false")) }}
+{{- $advice := "; allowed: broker and controller version 5.2.0 or newer; raise brokers.image.tag and controllers.image.tag, or set controllers.enabled to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.elected-brokers-know-how-far-consumers-are" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: another version than 5.5.0 while controllers.enabled is true; set the tag to 5.4.0, or to 5.5.1: replicas of 5.5.0 do not learn how far consumers are, who may then miss messages after an election")) }}
+{{- $advice := "; allowed: a version other than 5.5.0 while controllers.enabled is true; set brokers.image.tag to 5.4.0 or 5.5.1; 5.5.0 does not replicate consumer offsets, so consumers can miss messages after a failover" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.elected-brokers-keep-their-identity.brokers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: StorageClass or HostPath while controllers.enabled is true; set the mode to StorageClass: who one is, and what one has agreed to, must outlive the pod")) }}
+{{- $advice := "; allowed: StorageClass or HostPath while controllers.enabled is true; set the storage mode to StorageClass; broker IDs and the Raft log must survive pod recreation" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.elected-brokers-keep-their-identity.controllers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: StorageClass or HostPath while controllers.enabled is true; set the mode to StorageClass: who one is, and what one has agreed to, must outlive the pod")) }}
+{{- $advice := "; allowed: StorageClass or HostPath while controllers.enabled is true; set the storage mode to StorageClass; broker IDs and the Raft log must survive pod recreation" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.controllers-are-kept-like-brokers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: the same as brokers.storage.onUninstall; ids of brokers are on both sides, and either without the other elects nobody: set both to Retain or both to Delete")) }}
+{{- $advice := "; allowed: the same as brokers.storage.onUninstall; set controllers.storage.onUninstall and brokers.storage.onUninstall to the same value; elections need the broker IDs on both sets of volumes" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.console-memory-fits" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit less 160 MB; raise console.resources.limits.memory or lower console.heapMegabytes")) }}
+{{- $advice := "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 160 MB; raise console.resources.limits.memory or lower console.heapMegabytes" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.requests-are-within-limits.nameServers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.requests-are-within-limits.brokers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.requests-are-within-limits.controllers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.requests-are-within-limits.proxy" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.requests-are-within-limits.console" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.requests-are-within-limits.hook" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: at most the limit of the same resource; lower the request or raise the limit")) }}
+{{- $advice := "; allowed: at most the limit of the same resource; lower the request or raise the limit" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.broker-volumes-are-kept-alike" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: the same as brokers.storage.onUninstall; a broker that leaves is a StatefulSet that Helm deletes, as on uninstall: set both to Retain or both to Delete")) }}
+{{- $advice := "; allowed: the same as brokers.storage.onUninstall; set brokers.storage.onScaleIn and brokers.storage.onUninstall to the same value; scale-in deletes a broker's StatefulSet, just as uninstall does" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.commit-log-fits-volume" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: files of at most a fifth of brokers.storage.size; raise brokers.storage.size or lower brokers.commitLogFileMegabytes")) }}
+{{- $advice := "; allowed: files of at most a fifth of brokers.storage.size; raise brokers.storage.size or lower brokers.commitLogFileMegabytes" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.synchronous-replication-has-replicas" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: Synchronous with at least one replica per group, else Asynchronous; set brokers.replicasPerGroup to at least 1: without a replica every send would answer that no replica has it")) }}
+{{- $advice := "; allowed: Synchronous only with at least one replica per group; set brokers.replicasPerGroup to at least 1, or brokers.replication to Asynchronous; otherwise no send succeeds" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.source-group-exists" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: less than brokers.groups; set brokers.newGroupsFrom to the number of a group, counted from 0")) }}
+{{- $advice := "; allowed: less than brokers.groups; set brokers.newGroupsFrom to the index of an existing group, starting at 0" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.grace-period-covers-drain" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or at least the clients' route refresh and 105 seconds; set brokers.pod.terminationGracePeriodSeconds to 0: it is then derived")) }}
+{{- $advice := "; allowed: 0, or at least brokers.clientRouteRefreshSeconds plus 105 seconds; set brokers.pod.terminationGracePeriodSeconds to 0 to derive it automatically" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.deadline-covers-estimate" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0, or at least as long as a change takes by the longest estimate of the release's notes; set hook.deadlineSeconds to 0: it is then derived")) }}
+{{- $advice := "; allowed: 0, or at least the estimated duration of the longest operation; set hook.deadlineSeconds to 0 to derive it automatically" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.release-name-makes-services" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: lower-case letters, digits and dashes, beginning with a letter; choose another release name: Services cannot be named after this one")) }}
+{{- $advice := "; allowed: lower-case letters, digits and dashes, beginning with a letter; choose another release name; it must be valid as a Service name" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.names-fit" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: StatefulSets with names of at most 52 characters; choose a shorter release name; one that contains rocketmq gets no suffix")) }}
+{{- $advice := "; allowed: StatefulSet names of at most 52 characters; choose a shorter release name; the suffix -rocketmq is omitted if the name already contains rocketmq" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.configuration-is-not-owned" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that the chart does not set itself; remove the key; what it sets has a field of its own or follows from the release")) }}
+{{- $advice := "; allowed: keys that the chart does not manage; remove the key; the chart does not support overriding it" }}
+{{- $advice = get (dict
+  "brokers.configuration.allAckInSyncStateSet" "; allowed: keys that the chart does not manage; remove the key and set brokers.replication instead"
+  "brokers.configuration.brokerClusterName" "; allowed: keys that the chart does not manage; remove the key and set brokers.clusterName instead"
+  "brokers.configuration.brokerRole" "; allowed: keys that the chart does not manage; remove the key and set brokers.replication instead"
+  "brokers.configuration.controllerAddr" "; allowed: keys that the chart does not manage; remove the key and set controllers.enabled instead"
+  "brokers.configuration.enableControllerMode" "; allowed: keys that the chart does not manage; remove the key and set controllers.enabled instead"
+  "brokers.configuration.enableDLegerCommitLog" "; allowed: keys that the chart does not manage; remove the key and set controllers.enabled instead"
+  "brokers.configuration.fetchNameSrvAddrByDnsLookup" "; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead"
+  "brokers.configuration.fetchNamesrvAddrByAddressServer" "; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead"
+  "brokers.configuration.flushDiskType" "; allowed: keys that the chart does not manage; remove the key and set brokers.flush instead"
+  "brokers.configuration.mappedFileSizeCommitLog" "; allowed: keys that the chart does not manage; remove the key and set brokers.commitLogFileMegabytes instead"
+  "brokers.configuration.mappedFileSizeTimerLog" "; allowed: keys that the chart does not manage; remove the key and set brokers.commitLogFileMegabytes instead"
+  "brokers.configuration.maxHashSlotNum" "; allowed: keys that the chart does not manage; remove the key and set brokers.commitLogFileMegabytes instead"
+  "brokers.configuration.maxIndexNum" "; allowed: keys that the chart does not manage; remove the key and set brokers.commitLogFileMegabytes instead"
+  "brokers.configuration.namesrvAddr" "; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead"
+  "brokers.configuration.storePathCommitLog" "; allowed: keys that the chart does not manage; remove the key and set brokers.storage instead"
+  "brokers.configuration.storePathRootDir" "; allowed: keys that the chart does not manage; remove the key and set brokers.storage instead"
+  "brokers.configuration.useTLS" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "proxy.configuration.enableAclRpcHookForClusterMode" "; allowed: keys that the chart does not manage; remove the key and set accessControl.secretName instead"
+  "proxy.configuration.heartbeatSyncerTopicClusterName" "; allowed: keys that the chart does not manage; remove the key and set brokers.clusterName instead"
+  "proxy.configuration.namesrvAddr" "; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead"
+  "proxy.configuration.namesrvDomain" "; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead"
+  "proxy.configuration.namesrvDomainSubgroup" "; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead"
+  "proxy.configuration.remotingAccessAddr" "; allowed: keys that the chart does not manage; remove the key and set proxy.remotingHost instead"
+  "proxy.configuration.rocketMQClusterName" "; allowed: keys that the chart does not manage; remove the key and set brokers.clusterName instead"
+  "proxy.configuration.tlsCertPath" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "proxy.configuration.tlsKeyPath" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "proxy.configuration.tlsTestModeEnable" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+) $parts._0 | default $advice }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.proxy-configuration-is-not-owned" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that the chart neither sets itself nor leaves to the proxy; remove the key; what it sets has a field of its own or follows from the release")) }}
+{{- $advice := "; allowed: keys that the chart does not manage; remove the key; the chart does not support overriding it" }}
+{{- $advice = get (dict
+  "brokers.configuration.allAckInSyncStateSet" "; allowed: keys that the chart does not manage; remove the key and set brokers.replication instead"
+  "brokers.configuration.brokerClusterName" "; allowed: keys that the chart does not manage; remove the key and set brokers.clusterName instead"
+  "brokers.configuration.brokerRole" "; allowed: keys that the chart does not manage; remove the key and set brokers.replication instead"
+  "brokers.configuration.controllerAddr" "; allowed: keys that the chart does not manage; remove the key and set controllers.enabled instead"
+  "brokers.configuration.enableControllerMode" "; allowed: keys that the chart does not manage; remove the key and set controllers.enabled instead"
+  "brokers.configuration.enableDLegerCommitLog" "; allowed: keys that the chart does not manage; remove the key and set controllers.enabled instead"
+  "brokers.configuration.fetchNameSrvAddrByDnsLookup" "; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead"
+  "brokers.configuration.fetchNamesrvAddrByAddressServer" "; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead"
+  "brokers.configuration.flushDiskType" "; allowed: keys that the chart does not manage; remove the key and set brokers.flush instead"
+  "brokers.configuration.mappedFileSizeCommitLog" "; allowed: keys that the chart does not manage; remove the key and set brokers.commitLogFileMegabytes instead"
+  "brokers.configuration.mappedFileSizeTimerLog" "; allowed: keys that the chart does not manage; remove the key and set brokers.commitLogFileMegabytes instead"
+  "brokers.configuration.maxHashSlotNum" "; allowed: keys that the chart does not manage; remove the key and set brokers.commitLogFileMegabytes instead"
+  "brokers.configuration.maxIndexNum" "; allowed: keys that the chart does not manage; remove the key and set brokers.commitLogFileMegabytes instead"
+  "brokers.configuration.namesrvAddr" "; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead"
+  "brokers.configuration.storePathCommitLog" "; allowed: keys that the chart does not manage; remove the key and set brokers.storage instead"
+  "brokers.configuration.storePathRootDir" "; allowed: keys that the chart does not manage; remove the key and set brokers.storage instead"
+  "brokers.configuration.useTLS" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "proxy.configuration.enableAclRpcHookForClusterMode" "; allowed: keys that the chart does not manage; remove the key and set accessControl.secretName instead"
+  "proxy.configuration.heartbeatSyncerTopicClusterName" "; allowed: keys that the chart does not manage; remove the key and set brokers.clusterName instead"
+  "proxy.configuration.namesrvAddr" "; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead"
+  "proxy.configuration.namesrvDomain" "; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead"
+  "proxy.configuration.namesrvDomainSubgroup" "; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead"
+  "proxy.configuration.remotingAccessAddr" "; allowed: keys that the chart does not manage; remove the key and set proxy.remotingHost instead"
+  "proxy.configuration.rocketMQClusterName" "; allowed: keys that the chart does not manage; remove the key and set brokers.clusterName instead"
+  "proxy.configuration.tlsCertPath" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "proxy.configuration.tlsKeyPath" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "proxy.configuration.tlsTestModeEnable" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+) $parts._0 | default $advice }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.access-control-has-credentials" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a Secret, with whose credentials servers and operations sign; name the Secret, or set accessControl.enforced to false")) }}
+{{- $advice := "; allowed: a Secret with administrator credentials while accessControl.enforced is true; set accessControl.secretName, or set accessControl.enforced to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.access-control-is-of-version-4-or-5-3-3.brokers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: brokers with an image of version 4, or brokers and proxies with one of version 5.3.3 or newer; set the tag to such a version, or accessControl.secretName to nothing")) }}
+{{- $advice := "; allowed: with ACL, brokers at version 4, or brokers and proxies at version 5.3.3 or newer; raise the image tag to 5.3.3 or newer, or clear accessControl.secretName" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.access-control-is-of-version-4-or-5-3-3.proxy" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: brokers with an image of version 4, or brokers and proxies with one of version 5.3.3 or newer; set the tag to such a version, or accessControl.secretName to nothing")) }}
+{{- $advice := "; allowed: with ACL, brokers at version 4, or brokers and proxies at version 5.3.3 or newer; raise the image tag to 5.3.3 or newer, or clear accessControl.secretName" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.access-control-of-version-4-has-no-replicas" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: 0: replicas of version 4 do not sign what they ask of their masters, which would refuse them; set brokers.replicasPerGroup to 0, brokers.image.tag to 5.3.3 or newer, or accessControl.secretName to nothing")) }}
+{{- $advice := "; allowed: 0 with ACL on RocketMQ 4, whose replicas do not sign requests to their master; set brokers.replicasPerGroup to 0, raise brokers.image.tag to 5.3.3 or newer, or clear accessControl.secretName" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.access-control-is-set-once.brokers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: no keys of access control, which has fields of its own; remove the key; set accessControl.secretName and accessControl.enforced instead")) }}
+{{- $advice := "; allowed: keys other than ACL settings; remove the key; set accessControl.secretName and accessControl.enforced instead" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.access-control-is-set-once.proxy" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: no keys of access control, which has fields of its own; remove the key; set accessControl.secretName and accessControl.enforced instead")) }}
+{{- $advice := "; allowed: keys other than ACL settings; remove the key; set accessControl.secretName and accessControl.enforced instead" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.tls-has-certificates" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: a Secret, with whose certificate servers speak TLS; name the Secret, or set tls.enforced to false")) }}
+{{- $advice := "; allowed: a Secret with a certificate while tls.enforced is true; set tls.secretName, or set tls.enforced to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.labels-are-not-owned.commonLabels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.labels-are-not-owned.nameServers.pod.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.labels-are-not-owned.brokers.pod.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.labels-are-not-owned.controllers.pod.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.labels-are-not-owned.proxy.pod.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.labels-are-not-owned.console.pod.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.labels-are-not-owned.metrics.serviceMonitor.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.labels-are-not-owned.hook.labels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys outside app.kubernetes.io/name, instance and managed-by, helm.sh/ and midships/; remove the label; the chart sets it")) }}
+{{- $advice := "; allowed: keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*; remove the label; the chart sets it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.annotations-are-not-hooks.commonAnnotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.annotations-are-not-hooks.nameServers.pod.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.annotations-are-not-hooks.brokers.pod.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.annotations-are-not-hooks.controllers.pod.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.annotations-are-not-hooks.proxy.pod.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.annotations-are-not-hooks.console.pod.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.annotations-are-not-hooks.proxy.service.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.annotations-are-not-hooks.outside.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.annotations-are-not-hooks.hook.annotations" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation: the object would be taken for a hook")) }}
+{{- $advice := "; allowed: keys that do not begin with helm.sh/ or argocd.argoproj.io/hook; remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.environment-is-distinct.nameServers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name once, none that begins with MIDSHIPS_ or that the console has itself, and not both value and valueFrom; remove or rename the variable")) }}
+{{- $advice := "; allowed: each name once, no MIDSHIPS_ prefix, no JAVA_OPTS or SPRING_CONFIG_ADDITIONAL_LOCATION on the dashboard, and only one of value and valueFrom; remove or rename the variable" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.environment-is-distinct.brokers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name once, none that begins with MIDSHIPS_ or that the console has itself, and not both value and valueFrom; remove or rename the variable")) }}
+{{- $advice := "; allowed: each name once, no MIDSHIPS_ prefix, no JAVA_OPTS or SPRING_CONFIG_ADDITIONAL_LOCATION on the dashboard, and only one of value and valueFrom; remove or rename the variable" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.environment-is-distinct.controllers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name once, none that begins with MIDSHIPS_ or that the console has itself, and not both value and valueFrom; remove or rename the variable")) }}
+{{- $advice := "; allowed: each name once, no MIDSHIPS_ prefix, no JAVA_OPTS or SPRING_CONFIG_ADDITIONAL_LOCATION on the dashboard, and only one of value and valueFrom; remove or rename the variable" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.environment-is-distinct.proxy" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name once, none that begins with MIDSHIPS_ or that the console has itself, and not both value and valueFrom; remove or rename the variable")) }}
+{{- $advice := "; allowed: each name once, no MIDSHIPS_ prefix, no JAVA_OPTS or SPRING_CONFIG_ADDITIONAL_LOCATION on the dashboard, and only one of value and valueFrom; remove or rename the variable" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.environment-is-distinct.console" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name once, none that begins with MIDSHIPS_ or that the console has itself, and not both value and valueFrom; remove or rename the variable")) }}
+{{- $advice := "; allowed: each name once, no MIDSHIPS_ prefix, no JAVA_OPTS or SPRING_CONFIG_ADDITIONAL_LOCATION on the dashboard, and only one of value and valueFrom; remove or rename the variable" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.volumes-are-distinct.nameServers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name once, none of certificates, configuration, credentials, data, home, name-servers, program, scripts, temporary, users; rename the volume and its mounts")) }}
+{{- $advice := "; allowed: each name once, and none of the reserved names certificates, configuration, credentials, data, home, name-servers, program, scripts, temporary, users; rename the volume and its mounts" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.volumes-are-distinct.brokers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name once, none of certificates, configuration, credentials, data, home, name-servers, program, scripts, temporary, users; rename the volume and its mounts")) }}
+{{- $advice := "; allowed: each name once, and none of the reserved names certificates, configuration, credentials, data, home, name-servers, program, scripts, temporary, users; rename the volume and its mounts" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.volumes-are-distinct.controllers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name once, none of certificates, configuration, credentials, data, home, name-servers, program, scripts, temporary, users; rename the volume and its mounts")) }}
+{{- $advice := "; allowed: each name once, and none of the reserved names certificates, configuration, credentials, data, home, name-servers, program, scripts, temporary, users; rename the volume and its mounts" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.volumes-are-distinct.proxy" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name once, none of certificates, configuration, credentials, data, home, name-servers, program, scripts, temporary, users; rename the volume and its mounts")) }}
+{{- $advice := "; allowed: each name once, and none of the reserved names certificates, configuration, credentials, data, home, name-servers, program, scripts, temporary, users; rename the volume and its mounts" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.volumes-are-distinct.console" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: each name once, none of certificates, configuration, credentials, data, home, name-servers, program, scripts, temporary, users; rename the volume and its mounts")) }}
+{{- $advice := "; allowed: each name once, and none of the reserved names certificates, configuration, credentials, data, home, name-servers, program, scripts, temporary, users; rename the volume and its mounts" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.mounted-volumes-exist.nameServers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: the name of one of the pod's additional volumes; add the volume to pod.volumes")) }}
+{{- $advice := "; allowed: the name of a volume in pod.volumes; add the volume to pod.volumes" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.mounted-volumes-exist.brokers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: the name of one of the pod's additional volumes; add the volume to pod.volumes")) }}
+{{- $advice := "; allowed: the name of a volume in pod.volumes; add the volume to pod.volumes" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.mounted-volumes-exist.controllers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: the name of one of the pod's additional volumes; add the volume to pod.volumes")) }}
+{{- $advice := "; allowed: the name of a volume in pod.volumes; add the volume to pod.volumes" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.mounted-volumes-exist.proxy" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: the name of one of the pod's additional volumes; add the volume to pod.volumes")) }}
+{{- $advice := "; allowed: the name of a volume in pod.volumes; add the volume to pod.volumes" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.mounted-volumes-exist.console" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: the name of one of the pod's additional volumes; add the volume to pod.volumes")) }}
+{{- $advice := "; allowed: the name of a volume in pod.volumes; add the volume to pod.volumes" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.mounts-are-not-owned.nameServers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: directories other than /config/brokers, /config/console, /config/controller, /config/credentials, /config/proxy, /config/tls, /data, /midships, /scripts, /tmp and /var/rocketmq; mount the volume elsewhere; the chart has a volume of its own there")) }}
+{{- $advice := "; allowed: directories other than /config/brokers, /config/console, /config/controller, /config/credentials, /config/proxy, /config/tls, /data, /midships, /scripts, /tmp and /var/rocketmq; change mountPath; the chart already mounts a volume there" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.mounts-are-not-owned.brokers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: directories other than /config/brokers, /config/console, /config/controller, /config/credentials, /config/proxy, /config/tls, /data, /midships, /scripts, /tmp and /var/rocketmq; mount the volume elsewhere; the chart has a volume of its own there")) }}
+{{- $advice := "; allowed: directories other than /config/brokers, /config/console, /config/controller, /config/credentials, /config/proxy, /config/tls, /data, /midships, /scripts, /tmp and /var/rocketmq; change mountPath; the chart already mounts a volume there" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.mounts-are-not-owned.controllers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: directories other than /config/brokers, /config/console, /config/controller, /config/credentials, /config/proxy, /config/tls, /data, /midships, /scripts, /tmp and /var/rocketmq; mount the volume elsewhere; the chart has a volume of its own there")) }}
+{{- $advice := "; allowed: directories other than /config/brokers, /config/console, /config/controller, /config/credentials, /config/proxy, /config/tls, /data, /midships, /scripts, /tmp and /var/rocketmq; change mountPath; the chart already mounts a volume there" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.mounts-are-not-owned.proxy" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: directories other than /config/brokers, /config/console, /config/controller, /config/credentials, /config/proxy, /config/tls, /data, /midships, /scripts, /tmp and /var/rocketmq; mount the volume elsewhere; the chart has a volume of its own there")) }}
+{{- $advice := "; allowed: directories other than /config/brokers, /config/console, /config/controller, /config/credentials, /config/proxy, /config/tls, /data, /midships, /scripts, /tmp and /var/rocketmq; change mountPath; the chart already mounts a volume there" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.mounts-are-not-owned.console" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: directories other than /config/brokers, /config/console, /config/controller, /config/credentials, /config/proxy, /config/tls, /data, /midships, /scripts, /tmp and /var/rocketmq; mount the volume elsewhere; the chart has a volume of its own there")) }}
+{{- $advice := "; allowed: directories other than /config/brokers, /config/console, /config/controller, /config/credentials, /config/proxy, /config/tls, /data, /midships, /scripts, /tmp and /var/rocketmq; change mountPath; the chart already mounts a volume there" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.network-clients-select" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: labels of namespaces, of pods or of both; name labels, or remove the entry; an empty list lets all pods of the cluster connect")) }}
+{{- $advice := "; allowed: namespace labels, pod labels or both; add labels under namespaces or pods, or remove the entry; an empty networkPolicy.clients allows all pods in the cluster" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.text-is-printable" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: text without control characters or Unicode line separators; remove the character; it is usually invisible, so retype the value" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.schedule-ranges-ascend" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: cron ranges from a lower to a higher value; split a range that wraps around, such as 22-2, into 22-23,0-2" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
 {{- range $violation := $violations }}
@@ -1562,7 +2631,10 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- $findings = append $findings (last $violation) }}
 {{- end }}
 {{- end }}
+{{- if not $findings }}
+{{- $findings = include "rocketmq.newViolations" . | fromJson | values }}
+{{- end }}
 {{- if $findings }}
-{{- fail (printf "the values are refused:\n%s" (join "\n" (sortAlpha $findings))) }}
+{{- fail (printf "invalid values:\n%s" (join "\n" (sortAlpha $findings))) }}
 {{- end }}
 {{- end }}

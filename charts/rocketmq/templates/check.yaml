@@ -14,7 +14,14 @@ metadata:
     helm.sh/hook: test
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
+    {{- $apis := $.Capabilities.APIVersions }}
+    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
+    {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- end }}
     {{- with .Values.hook.annotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -55,6 +62,13 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.name
+        - name: MIDSHIPS_JOB
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.labels['job-name']
+        - name: MIDSHIPS_LOG
+          value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+      terminationMessagePolicy: FallbackToLogsOnError
       resources:
         {{- include "rocketmq.resources" $.Values.hook.resources | nindent 8 }}
       securityContext:
@@ -82,7 +96,7 @@ spec:
       configMap:
         name: {{ include "rocketmq.fullName" $ }}-after
   {{- with $.Values.accessControl.secretName }}
-    # The program itself says what is missing; a pod that waits for a Secret would not.
+    # Optional, so that the hook starts and reports a missing Secret.
     - name: credentials
       secret:
         secretName: {{ . | quote }}

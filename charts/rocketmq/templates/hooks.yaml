@@ -11,9 +11,9 @@
 spec:
   backoffLimit: 3
   activeDeadlineSeconds: {{ include "rocketmq.deadlineSeconds" . }}
-  # Helm deletes one that succeeded; one that failed can be looked at for a day.
+  # Helm deletes a successful Job. A failed one is kept for a day.
   ttlSecondsAfterFinished: 86400
-  # An outcome is final, only a crash is tried again. Replacement waits until a pod has failed: with this policy always.
+  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
   podFailurePolicy:
     rules:
       - action: FailJob
@@ -73,6 +73,13 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: MIDSHIPS_JOB
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['job-name']
+            - name: MIDSHIPS_LOG
+              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+          terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
@@ -100,7 +107,7 @@ spec:
           configMap:
             name: {{ include "rocketmq.fullName" $ }}-after
       {{- with $.Values.accessControl.secretName }}
-        # The program itself says what is missing; a pod that waits for a Secret would not.
+        # Optional, so that the hook starts and reports a missing Secret.
         - name: credentials
           secret:
             secretName: {{ . | quote }}
@@ -211,7 +218,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if $.Values.accessControl.secretName }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
@@ -228,7 +235,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if $.Values.accessControl.secretName }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
@@ -241,17 +248,27 @@ rules:
     verbs: [get, update]
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: ["{{ $name }}-brokers", "{{ $name }}-after"]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [get]
+  # To yield to the Job of a newer revision.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-before"]
     verbs: [get]
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [list]
   - apiGroups: [""]
-    resources: [pods]
+    resources: [pods, persistentvolumeclaims]
     verbs: [list]
+  # Quota, provisioning and mount errors appear only in Events.
   - apiGroups: [""]
     resources: [events]
-    verbs: [create]
+    verbs: [create, list]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-brokers"]
+    verbs: [get]
   {{- if $.Values.brokers.enabled }}
   - apiGroups: [""]
     resources: [pods/eviction]
@@ -288,10 +305,7 @@ rules:
       {{- end }}
     verbs: [create]
   {{- end }}
-  # Volumes grow before Helm applies their new size, which only a StatefulSet that is made anew can have.
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    verbs: [list]
+  # Volume expansion patches PVCs and recreates StatefulSets. Only PVCs that were never bound are deleted.
   {{- if $.Values.brokers.enabled }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -308,7 +322,7 @@ rules:
       {{- end }}
       {{- end }}
       {{- end }}
-    verbs: [patch]
+    verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
@@ -333,7 +347,7 @@ rules:
       {{- range $number := until 7 }}
       - data-{{ $name }}-controller-{{ $number }}
       {{- end }}
-    verbs: [patch]
+    verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: ["{{ $name }}-controller"]
@@ -346,11 +360,76 @@ rules:
       {{- range $number := until 9 }}
       - data-{{ $name }}-name-server-{{ $number }}
       {{- end }}
-    verbs: [patch]
+    verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: ["{{ $name }}-name-server"]
     verbs: [delete]
+  {{- end }}
+  {{- if and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "HostPath") }}
+  # To pin pods to the nodes that hold their HostPath data.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      {{- range $group := until 32 }}
+      {{- if $.Values.controllers.enabled }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
+      {{- end }}
+      {{- end }}
+      {{- end }}
+    verbs: [patch]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range $group := until 32 }}
+      {{- if $.Values.controllers.enabled }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master-0
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
+      {{- end }}
+      {{- end }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
+  {{- if and $.Values.controllers.enabled (eq $.Values.controllers.storage.mode "HostPath") }}
+  # To pin pods to the nodes that hold their HostPath data.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      - {{ $name }}-controller
+    verbs: [patch]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range $number := until 7 }}
+      - {{ $name }}-controller-{{ $number }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
+  {{- if and (eq $.Values.nameServers.source "Own") (eq $.Values.nameServers.storage.mode "HostPath") }}
+  # To pin pods to the nodes that hold their HostPath data.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      - {{ $name }}-name-server
+    verbs: [patch]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range $number := until 9 }}
+      - {{ $name }}-name-server-{{ $number }}
+      {{- end }}
+    verbs: [patch]
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -362,7 +441,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if $.Values.accessControl.secretName }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
@@ -386,17 +465,17 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if $.Values.accessControl.secretName }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 data:
-  # By it, a return to an earlier revision is told from a change to smaller volumes.
+  # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" (omit .Values "global" "enabled") | toJson | quote }}
-  # Defaults of this chart that came with its publication: who writes its values anew leaves them out.
+  # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}},\"console\":{\"image\":{\"repository\":\"apacherocketmq/rocketmq-dashboard\",\"tag\":\"2.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
 apiVersion: batch/v1
@@ -408,19 +487,26 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if $.Values.accessControl.secretName }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
+    {{- $apis := $.Capabilities.APIVersions }}
+    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
+    {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- end }}
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
   backoffLimit: 3
   activeDeadlineSeconds: {{ include "rocketmq.deadlineSeconds" . }}
-  # Helm deletes one that succeeded; one that failed can be looked at for a day.
+  # Helm deletes a successful Job. A failed one is kept for a day.
   ttlSecondsAfterFinished: 86400
-  # An outcome is final, only a crash is tried again. Replacement waits until a pod has failed: with this policy always.
+  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
   podFailurePolicy:
     rules:
       - action: FailJob
@@ -480,6 +566,13 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: MIDSHIPS_JOB
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['job-name']
+            - name: MIDSHIPS_LOG
+              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+          terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
@@ -507,7 +600,7 @@ spec:
           configMap:
             name: {{ include "rocketmq.fullName" $ }}-before
       {{- with $.Values.accessControl.secretName }}
-        # The program itself says what is missing; a pod that waits for a Secret would not.
+        # Optional, so that the hook starts and reports a missing Secret.
         - name: credentials
           secret:
             secretName: {{ . | quote }}
@@ -568,19 +661,25 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
     verbs: [get, update]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: ["{{ $name }}-brokers"]
+  # To yield to the Job of a newer revision.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-before", "{{ $name }}-after"]
     verbs: [get]
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [list]
   - apiGroups: [""]
-    resources: [pods]
+    resources: [pods, persistentvolumeclaims]
     verbs: [list]
+  # Quota, provisioning and mount errors appear only in Events.
   - apiGroups: [""]
     resources: [events]
-    verbs: [create]
+    verbs: [create, list]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-brokers"]
+    verbs: [get]
   {{- if $.Values.brokers.enabled }}
   - apiGroups: [""]
     resources: [pods/eviction]
@@ -617,6 +716,90 @@ rules:
       {{- end }}
     verbs: [create]
   {{- end }}
+  {{- if $.Values.brokers.enabled }}
+  # Helm does not delete a StatefulSet that only a failed revision created.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      {{- range $group := until 32 }}
+      {{- if $.Values.controllers.enabled }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
+      {{- end }}
+      {{- end }}
+      {{- end }}
+    verbs: [delete]
+  {{- end }}
+  {{- if and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "HostPath") }}
+  # To pin pods to the nodes that hold their HostPath data.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      {{- range $group := until 32 }}
+      {{- if $.Values.controllers.enabled }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
+      {{- end }}
+      {{- end }}
+      {{- end }}
+    verbs: [patch]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range $group := until 32 }}
+      {{- if $.Values.controllers.enabled }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master-0
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
+      {{- end }}
+      {{- end }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
+  {{- if and $.Values.controllers.enabled (eq $.Values.controllers.storage.mode "HostPath") }}
+  # To pin pods to the nodes that hold their HostPath data.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      - {{ $name }}-controller
+    verbs: [patch]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range $number := until 7 }}
+      - {{ $name }}-controller-{{ $number }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
+  {{- if and (eq $.Values.nameServers.source "Own") (eq $.Values.nameServers.storage.mode "HostPath") }}
+  # To pin pods to the nodes that hold their HostPath data.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      - {{ $name }}-name-server
+    verbs: [patch]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range $number := until 9 }}
+      - {{ $name }}-name-server-{{ $number }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -652,10 +835,10 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 data:
-  # By it, a return to an earlier revision is told from a change to smaller volumes.
+  # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" (omit .Values "global" "enabled") | toJson | quote }}
-  # Defaults of this chart that came with its publication: who writes its values anew leaves them out.
+  # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}},\"console\":{\"image\":{\"repository\":\"apacherocketmq/rocketmq-dashboard\",\"tag\":\"2.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
 apiVersion: batch/v1
@@ -670,7 +853,19 @@ metadata:
     helm.sh/hook: post-install,post-upgrade,post-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
+    {{- $apis := $.Capabilities.APIVersions }}
+    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
+    {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- end }}
+    {{- range $key, $value := dict "argocd.argoproj.io/hook" "Sync" "argocd.argoproj.io/sync-wave" "0" }}
+    {{- if not (hasKey (default (dict) $.Values.commonAnnotations) $key) }}
+    {{ $key }}: {{ quote $value }}
+    {{- end }}
+    {{- end }}
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -685,14 +880,21 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    kubernetes.io/description: "Brings the release to what its values ask for, again"
+    kubernetes.io/description: "Reconciles the release with its values; scheduled runs only repair it"
     argocd.argoproj.io/ignore-healthcheck: "true"
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
+  {{- $healing := $.Values.selfHealing | default (dict) }}
+  {{- if $healing.enabled }}
+  suspend: false
+  schedule: {{ $healing.schedule | default "*/5 * * * *" | quote }}
+  startingDeadlineSeconds: 300
+  {{- else }}
   suspend: true
   schedule: "0 0 1 1 *"
+  {{- end }}
   concurrencyPolicy: Forbid
   successfulJobsHistoryLimit: 1
   failedJobsHistoryLimit: 1

@@ -4,7 +4,7 @@
 spec:
   backoffLimit: 3
   activeDeadlineSeconds: {{ include "rocketmq.deadlineSeconds" . }}
-  # An outcome is final, only a crash is tried again. Replacement waits until a pod has failed: with this policy always.
+  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
   podFailurePolicy:
     rules:
       - action: FailJob
@@ -64,6 +64,13 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: MIDSHIPS_JOB
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['job-name']
+            - name: MIDSHIPS_LOG
+              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+          terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
@@ -94,7 +101,7 @@ spec:
                 fieldRef:
                   fieldPath: metadata.annotations['midships/desired']
       {{- with $.Values.accessControl.secretName }}
-        # The program itself says what is missing; a pod that waits for a Secret would not.
+        # Optional, so that the hook starts and reports a missing Secret.
         - name: credentials
           secret:
             secretName: {{ . | quote }}
@@ -213,7 +220,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    kubernetes.io/description: "Moves a topic to other brokers"
+    kubernetes.io/description: "Transfers a topic to other brokers"
     argocd.argoproj.io/ignore-healthcheck: "true"
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}

@@ -37,7 +37,7 @@ pub(crate) fn standardize(text: &str) -> Option<String> {
             start,
             end: start + length,
             text: text.to_owned(),
-        })
+        });
     };
     let (mut flow_depth, mut flow_start) = (0_usize, 0);
     for (event, span) in parser(&masked).map_while(Result::ok) {
@@ -76,7 +76,7 @@ pub(crate) fn standardize(text: &str) -> Option<String> {
         for (_, (offset, quirk)) in candidates.extract_if(start..end.max(start), |_, _| true) {
             match (quirk, style) {
                 (Quirk::Dash, ScalarStyle::Plain) if end == start + 1 => {
-                    replace(offset, 1, "\"-\"")
+                    replace(offset, 1, "\"-\"");
                 }
                 (Quirk::Apostrophe, ScalarStyle::DoubleQuoted) => replace(offset, 1, ""),
                 _ => {}

@@ -1,0 +1,60 @@
+# Protects the data on a server's volume. Sourced by the start scripts.
+# shellcheck shell=sh
+
+# The hook records the node of each pod's HostPath data. On any other node, the server would start empty.
+require_data_node() {
+  for entry in ${MIDSHIPS_DATA_NODES:-}; do
+    if [ "${entry%%=*}" = "$MIDSHIPS_POD_NAME" ] && [ "${entry#*=}" != "$MIDSHIPS_NODE" ]; then
+      echo "refusing to start on node $MIDSHIPS_NODE: the HostPath data of $MIDSHIPS_POD_NAME is on node ${entry#*=}." \
+        "Run helm upgrade, without a required node affinity in $1.pod.affinity, to move the pod back." \
+        "If that node is gone for good, add it to $1.storage.lostNodes to start empty." >&2
+      exit 1
+    fi
+  done
+}
+
+# Prints the size in bytes of the first of these files that is not empty.
+file_size() {
+  for file in "$@"; do
+    if [ -f "$file" ] && [ -s "$file" ]; then
+      # Not every image has stat, and some versions of wc read the whole file.
+      # shellcheck disable=SC2012
+      ls -ln "$file" | { read -r _ _ _ _ bytes _ && echo "$bytes"; }
+      return
+    fi
+  done
+}
+
+# Prints RocketMQ's default commit log file size if the other broker of this group uses it: replication needs equal sizes.
+peer_size() {
+  case "${MIDSHIPS_BROKER_ID:-}" in
+    '') return 0 ;;
+    0) peer="$(echo "${MIDSHIPS_HOST:-}" | sed 's/-master\./-replica-1./')" distance=1 ;;
+    *) peer="$(echo "${MIDSHIPS_HOST:-}" | sed 's/-replica-[0-9]*\./-master./')" distance=$((-MIDSHIPS_BROKER_ID)) ;;
+  esac
+  ports_per_broker='4'
+  [ -z "${MIDSHIPS_PORT:-}" ] || peer="$peer:$((MIDSHIPS_PORT + distance * ports_per_broker))"
+  if ask "$peer" 26 '' 2>/dev/null | grep -a -q 'edFileSizeCommitLog=1073741824'; then
+    echo 1073741824
+  fi
+}
+
+# Prints a file size setting under both spellings: RocketMQ reads "maped" before 4.5.2. Without a size, the configured one applies.
+size_setting() {
+  size="${2:-$(sed -n "s/^mapp*edFileSize$1=//p" /config/brokers/broker.conf | tail -n 1)}"
+  [ -z "$size" ] || printf 'mappedFileSize%s=%s\nmapedFileSize%s=%s\n' "$1" "$size" "$1" "$size"
+}
+
+# A broker cannot load files of another size than it is configured for, so the files on the volume take precedence.
+file_size_settings() {
+  commit_log="$(file_size /data/store/commitlog/0*)"
+  if [ -z "$commit_log" ] && ! grep -q '^mappedFileSizeCommitLog=1073741824$' /config/brokers/broker.conf; then
+    commit_log="$(peer_size)"
+  fi
+  size_setting CommitLog "$commit_log"
+  size_setting ConsumeQueue "$(file_size /data/store/consumequeue/*/*/0*)"
+  size_setting ConsumeQueueExt "$(file_size /data/store/consumequeue_ext/*/*/0*)"
+  size_setting TimerLog "$(file_size /data/store/timerlog/0*)"
+  batch="$(file_size /data/store/batchconsumequeue/*/*/0*)"
+  [ -z "$batch" ] || echo "mapperFileSizeBatchConsumeQueue=$batch"
+}
