@@ -9,6 +9,7 @@ use std::fmt::Debug;
 use k8s_openapi::api::apps::v1 as apps;
 use k8s_openapi::api::core::v1 as core;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use k8s_openapi::jiff::Timestamp;
 use kube::Resource;
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, Preconditions};
 use kube::core::NamespaceResourceScope;
@@ -33,6 +34,8 @@ const UNUSED_ANNOTATION: &str = "midships/unused-at";
 pub const CREATED_TOGETHER: Moment = 10_000;
 /// A pod created within this many milliseconds of the unused annotation comes from the upgrade that wrote the annotation.
 const SAME_UPGRADE: Moment = 120_000;
+/// For this many milliseconds, a missing pod counts as one that was never created. Later, it may have served and been evicted.
+const RECENT: Moment = 3_600_000;
 
 /// The objects of one release.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -43,6 +46,8 @@ pub struct Inventory {
     pub members: Vec<Member>,
     /// Its PVCs.
     pub volumes: Vec<Volume>,
+    /// When they were listed.
+    pub observed: Moment,
 }
 
 /// A StatefulSet with its history and placement.
@@ -195,7 +200,8 @@ impl Inventory {
         }
         // A quota or an admission policy rejects the pod. That is weaker evidence, so it counts only if the volume is retained.
         let is_new = workload.generation == 1 && workload.created <= created + CREATED_TOGETHER;
-        (is_new || unused_at.is_some()) && !workload.deletes_claims
+        let since = unused_at.or(is_new.then_some(created));
+        since.is_some_and(|since| self.observed <= since + RECENT) && !workload.deletes_claims
     }
 
     /// Whether no pod of a StatefulSet has ever served. False when in doubt.
@@ -216,6 +222,20 @@ fn annotation<'a>(object: &'a impl Resource, name: &str) -> Option<&'a String> {
     object.meta().annotations.as_ref()?.get(name)
 }
 
+/// Whether the container that owns the data passes its probe. It takes writes even if a sidecar keeps the pod unready.
+fn has_ready_server(pod: &core::Pod) -> bool {
+    let (Some(spec), Some(status)) = (&pod.spec, &pod.status) else {
+        return false;
+    };
+    spec.containers.iter().any(|container| {
+        let mut mounts = container.volume_mounts.iter().flatten();
+        let mut states = status.container_statuses.iter().flatten();
+        container.readiness_probe.is_some()
+            && mounts.any(|mount| mount.name == "data")
+            && states.any(|state| state.name == container.name && state.ready)
+    })
+}
+
 impl From<core::Pod> for Member {
     fn from(pod: core::Pod) -> Self {
         // The kubelet sets Ready to false when it accepts the pod. A later transition means that the pod was ready in between.
@@ -229,7 +249,7 @@ impl From<core::Pod> for Member {
         });
         Self {
             created: moment(pod.metadata.creation_timestamp.as_ref()),
-            was_ready,
+            was_ready: was_ready || has_ready_server(&pod),
             pod: pod.into(),
         }
     }
@@ -353,6 +373,7 @@ impl Client {
             workloads,
             members,
             volumes,
+            observed: moment(Some(&Time(Timestamp::now()))),
         })
     }
 
@@ -484,6 +505,7 @@ mod tests {
             workloads: vec![workload],
             members: vec![member],
             volumes: vec![volume],
+            observed: pod_created,
         }
     }
 
@@ -515,6 +537,31 @@ mod tests {
             let mut inventory = rejected.clone();
             doubt(&mut inventory.workloads[0]);
             assert!(!inventory.never_served("s"), "{inventory:?}");
+        }
+    }
+
+    #[test]
+    fn a_pod_that_goes_missing_much_later_may_have_served() {
+        for unused_at in [None, Some(1_000)] {
+            let mut evicted = down(2 * RECENT);
+            evicted.members.clear();
+            evicted.volumes[0].unused_at = unused_at;
+            assert!(!evicted.never_served("s"));
+        }
+    }
+
+    #[test]
+    fn a_ready_server_has_served_even_if_its_sidecar_is_not_ready() {
+        for ready in [false, true] {
+            let pod = json!({
+                "spec": {"containers": [
+                    {"name": "sidecar", "readinessProbe": {}},
+                    {"name": "broker", "readinessProbe": {}, "volumeMounts": [{"name": "data", "mountPath": "/data"}]},
+                ]},
+                "status": {"containerStatuses": [{"name": "sidecar", "ready": !ready}, {"name": "broker", "ready": ready}]},
+            });
+            let pod: core::Pod = serde_json::from_value(pod).unwrap();
+            assert_eq!(Member::from(pod).was_ready, ready);
         }
     }
 

@@ -158,8 +158,9 @@ impl Fleet {
                         .iter()
                         .all(|one| view.is_unready(&self.cluster, one))
             }
-            // A server that is OOM-killed while loading responds for a moment after each start.
-            Ok(state) if state.truth("loading") == Some(true) => is_failing,
+            // A server that is OOM-killed while loading responds for a moment after each start. An EmptyDir may hold the last
+            // copy, so its server gets the chance to finish loading.
+            Ok(state) if state.truth("loading") == Some(true) => is_failing && !loses_files,
             Ok(_) if self.is_cluster => view
                 .nodes(server)
                 .is_ok_and(|nodes| Standing { server, nodes }.is_alone()),

@@ -433,6 +433,7 @@ impl Platform {
 
     fn inventory(&self) -> Inventory {
         Inventory {
+            observed: 0,
             workloads: self
                 .stateful_sets()
                 .into_iter()

@@ -37,8 +37,8 @@
 << job("after") >>
 {{- end }}
 << removals() >>
-<# Before an install there is nothing to check but the user's Secret. #>
-<% set before = '{{ if $.Values.accessControl.secretName }}pre-install,{{ end }}pre-upgrade,pre-rollback' %>
+<# Before an install there is nothing to check but the user's Secret. A pull Secret from a parent chart does not exist yet. #>
+<% set before = '{{ if and $.Values.accessControl.secretName (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}pre-upgrade,pre-rollback' %>
 <% for phase, events in [("before", before), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# Only the Job is a hook in both phases. #>
 <% set needs = events if phase == "before" else "" %>
