@@ -202,6 +202,10 @@ pub struct Package {
 
 /// Options of `midships publish`.
 #[derive(Debug, Args)]
+#[allow(
+    clippy::struct_excessive_bools,
+    reason = "independent command-line flags"
+)]
 pub struct Publish {
     /// Destination: `oci://HOST[:PORT][/PATH]`; each chart goes to PATH/CHART:VERSION
     pub destination: String,

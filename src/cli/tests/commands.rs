@@ -166,7 +166,7 @@ fn check_names_every_field_that_would_be_refused() {
     output: 2 |   count: -1
     output:   |          ^^ allowed: 1 to 9
     output:   |
-    output:   = help: the nearest is 1; the default is 2
+    output:   = help: the nearest allowed value is 1; the default is 2
     output:
     output: error[unknown-field]: hook.image.tga: found an unknown field
     output:  --> bad.yaml:5:5
@@ -188,7 +188,7 @@ fn check_names_every_field_that_would_be_refused() {
     output:  --> latin.yaml:1:6
     output:   |
     output: 1 | # caf�
-    output:   |      ^ allowed: text in UTF-8
+    output:   |      ^ allowed: UTF-8 text
     output:   |
     output:   = help: save the file as UTF-8
     output:
@@ -196,7 +196,7 @@ fn check_names_every_field_that_would_be_refused() {
     ");
     assert_snapshot!(stage.run("check good.yaml --chart kafka"), @r"
     exit 2
-    notes: error: no chart is named `kafka`; there are: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, midships-console
+    notes: error: unknown chart `kafka`; available charts: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, midships-console
     ");
     assert_snapshot!(stage.run("check none.yaml --chart rocketmq"), @r"
     exit 2
@@ -224,7 +224,7 @@ fn check_writes_json_for_programs() {
     output:       "endColumn": 12,
     output:       "found": "-1",
     output:       "allowed": "1 to 9",
-    output:       "hint": "the nearest is 1; the default is 2",
+    output:       "hint": "the nearest allowed value is 1; the default is 2",
     output:       "suggestion": null,
     output:       "related": []
     output:     },
@@ -277,19 +277,20 @@ fn change_tells_what_each_changed_field_takes() {
     assert_snapshot!(stage.run("change old.yaml new.yaml --chart rocketmq"), @r#"
     exit 1
     output: nameServers.count: 2 -> 3
-    output:     A change runs the operation change_name_servers, while clients go on.
+    output:     Changing this updates the name server list of every broker (change_name_servers). Brokers before 4.9.4 need a rolling restart.
     output: brokers.clusterName: "" -> a
-    output:     refused: Cannot be changed after the installation.
+    output:     refused: Cannot be changed after installation.
     output: brokers.groups: 3 -> 2
-    output:     A change runs an operation while clients go on: add_brokers fills groups that are new, remove_brokers drains groups that leave.
+    output:     Scale-out copies topics to the new groups (add_brokers). Scale-in drains groups, then removes them (remove_brokers). The pre-upgrade Job can refuse it.
     output: brokers.image.tag: "5.4.0" -> "5.5.0"
-    output:     A change restarts pods one at a time during the upgrade, while clients go on.
-    output: the upgrade runs change_name_servers, remove_brokers: give Helm --timeout 56m
+    output:     Restarts the affected pods one at a time, closing their client connections.
+    output: PRECONDITION (brokers.groups): Unread and dead-letter messages block the scale-in. Consumed messages on the removed groups can no longer be replayed.
+    output: the upgrade runs change_name_servers, remove_brokers; pass --timeout 56m to Helm
     notes: error: 1 of 4 changes would be refused
     "#);
     assert_snapshot!(stage.run("change old.yaml old.yaml --chart rocketmq"), @r"
     exit 0
-    notes: nothing changes
+    notes: no changes
     ");
     fs::write(stage.path().join("wrong.yaml"), "brokers: {groups: 0}\n").unwrap();
     assert_snapshot!(stage.run("change old.yaml wrong.yaml --chart rocketmq"), @r"
@@ -300,13 +301,13 @@ fn change_tells_what_each_changed_field_takes() {
     output: 1 | brokers: {groups: 0}
     output:   |                   ^ allowed: 1 to 32
     output:   |
-    output:   = help: the nearest is 1; the default is 2
+    output:   = help: the nearest allowed value is 1; the default is 2
     output:
-    notes: error: wrong.yaml: the chart rocketmq would refuse these values
+    notes: error: wrong.yaml: invalid values for chart rocketmq
     ");
     assert_snapshot!(stage.run("change old.yaml new.yaml --chart kafka"), @r"
     exit 2
-    notes: error: no chart is named `kafka`; there are: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, midships-console
+    notes: error: unknown chart `kafka`; available charts: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, midships-console
     ");
 }
 
@@ -615,8 +616,8 @@ fn an_offering_is_made_checked_and_packed() {
     assert_snapshot!(stage.run_with("change - values.yaml --offering queue.yaml", ""), @r"
     exit 0
     output: nameServers.count: 1 -> 3
-    output:     A change runs the operation change_name_servers, while clients go on.
-    output: the upgrade runs change_name_servers: give Helm --timeout 26m
+    output:     Changing this updates the name server list of every broker (change_name_servers). Brokers before 4.9.4 need a rolling restart.
+    output: the upgrade runs change_name_servers; pass --timeout 26m to Helm
     ");
     assert_snapshot!(stage.run("package --offering queue.yaml --out packages"), @r"
     exit 0
@@ -694,11 +695,11 @@ fn a_check_warns_of_what_has_no_effect_and_refuses_changes_that_cannot_be() {
     output:  --> idle.yaml:1:35
     output:   |
     output: 1 | brokers: {enabled: false, groups: 3}
-    output:   |                    -----          ^ allowed: a value while brokers.enabled == true
+    output:   |                    -----          ^ allowed: a value when brokers.enabled == true
     output:   |                    |
-    output:   |                    because of this
+    output:   |                    related setting
     output:   |
-    output:   = help: remove it, or change what it depends on
+    output:   = help: remove the field, or change brokers.enabled
     output:
     notes: idle.yaml: 1 warning for chart rocketmq
     notes: idle.yaml: valid for chart rocketmq
@@ -709,13 +710,13 @@ fn a_check_warns_of_what_has_no_effect_and_refuses_changes_that_cannot_be() {
     ");
     assert_snapshot!(stage.run("check less.yaml --chart rocketmq --release a --before before.yaml"), @r#"
     exit 1
-    output: error[forbidden-change]: brokers.storage.size: found "30Gi", where the release has "40Gi"
+    output: error[forbidden-change]: brokers.storage.size: found "30Gi", but the release has "40Gi"
     output:  --> less.yaml:1:27
     output:   |
     output: 1 | brokers: {storage: {size: 30Gi}}
     output:   |                           ^^^^ allowed: at least "40Gi"
     output:   |
-    output:   = help: A change runs the operation grow_volumes: volumes grow while their pods go on. They never become smaller. Keep it, or install a release of its own with the new value.
+    output:   = help: Increasing this expands the PVCs online (grow_volumes). Volumes cannot shrink. Keep the current value, or install a new release.
     output:
     notes: error: less.yaml: 1 error for chart rocketmq
     "#);

@@ -260,7 +260,7 @@ impl OutputPlan {
             match (inventory.files.is_empty(), self.tree.read(&path)?) {
                 (true, Some(_)) => self.tree.remove(&path)?,
                 (false, old) if old.as_ref() != Some(&content) => {
-                    self.tree.write(&path, &content)?
+                    self.tree.write(&path, &content)?;
                 }
                 _ => {}
             }

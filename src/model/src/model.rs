@@ -171,7 +171,7 @@ impl Model {
     #[must_use]
     pub fn assess(&self, old: &Value, new: &Value, description: &Description) -> Assessment {
         Assessment::of(changes(description, old, new), |assessment| {
-            (self.assess)(old, new, assessment)
+            (self.assess)(old, new, assessment);
         })
     }
 

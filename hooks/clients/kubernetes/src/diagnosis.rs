@@ -134,7 +134,7 @@ impl Workloads {
                 kind,
                 metadata,
                 reasons,
-            })
+            });
         };
         for set in &self.sets {
             let wanted = set

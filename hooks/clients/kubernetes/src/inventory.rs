@@ -229,10 +229,10 @@ fn has_ready_server(pod: &core::Pod) -> bool {
     };
     spec.containers.iter().any(|container| {
         let mut mounts = container.volume_mounts.iter().flatten();
-        let mut states = status.container_statuses.iter().flatten();
+        let mut reported = status.container_statuses.iter().flatten();
         container.readiness_probe.is_some()
             && mounts.any(|mount| mount.name == "data")
-            && states.any(|state| state.name == container.name && state.ready)
+            && reported.any(|state| state.name == container.name && state.ready)
     })
 }
 

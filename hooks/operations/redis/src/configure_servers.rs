@@ -178,10 +178,8 @@ impl Operation for ConfigureServers {
                 let asked = asked.iter();
                 wanted.extend(asked.map(|one| ask_configuration(one, &self.desired.named)));
             }
-        } else {
-            if let Ok(servers) = self.going_on(view) {
-                wanted.extend(settings::queries(servers, &self.desired.settings));
-            }
+        } else if let Ok(servers) = self.going_on(view) {
+            wanted.extend(settings::queries(servers, &self.desired.settings));
         }
         seen.unasked(wanted)
     }

@@ -435,17 +435,17 @@ impl Step for RedisStep {
             Self::NodeRestarted { .. } => wanted.extend(definitions::ask_users(members())),
             Self::PodsReplaced { fleet } => wanted.extend(fleet.queries(view)),
             Self::DefinitionsCopied { shards, is_cluster } => {
-                wanted.extend(definitions::queries(shards, *is_cluster, view))
+                wanted.extend(definitions::queries(shards, *is_cluster, view));
             }
             Self::SlotsPlaced { .. } if direction == Direction::Undoing => {
-                wanted.extend(members().map(ask_memory))
+                wanted.extend(members().map(ask_memory));
             }
             Self::SentinelRestarted { watch, .. } => wanted.extend(ask_sentinels(watch)),
             Self::WatchedMasterStays { set } => wanted.extend(set.queries()),
             Self::PasswordsRotated { everybody, .. } => wanted.extend(everybody.queries()),
             Self::AddressAnnounced { server, .. } => wanted.push(announcement::ask(server)),
             Self::ClaimsGrown { cluster, .. } => {
-                wanted.extend([ask_claims(cluster), ask_pods(cluster)])
+                wanted.extend([ask_claims(cluster), ask_pods(cluster)]);
             }
             Self::WorkloadsAdjusted {
                 cluster,

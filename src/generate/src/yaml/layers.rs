@@ -100,7 +100,7 @@ impl ValuesFiles {
         match &node.content {
             // Findings quote the user's spelling, such as `on` or `010`.
             Content::Scalar(scalar) if scalar.is_plain && is_word(&scalar.text) => {
-                self.text.push_str(&scalar.text)
+                self.text.push_str(&scalar.text);
             }
             Content::Scalar(scalar) => self.text.push_str(&quote::json(&scalar.value)),
             Content::List(items) => {

@@ -672,17 +672,21 @@ impl Default for Values {
                 },
             },
             self_healing: SelfHealing::default(),
-            hook: Hook {
-                image: image("midships/hook", env!("CARGO_PKG_VERSION")),
-                resources: resources("20m", "32Mi", "", "128Mi"),
-                deadline_seconds: 0,
-                output_logs: OutputLogs::Auto,
-                labels: BTreeMap::new(),
-                annotations: BTreeMap::new(),
-                node_selector: BTreeMap::new(),
-                tolerations: Vec::new(),
-            },
+            hook: default_hook(),
         }
+    }
+}
+
+fn default_hook() -> Hook {
+    Hook {
+        image: image("midships/hook", env!("CARGO_PKG_VERSION")),
+        resources: resources("20m", "32Mi", "", "128Mi"),
+        deadline_seconds: 0,
+        output_logs: OutputLogs::Auto,
+        labels: BTreeMap::new(),
+        annotations: BTreeMap::new(),
+        node_selector: BTreeMap::new(),
+        tolerations: Vec::new(),
     }
 }
 

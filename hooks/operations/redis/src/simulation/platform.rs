@@ -542,7 +542,7 @@ impl Simulation for Platform {
             (Answer::Inventory(inventory), _) => *inventory = self.inventory(),
             (Answer::Kubernetes(kubernetes::Answer::Pods(pods)), _) => *pods = self.pods(),
             (Answer::Kubernetes(kubernetes::Answer::StatefulSets(sets)), _) => {
-                *sets = self.stateful_sets()
+                *sets = self.stateful_sets();
             }
             (Answer::Kubernetes(kubernetes::Answer::Claims(claims)), _) => *claims = self.claims(),
             (Answer::Kubernetes(kubernetes::Answer::ConfigMap(Some(map))), _) => {
@@ -568,13 +568,13 @@ impl Simulation for Platform {
             }
             (Answer::Redis(answer), Query::Redis { address, request }) => match request {
                 Request::Users if self.with_user.contains(address) => {
-                    *answer = redis::Answer::Users(["shop".to_owned()].into())
+                    *answer = redis::Answer::Users(["shop".to_owned()].into());
                 }
                 Request::Libraries if self.with_library.contains(address) => {
-                    *answer = redis::Answer::Libraries([("shop".to_owned(), [0; 32])].into())
+                    *answer = redis::Answer::Libraries([("shop".to_owned(), [0; 32])].into());
                 }
                 Request::Information("keyspace") if self.cluster.servers[address].count() > 0 => {
-                    *answer = redis::Answer::Information(Information::of("db9:keys=2,expires=0"))
+                    *answer = redis::Answer::Information(Information::of("db9:keys=2,expires=0"));
                 }
                 _ => {}
             },
