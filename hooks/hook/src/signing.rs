@@ -53,14 +53,16 @@ pub fn read(directory: Option<&Path>) -> Result<Option<Credentials>, Problem> {
             )
         } else {
             format!(
-                "key `{key}` of the Secret must have at most {LONGEST_CREDENTIAL} characters, and only letters, digits and {marks}"
+                "key `{key}` of the Secret must have at most {LONGEST_CREDENTIAL} characters, and \
+                 only letters, digits and {marks}"
             )
         };
         Err(Problem {
             object: FIELD.to_owned(),
             why,
             remedy: format!(
-                "create a Secret with valid keys `{ACCESS_KEY}` and `{SECRET_KEY}` in the release's namespace, or set {FIELD} to another Secret"
+                "create a Secret with valid keys `{ACCESS_KEY}` and `{SECRET_KEY}` in the \
+                 release's namespace, or set {FIELD} to another Secret"
             ),
         })
     };
@@ -88,13 +90,16 @@ pub fn judge_accounts(directory: Option<&Path>, values: &Values) -> Result<(), P
         object: FIELD.to_owned(),
         why,
         remedy: format!(
-            "correct the Secret: `{ACCOUNTS_KEY}` needs an `accounts:` line followed by a YAML block list, and each accessKey and secretKey needs at least {SHORTEST_OF_ACCOUNTS} characters"
+            "correct the Secret: `{ACCOUNTS_KEY}` needs an `accounts:` line followed by a YAML \
+             block list, and each accessKey and secretKey needs at least {SHORTEST_OF_ACCOUNTS} \
+             characters"
         ),
     };
     for (key, length) in administrator {
         if length < SHORTEST_OF_ACCOUNTS {
             return Err(problem(format!(
-                "key `{key}` of the Secret has {length} characters, which is too short for RocketMQ {}",
+                "key `{key}` of the Secret has {length} characters, which is too short for \
+                 RocketMQ {}",
                 values.brokers.image.tag
             )));
         }
@@ -143,7 +148,8 @@ fn unfit(accounts: &str, administrator: &str) -> Option<String> {
         }
         if key == ACCESS_KEY && value == administrator {
             return Some(format!(
-                "lists the administrator in line {number}; remove that entry, because the chart adds it"
+                "lists the administrator in line {number}; remove that entry, because the chart \
+                 adds it"
             ));
         }
     }
@@ -167,8 +173,14 @@ pub fn of_redis(
     };
     let password = read(PASSWORD).ok_or_else(|| Problem {
         object: directory.display().to_string(),
-        why: format!("the file `{PASSWORD}` in {} is missing or empty", directory.display()),
-        remedy: format!("check the password Secret, or pass --credentials a directory with the file `{PASSWORD}` (and `{USER}` for a user other than `default`)"),
+        why: format!(
+            "the file `{PASSWORD}` in {} is missing or empty",
+            directory.display()
+        ),
+        remedy: format!(
+            "check the password Secret, or pass --credentials a directory with the file \
+             `{PASSWORD}` (and `{USER}` for a user other than `default`)"
+        ),
     })?;
     Ok(Some(midships_client_redis::Credentials {
         user: read(USER),
@@ -237,40 +249,48 @@ fn judged(
             if code == NO_PERMISSION || remark.contains(ACL_EXCEPTION) =>
         {
             Some(match credentials {
-            Some(credentials) => Problem {
-                object: FIELD.to_owned(),
-                why: format!(
-                    "broker {} rejects the Secret's user `{}`: {remark}",
-                    broker.address,
-                    credentials.access_key()
-                ),
-                remedy: "use the Secret of an administrator that exists on every broker. Create a new user first: with `mqadmin createUser` on RocketMQ 5, or in the accounts of the current Secret on RocketMQ 4"
-                    .to_owned(),
-            },
-            None => Problem {
-                object: FIELD.to_owned(),
-                why: format!(
-                    "broker {} requires authentication, but no Secret is set: {remark}",
-                    broker.address
-                ),
-                remedy: "set accessControl.secretName to an administrator's Secret; to disable access control, first upgrade with only accessControl.enforced=false"
-                    .to_owned(),
-            },
+                Some(credentials) => Problem {
+                    object: FIELD.to_owned(),
+                    why: format!(
+                        "broker {} rejects the Secret's user `{}`: {remark}",
+                        broker.address,
+                        credentials.access_key()
+                    ),
+                    remedy: "use the Secret of an administrator that exists on every broker. \
+                             Create a new user first: with `mqadmin createUser` on RocketMQ 5, or \
+                             in the accounts of the current Secret on RocketMQ 4"
+                        .to_owned(),
+                },
+                None => Problem {
+                    object: FIELD.to_owned(),
+                    why: format!(
+                        "broker {} requires authentication, but no Secret is set: {remark}",
+                        broker.address
+                    ),
+                    remedy: "set accessControl.secretName to an administrator's Secret; to \
+                             disable access control, first upgrade with only \
+                             accessControl.enforced=false"
+                        .to_owned(),
+                },
             })
         }
         Ok(Reply::Configuration(configuration))
             if must_sign
                 && !configuration.contains_key(INNER_CREDENTIALS)
-                && configuration.get(HOME).is_none_or(|home| home != ACCOUNTS_HOME) =>
+                && configuration
+                    .get(HOME)
+                    .is_none_or(|home| home != ACCOUNTS_HOME) =>
         {
             Some(Problem {
                 object: "accessControl.enforced".to_owned(),
                 why: format!(
-                    "broker {} has no users yet; enforcing ACLs before it restarts with the Secret would cause authentication failures",
+                    "broker {} has no users yet; enforcing ACLs before it restarts with the \
+                     Secret would cause authentication failures",
                     broker.address
                 ),
                 remedy: format!(
-                    "first upgrade with only {FIELD}, configure credentials in all clients, then set accessControl.enforced to true"
+                    "first upgrade with only {FIELD}, configure credentials in all clients, then \
+                     set accessControl.enforced to true"
                 ),
             })
         }
@@ -326,7 +346,8 @@ mod tests {
 
     #[test]
     fn accounts_are_judged_as_the_pod_will_write_them() {
-        let fit = "globalWhiteRemoteAddresses:\naccounts:\n\n# shop\n  - accessKey: shop-orders\n    secretKey: \"s3cret!\" # new\n";
+        let fit = "globalWhiteRemoteAddresses:\naccounts:\n\n# shop\n  - accessKey: shop-orders\n    \
+             secretKey: \"s3cret!\" # new\n";
         assert_eq!(unfit(fit, "administrator"), None);
         for (accounts, told) in [
             ("{\"accounts\": []}", "one line"),

@@ -158,28 +158,38 @@ pub(crate) const RESTARTS: (&str, &str) = (
 pub fn field_words(schema: &Value) -> (&'static str, &'static str) {
     match schema["x-restarts"].as_str().unwrap_or_default() {
         "redis-standalone" => (
-            "Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost.",
-            "更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。",
+            "Changing this restarts the only Redis pod, which causes downtime. With EmptyDir \
+             storage or no persistence, all data is lost.",
+            "更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir \
+             存储或未持久化时，全部数据将丢失。",
         ),
         "redis-replicated" => (
-            "Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost.",
-            "更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。",
+            "Changing this triggers a rolling restart with failover. Without a spare replica it \
+             causes downtime, and data that is neither replicated nor persisted is lost.",
+            "更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，\
+             既无副本又未持久化的数据将丢失。",
         ),
         "sentinels" => (
             "Changing this triggers a rolling restart of the Sentinels only.",
             "更改只会触发 Sentinel 的滚动重启。",
         ),
         "name-servers" => (
-            "Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients.",
+            "Changing this triggers a rolling restart of the name servers. With only one, it \
+             causes downtime for new clients.",
             "更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。",
         ),
         "brokers" => (
-            "Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss.",
-            "更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。",
+            "Changing this triggers a rolling restart, with downtime for topics on a single \
+             broker group or without replicas. With EmptyDir broker storage it is refused, to \
+             prevent data loss.",
+            "更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 \
+             EmptyDir 存储时，为避免数据丢失，更改会被拒绝。",
         ),
         "brokers-with-tls" => (
-            "With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas.",
-            "启用 TLS 时，更改会触发 Broker 和 Proxy 的滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。",
+            "With TLS enabled, changing this triggers a rolling restart of brokers and proxies, \
+             with downtime for topics on a single broker group or without replicas.",
+            "启用 TLS 时，更改会触发 Broker 和 Proxy 的滚动重启，仅位于一个 Broker \
+             组或没有副本的主题会中断服务。",
         ),
         _ => words(schema["x-mutability"].as_str().unwrap_or_default()),
     }
@@ -199,31 +209,40 @@ pub fn words(mutability: &str) -> (&'static str, &'static str) {
             "更改随升级生效，不重启任何 Pod。",
         ),
         "restart" => (
-            "Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused.",
-            "更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。",
+            "Changing this restarts pods one at a time. Without replicas it causes downtime, and \
+             data that is only in memory or on an EmptyDir is lost unless the upgrade is refused.",
+            "更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir \
+             的数据将丢失。",
         ),
         "rollout" => (
             "Changing this replaces the pods in a rolling update, closing their connections.",
             "更改会以滚动更新的方式替换 Pod，其连接会断开。",
         ),
         "change_name_servers" => (
-            "Changing this updates the name server list of every broker (change_name_servers). Brokers before 4.9.4 need a rolling restart.",
-            "更改会更新每个 Broker 的 NameServer 列表（change_name_servers）。4.9.4 之前的 Broker 需要滚动重启。",
+            "Changing this updates the name server list of every broker (change_name_servers). \
+             Brokers before 4.9.4 need a rolling restart.",
+            "更改会更新每个 Broker 的 NameServer 列表（change_name_servers）。4.9.4 之前的 Broker \
+             需要滚动重启。",
         ),
         "add_brokers/remove_brokers" => (
-            "Scale-out copies topics to the new groups (add_brokers). Scale-in drains groups, then removes them (remove_brokers).",
+            "Scale-out copies topics to the new groups (add_brokers). Scale-in drains groups, \
+             then removes them (remove_brokers).",
             "扩容会将主题复制到新组（add_brokers）。缩容会先排空再移除组（remove_brokers）。",
         ),
         "online/remove_brokers" => (
-            "Replicas are added without a restart. Before replicas are removed, remove_brokers verifies that the masters have all messages.",
+            "Replicas are added without a restart. Before replicas are removed, remove_brokers \
+             verifies that the masters have all messages.",
             "增加副本无需重启。移除副本之前，remove_brokers 会确认主节点拥有全部消息。",
         ),
         "rebalance_slots/drain_shards" => (
-            "Changing this migrates slots online: to new shards (rebalance_slots), or off the shards being removed (drain_shards).",
-            "更改会在线迁移槽：迁入新分片（rebalance_slots），或迁出将被移除的分片（drain_shards）。",
+            "Changing this migrates slots online: to new shards (rebalance_slots), or off the \
+             shards being removed (drain_shards).",
+            "更改会在线迁移槽：迁入新分片（rebalance_slots），\
+             或迁出将被移除的分片（drain_shards）。",
         ),
         "change_replicas" => (
-            "Changing this adds or removes replicas (change_replicas), with a switchover if a removed pod is a master.",
+            "Changing this adds or removes replicas (change_replicas), with a switchover if a \
+             removed pod is a master.",
             "更改会增加或移除副本（change_replicas）；被移除的 Pod 若为主节点，会先进行主从切换。",
         ),
         "change_sentinels" => (
@@ -231,7 +250,8 @@ pub fn words(mutability: &str) -> (&'static str, &'static str) {
             "更改会增加或移除 Sentinel（change_sentinels），不触发故障转移。",
         ),
         "transfer_topic" => (
-            "Changing this plans a new transfer. An unfinished transfer is first completed or rolled back.",
+            "Changing this plans a new transfer. An unfinished transfer is first completed or \
+             rolled back.",
             "更改会重新规划迁移。未完成的迁移会先完成或回滚。",
         ),
         GROW_VOLUMES => (

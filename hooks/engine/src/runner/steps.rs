@@ -403,7 +403,10 @@ impl<S> Effort<'_, S> {
         Problem {
             object: self.place.name.clone(),
             why,
-            remedy: "if the new values caused this, run `helm upgrade` with corrected values or `helm rollback`; otherwise check the logs and Events of the affected pods, fix the cause and retry".to_owned(),
+            remedy: "if the new values caused this, run `helm upgrade` with corrected values or \
+                     `helm rollback`; otherwise check the logs and Events of the affected pods, \
+                     fix the cause and retry"
+                .to_owned(),
         }
     }
 }

@@ -58,7 +58,12 @@ impl CheckAccess {
                         "keep the current authentication values",
                     )
                 } else {
-                    self.problem("authentication", "the running servers reject the password in the Secret", "add the current password to the Secret, under the same key prefixed with `previous-`")
+                    self.problem(
+                        "authentication",
+                        "the running servers reject the password in the Secret",
+                        "add the current password to the Secret, under the same key prefixed with \
+                         `previous-`",
+                    )
                 });
             }
             let (old, new) = (
@@ -66,7 +71,8 @@ impl CheckAccess {
                 &desired.requirements.tls_secret,
             );
             let why = format!(
-                "the change from {old:?} to {new:?} cannot be rolled out, because the running servers are not reachable with it"
+                "the change from {old:?} to {new:?} cannot be rolled out, because the running \
+                 servers are not reachable with it"
             );
             return (old != *new).then(|| {
                 self.problem(
@@ -100,7 +106,8 @@ impl CheckAccess {
         let name = |pod: &Pod| pod.environment.get("MIDSHIPS_MASTER_NAME").cloned();
         let (old, new) = (name(first)?, &desired.watch()?.master_name);
         let why = format!(
-            "the change from {old} to {new} cannot be rolled out, because the running Sentinels know only {old}"
+            "the change from {old} to {new} cannot be rolled out, because the running Sentinels \
+             know only {old}"
         );
         ready
             .iter()
@@ -118,8 +125,9 @@ impl CheckAccess {
             object: field.to_owned(),
             why: why.to_owned(),
             remedy: format!(
-                "{remedy}. To make the change with downtime, run the same upgrade with --no-hooks, then `kubectl delete pod -n {namespace} \
-                 -l midships/cluster={full_name}`; data that is not on a persistent volume is lost"
+                "{remedy}. To make the change with downtime, run the same upgrade with \
+                 --no-hooks, then `kubectl delete pod -n {namespace} -l \
+                 midships/cluster={full_name}`; data that is not on a persistent volume is lost"
             ),
         }
     }

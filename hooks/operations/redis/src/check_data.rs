@@ -33,10 +33,17 @@ impl CheckData {
         let databases = self.desired.requirements.databases?;
         let (highest, keys) = view.keyspace(server).ok()?.pop_last()?;
         (highest >= databases).then(|| Problem {
-object: "tuning.databases".to_owned(),
-why: format!("{databases} would remove database {highest}, which has {keys} keys on pod {}", server.pod),
-remedy: format!("set tuning.databases to at least {}, or first move or delete the keys of databases {databases} and higher", highest + 1),
-})
+            object: "tuning.databases".to_owned(),
+            why: format!(
+                "{databases} would remove database {highest}, which has {keys} keys on pod {}",
+                server.pod
+            ),
+            remedy: format!(
+                "set tuning.databases to at least {}, or first move or delete the keys of \
+                 databases {databases} and higher",
+                highest + 1
+            ),
+        })
     }
 
     /// `shards` is the current number of shards: with more of them, each server will hold less.
@@ -59,10 +66,14 @@ remedy: format!("set tuning.databases to at least {}, or first move or delete th
         let needed = used.saturating_add(if is_lowered { OVERHEAD } else { 0 });
         if needed > limit.saturating_mul(MEBIBYTE) {
             return Some(Problem {
-object: "server.resources.limits.memory".to_owned(),
-why: format!("{limit}Mi is too low: {holds} and would be OOM-killed while loading it"),
-remedy: "keep a higher limit, or first shrink the data: delete keys, or lower memory.percent under an eviction policy".to_owned(),
-});
+                object: "server.resources.limits.memory".to_owned(),
+                why: format!(
+                    "{limit}Mi is too low: {holds} and would be OOM-killed while loading it"
+                ),
+                remedy: "keep a higher limit, or first shrink the data: delete keys, or lower \
+                         memory.percent under an eviction policy"
+                    .to_owned(),
+            });
         }
         let evicts = desired
             .settings
@@ -72,11 +83,18 @@ remedy: "keep a higher limit, or first shrink the data: delete keys, or lower me
             desired.revision,
             view.config_map(&desired.after_config_map()).ok().flatten(),
         );
-        (self.run == Run::Before && !is_rollback && !evicts && is_lowered && used > maxmemory).then(|| Problem {
-object: "memory.percent".to_owned(),
-why: format!("maxmemory would be {} MiB, but {holds} and would reject every write", maxmemory / MEBIBYTE),
-remedy: "raise server.resources.limits.memory or memory.percent, delete keys, or choose a memory.policy that evicts".to_owned(),
-})
+        (self.run == Run::Before && !is_rollback && !evicts && is_lowered && used > maxmemory).then(
+            || Problem {
+                object: "memory.percent".to_owned(),
+                why: format!(
+                    "maxmemory would be {} MiB, but {holds} and would reject every write",
+                    maxmemory / MEBIBYTE
+                ),
+                remedy: "raise server.resources.limits.memory or memory.percent, delete keys, or \
+                         choose a memory.policy that evicts"
+                    .to_owned(),
+            },
+        )
     }
 
     /// Kubernetes rejects changes of a PVC template, but would restart a server on another, empty directory.
@@ -95,11 +113,20 @@ remedy: "raise server.resources.limits.memory or memory.percent, delete keys, or
         };
         let storage = self.desired.requirements.storage.as_ref()?;
         let keys: u64 = view.keyspace(server).ok()?.values().sum();
-        (keys > 0 && (storage.mode != StorageMode::HostPath || storage.host_path != *path)).then(|| Problem {
-object: "persistence.storage".to_owned(),
-why: format!("pod {} stores {keys} keys under {path} and has no replica, so it would restart empty", server.pod),
-remedy: format!("keep mode HostPath and hostPath {path}; to change the storage, install another release and copy the data"),
-})
+        (keys > 0 && (storage.mode != StorageMode::HostPath || storage.host_path != *path)).then(
+            || Problem {
+                object: "persistence.storage".to_owned(),
+                why: format!(
+                    "pod {} stores {keys} keys under {path} and has no replica, so it would \
+                     restart empty",
+                    server.pod
+                ),
+                remedy: format!(
+                    "keep mode HostPath and hostPath {path}; to change the storage, install \
+                     another release and copy the data"
+                ),
+            },
+        )
     }
 }
 

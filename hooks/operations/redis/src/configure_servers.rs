@@ -82,15 +82,28 @@ impl ConfigureServers {
         let wanted = Line::wanted(self.desired.version, tag)?;
         let pods = view.pods(&self.desired.full_name).unwrap_or_default();
         self.standing(view).into_iter().find_map(|server| {
-let runs = Line::running(view.program(&server).ok()?)?;
-// A tag such as `latest` says nothing about the version, but a pod that already runs it is not downgraded.
-let keeps_tag = pods.iter().any(|pod| pod.name == server.pod && pod.image.ends_with(&format!(":{tag}")));
-(!keeps_tag && !wanted.reads(runs)).then(|| Problem {
-object: if tag.is_empty() { "version" } else { "server.image.tag" }.to_owned(),
-why: format!("pod {} runs {runs}, and {wanted} cannot read the data files of that version", server.pod),
-remedy: format!("set version and server.image.tag to {runs} or later; to downgrade, install another release and copy the data"),
-})
-})
+            let runs = Line::running(view.program(&server).ok()?)?;
+            // A tag such as `latest` says nothing about the version, but a pod that already runs it is not downgraded.
+            let keeps_tag = pods
+                .iter()
+                .any(|pod| pod.name == server.pod && pod.image.ends_with(&format!(":{tag}")));
+            (!keeps_tag && !wanted.reads(runs)).then(|| Problem {
+                object: if tag.is_empty() {
+                    "version"
+                } else {
+                    "server.image.tag"
+                }
+                .to_owned(),
+                why: format!(
+                    "pod {} runs {runs}, and {wanted} cannot read the data files of that version",
+                    server.pod
+                ),
+                remedy: format!(
+                    "set version and server.image.tag to {runs} or later; to downgrade, install \
+                     another release and copy the data"
+                ),
+            })
+        })
     }
 
     /// Refuses settings that a running server of the wanted version does not know.
@@ -107,7 +120,8 @@ remedy: format!("set version and server.image.tag to {runs} or later; to downgra
             };
             if !is_of(program, self.desired.version) {
                 return nothing(
-                    "the version changes, so the running servers cannot validate tuning.configuration",
+                    "the version changes, so the running servers cannot validate \
+                     tuning.configuration",
                 );
             }
             let mut named = self.desired.named.iter();

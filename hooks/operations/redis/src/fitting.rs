@@ -132,11 +132,18 @@ pub(crate) fn overfull(
                 )
             });
             return Ok(Some(Problem {
-object: format!("shard {}", taker.shard),
-why: format!("with the new shards.count it would need about {} MiB, but its maxmemory is {} MiB{largest}", needed.div_ceil(MEBIBYTE), bound / MEBIBYTE),
-remedy: "keep the previous shards.count, delete keys, or first raise server.resources.limits.memory or memory.percent in a \
-    separate upgrade; no slot has been moved".to_owned(),
-}));
+                object: format!("shard {}", taker.shard),
+                why: format!(
+                    "with the new shards.count it would need about {} MiB, but its maxmemory is \
+                     {} MiB{largest}",
+                    needed.div_ceil(MEBIBYTE),
+                    bound / MEBIBYTE
+                ),
+                remedy: "keep the previous shards.count, delete keys, or first raise \
+                         server.resources.limits.memory or memory.percent in a separate upgrade; \
+                         no slot has been moved"
+                    .to_owned(),
+            }));
         }
     }
     Ok(None)

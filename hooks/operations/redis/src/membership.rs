@@ -90,10 +90,13 @@ fn foreign(landscape: &Landscape<'_>) -> Option<Verdict<Command>> {
         .servers()
         .find(|one| !belongs(one, landscape) && (!one.myself().is_master() || overlaps(one)))?;
     Some(Verdict::Fail(Problem {
-object: format!("pod {}", one.server.pod),
-why: "it knows no other server of this release, so its volume seems to be from another cluster".to_owned(),
-remedy: "give this pod its own volume or an empty one, then run the upgrade again".to_owned(),
-}))
+        object: format!("pod {}", one.server.pod),
+        why: "it knows no other server of this release, so its volume seems to be from another \
+              cluster"
+            .to_owned(),
+        remedy: "give this pod its own volume or an empty one, then run the upgrade again"
+            .to_owned(),
+    }))
 }
 
 fn promote<'a>(
@@ -243,7 +246,8 @@ fn assign_lost(landscape: &Landscape<'_>) -> Option<Verdict<Command>> {
         .filter_map(|shard| landscape.master(shard));
     let master = masters.min_by_key(|master| master.myself().slots.len())?;
     let why = format!(
-        "the keys of slots {lost} are lost; assigning the empty slots to pod {} (shards.discardLostSlots)",
+        "the keys of slots {lost} are lost; assigning the empty slots to pod {} \
+         (shards.discardLostSlots)",
         master.server.pod
     );
     (!lost.is_empty()).then(|| act(&master, Request::AddSlots(lost), why))
@@ -259,10 +263,15 @@ fn lost_slots(slots: &Slots, landscape: &Landscape<'_>) -> Problem {
         .map(|server| server.pod.as_str())
         .collect();
     Problem {
-object: format!("slots {slots}"),
-why: format!("their master lost its volume and no replica has a copy (empty pods: {})", pods.join(", ")),
-remedy: "restore the volume and restart its pod, or upgrade once with shards.discardLostSlots=true to serve these slots without their keys".to_owned(),
-}
+        object: format!("slots {slots}"),
+        why: format!(
+            "their master lost its volume and no replica has a copy (empty pods: {})",
+            pods.join(", ")
+        ),
+        remedy: "restore the volume and restart its pod, or upgrade once with \
+                 shards.discardLostSlots=true to serve these slots without their keys"
+            .to_owned(),
+    }
 }
 
 fn act(one: &Standing<'_>, request: Request, why: String) -> Verdict<Command> {

@@ -71,7 +71,9 @@ impl Safeguards {
             if !self.remaining.is_empty()
                 && let Some(problem) = only_there(master, &writable, view)?
             {
-                let remedy = "make sure that a remaining group is up and accepts writes to these topics, then retry the upgrade".to_owned();
+                let remedy = "make sure that a remaining group is up and accepts writes to these \
+                              topics, then retry the upgrade"
+                    .to_owned();
                 return Ok(Some(Problem { remedy, ..problem }));
             }
             if self.keep_dead_letters
@@ -110,8 +112,8 @@ pub(crate) fn replica_ahead(
         only_copy(
             replica,
             format!(
-                "it has messages that its master {} lacks: its commit log ends at \
-     {end}, the master's at {there}",
+                "it has messages that its master {} lacks: its commit log ends at {end}, the \
+                 master's at {there}",
                 master.pod
             ),
         )
@@ -120,8 +122,13 @@ pub(crate) fn replica_ahead(
 
 /// The refusal to remove a replica that may hold the only copy of some messages.
 pub(crate) fn only_copy(replica: &Broker, why: String) -> Problem {
-    Problem { object: format!("broker {}", replica.pod), why,
-remedy: "keep this replica and restore its master, or set `brokers.discardUnreadMessages: true` to remove it anyway".to_owned(), }
+    Problem {
+        object: format!("broker {}", replica.pod),
+        why,
+        remedy: "keep this replica and restore its master, or set `brokers.discardUnreadMessages: \
+                 true` to remove it anyway"
+            .to_owned(),
+    }
 }
 
 /// Refuses while a master has messages in topics without a consumer group: no drain would ever deliver them.
@@ -140,9 +147,16 @@ pub(crate) fn unread(master: &Broker, view: View<'_>) -> Result<Option<Problem>,
     if found.len() > NAMED {
         named.push(format!("{} more topics", found.len() - NAMED));
     }
-    Ok((total > 0).then(|| Problem { object: format!("broker {}", master.pod),
-why: format!("scale-in would delete {total} unread messages that no consumer group has read ({})", named.join(", ")),
-remedy: "consume them first, or run `helm upgrade` with `brokers.discardUnreadMessages: true` to delete them".to_owned(), }))
+    Ok((total > 0).then(|| Problem {
+        object: format!("broker {}", master.pod),
+        why: format!(
+            "scale-in would delete {total} unread messages that no consumer group has read ({})",
+            named.join(", ")
+        ),
+        remedy: "consume them first, or run `helm upgrade` with `brokers.discardUnreadMessages: \
+                 true` to delete them"
+            .to_owned(),
+    }))
 }
 
 /// Refuses while a topic is written at this master and nowhere else.
@@ -173,9 +187,14 @@ pub(crate) fn only_there(
         why: format!(
             "{} topics are writable only on groups that would be removed: {}",
             only.len(),
-            only.iter().take(NAMED).copied().collect::<Vec<_>>().join(", ")
+            only.iter()
+                .take(NAMED)
+                .copied()
+                .collect::<Vec<_>>()
+                .join(", ")
         ),
-        remedy: "create these topics on a remaining group (mqadmin updateTopic -b) or delete them, then retry the upgrade"
+        remedy: "create these topics on a remaining group (mqadmin updateTopic -b) or delete \
+                 them, then retry the upgrade"
             .to_owned(),
     }))
 }
@@ -194,9 +213,12 @@ pub(crate) fn dead_letters(master: &Broker, view: View<'_>) -> Result<Option<Pro
         if count > 0 {
             return Ok(Some(Problem {
                 object: format!("topic {}", topic.name),
-                why: format!("scale-in would delete {count} messages in this dead-letter queue on {}", master.pod),
-                remedy: "export them and delete the topic, or set `brokers.discardDeadLetters: true` to delete them with \
-                 the broker"
+                why: format!(
+                    "scale-in would delete {count} messages in this dead-letter queue on {}",
+                    master.pod
+                ),
+                remedy: "export them and delete the topic, or set `brokers.discardDeadLetters: \
+                         true` to delete them with the broker"
                     .to_owned(),
             }));
         }

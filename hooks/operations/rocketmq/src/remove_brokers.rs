@@ -210,14 +210,16 @@ impl RemoveBrokers {
             return survey::nothing_stands();
         }
         if let Some(pod) = self.orphan(sets, view) {
-            let why = "the new values remove this broker, but no StatefulSet owns its pod, so Helm would not delete it";
+            let why = "the new values remove this broker, but no StatefulSet owns its pod, so \
+                       Helm would not delete it";
             return Planning::Wait {
                 why: format!("pod {pod}: {why}"),
                 otherwise: Problem {
                     object: format!("pod {pod}"),
                     why: why.to_owned(),
-                    remedy: "upgrade with the previous `brokers.groups` and `brokers.replicasPerGroup` to recreate the \
-                     StatefulSet, then scale in with a second upgrade"
+                    remedy: "upgrade with the previous `brokers.groups` and \
+                             `brokers.replicasPerGroup` to recreate the StatefulSet, then scale \
+                             in with a second upgrade"
                         .to_owned(),
                 },
             };
@@ -237,7 +239,9 @@ impl RemoveBrokers {
                 otherwise: Problem {
                     object: format!("group {group}"),
                     why: why.to_owned(),
-                    remedy: "run `helm upgrade` with working values that keep all brokers, then scale in with a second upgrade".to_owned(),
+                    remedy: "run `helm upgrade` with working values that keep all brokers, then \
+                             scale in with a second upgrade"
+                        .to_owned(),
                 },
             };
         }
@@ -253,7 +257,8 @@ impl RemoveBrokers {
             return Planning::Refused(Problem {
                 object: "brokers.groups".to_owned(),
                 why: format!(
-                    "this upgrade removes group {} and, through `brokers.replicasPerGroup`, also the master of another group",
+                    "this upgrade removes group {} and, through `brokers.replicasPerGroup`, also \
+                     the master of another group",
                     master.name
                 ),
                 remedy: "change `brokers.replicasPerGroup` and `brokers.groups` in two upgrades"
@@ -280,17 +285,23 @@ impl RemoveBrokers {
         if let Some(set) = leaving.iter().find(is_unknown) {
             return Planning::Refused(Problem {
                 object: format!("StatefulSet {}", set.name),
-                why: "it has this release's label, but its name and environment do not identify a broker"
+                why: "it has this release's label, but its name and environment do not identify a \
+                      broker"
                     .to_owned(),
-                remedy: "if the chart did not create it, remove its `midships/cluster` label".to_owned(),
+                remedy: "if the chart did not create it, remove its `midships/cluster` label"
+                    .to_owned(),
             });
         }
         let masters = self.leaving_masters(view);
         if let Some(master) = masters.iter().find(|master| view.is_down(master)) {
-            return survey::waiting(Problem { object: view.describe_pod(&self.desired.full_name, &master.pod),
-why: "the broker is down, so it cannot be drained, and it may hold unread messages".to_owned(),
-remedy: "run `helm upgrade` with working values that keep this group and remove it afterwards, or set \
- `brokers.discardUnreadMessages: true`".to_owned(), });
+            return survey::waiting(Problem {
+                object: view.describe_pod(&self.desired.full_name, &master.pod),
+                why: "the broker is down, so it cannot be drained, and it may hold unread messages"
+                    .to_owned(),
+                remedy: "run `helm upgrade` with working values that keep this group and remove \
+                         it afterwards, or set `brokers.discardUnreadMessages: true`"
+                    .to_owned(),
+            });
         }
         let asked: Vec<&Broker> = masters.iter().chain(staying.iter().copied()).collect();
         let settings = match survey::settings_of(&self.desired, &asked, view) {
@@ -341,7 +352,8 @@ remedy: "run `helm upgrade` with working values that keep this group and remove 
                 "{} uses synchronous replication until it restarts, and no replica would remain",
                 master.pod
             ),
-            remedy: "set `brokers.replication: Asynchronous` first, then remove the replicas in a second upgrade"
+            remedy: "set `brokers.replication: Asynchronous` first, then remove the replicas in a \
+                     second upgrade"
                 .to_owned(),
         })
     }
@@ -477,8 +489,12 @@ remedy: "run `helm upgrade` with working values that keep this group and remove 
         }
         match only_there(master, staying, view)? {
             Some(problem) if staying.len() < self.desired.masters().count() => Ok(Some(Problem {
-remedy: "a remaining group is down: run `helm upgrade` with working values that keep this group, and remove it afterwards".to_owned(), ..problem })),
-Some(problem) => Ok(Some(problem)),
+                remedy: "a remaining group is down: run `helm upgrade` with working values that \
+                         keep this group, and remove it afterwards"
+                    .to_owned(),
+                ..problem
+            })),
+            Some(problem) => Ok(Some(problem)),
             None if self.desired.drain.discard_dead_letters => Ok(None),
             None => dead_letters(master, view),
         }
@@ -531,13 +547,15 @@ Some(problem) => Ok(Some(problem)),
                 entries.insert(topic.to_owned(), entry);
                 continue;
             } else {
-                "its order configuration lists a group being removed, so messages with the same key would move to other queues"
+                "its order configuration lists a group being removed, so messages with the same \
+                 key would move to other queues"
             };
             return Ok(Err(Problem {
                 object: format!("topic {topic}"),
                 why: format!("{why}: `{previous}`"),
-                remedy: "stop its producers and list only remaining groups (mqadmin updateOrderConf), or set \
-                 `brokers.orderedTopics: Spread` to accept out-of-order delivery"
+                remedy: "stop its producers and list only remaining groups (mqadmin \
+                         updateOrderConf), or set `brokers.orderedTopics: Spread` to accept \
+                         out-of-order delivery"
                     .to_owned(),
             }));
         }

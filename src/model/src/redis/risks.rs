@@ -21,7 +21,8 @@ pub(crate) fn servers<V: Servers>(old: &V, new: &V, replicas: u32, assessment: &
     if !keeps_image && !after.version.reads_append_only_files_of(before.version) {
         let (from, to) = (before.version.name(), after.version.name());
         let english = format!(
-            "{to} cannot read the RDB snapshots and AOF of {from}. To downgrade, copy the data to a new release."
+            "{to} cannot read the RDB snapshots and AOF of {from}. To downgrade, copy the data to \
+             a new release."
         );
         let chinese = format!(
             "{to} 无法读取 {from} 的 RDB 快照和 AOF。如需降级，请将数据复制到新的 Release。"
@@ -33,7 +34,8 @@ pub(crate) fn servers<V: Servers>(old: &V, new: &V, replicas: u32, assessment: &
             Precondition,
             &["server.image.tag"],
             (
-                "The old tag does not match version, so this may be a downgrade. It is refused if the new image cannot read the data.",
+                "The old tag does not match version, so this may be a downgrade. It is refused if \
+                 the new image cannot read the data.",
                 "原标签与 version 不符，此更改可能是降级。若新镜像无法读取数据，升级会被拒绝。",
             ),
         );
@@ -41,7 +43,8 @@ pub(crate) fn servers<V: Servers>(old: &V, new: &V, replicas: u32, assessment: &
     if after.tuning.databases < before.tuning.databases {
         let first = after.tuning.databases;
         let english = format!(
-            "Databases {first} and higher are removed. To prevent data loss, the upgrade is refused while they hold keys."
+            "Databases {first} and higher are removed. To prevent data loss, the upgrade is \
+             refused while they hold keys."
         );
         let chinese = format!(
             "编号 {first} 及以上的数据库将被移除。为避免数据丢失，其中仍有键时升级会被拒绝。"
@@ -55,14 +58,48 @@ pub(crate) fn servers<V: Servers>(old: &V, new: &V, replicas: u32, assessment: &
             || groups.persistence.storage.mode == StorageMode::EmptyDir
     });
     if replicas == 0 {
-        assessment.warn(Downtime, &restarts, ("There is no replica to fail over to. A server is unavailable until it has restarted and loaded its data.", "没有可供故障转移的副本。服务器在完成重启并加载数据之前不可用。"));
+        assessment.warn(
+            Downtime,
+            &restarts,
+            (
+                "There is no replica to fail over to. A server is unavailable until it has \
+                 restarted and loaded its data.",
+                "没有可供故障转移的副本。服务器在完成重启并加载数据之前不可用。",
+            ),
+        );
     }
     if starts_empty && replicas == 0 {
-        assessment.warn(DataLoss, &restarts, ("All data is lost: with EmptyDir storage or persistence.mode None, a recreated pod starts empty.", "全部数据将丢失：使用 EmptyDir 存储或 persistence.mode 为 None 时，重建的 Pod 没有数据。"));
+        assessment.warn(
+            DataLoss,
+            &restarts,
+            (
+                "All data is lost: with EmptyDir storage or persistence.mode None, a recreated \
+                 pod starts empty.",
+                "全部数据将丢失：使用 EmptyDir 存储或 persistence.mode 为 None 时，重建的 Pod \
+                 没有数据。",
+            ),
+        );
     } else if starts_empty {
-        assessment.warn(DataLoss, &restarts, ("With EmptyDir storage or persistence.mode None, each recreated pod starts empty and resynchronizes. Data is lost if the other copies fail meanwhile.", "使用 EmptyDir 存储或 persistence.mode 为 None 时，每个重建的 Pod 都以空数据启动并重新同步。期间若其他副本故障，数据将丢失。"));
+        assessment.warn(
+            DataLoss,
+            &restarts,
+            (
+                "With EmptyDir storage or persistence.mode None, each recreated pod starts empty \
+                 and resynchronizes. Data is lost if the other copies fail meanwhile.",
+                "使用 EmptyDir 存储或 persistence.mode 为 None 时，每个重建的 Pod \
+                 都以空数据启动并重新同步。期间若其他副本故障，数据将丢失。",
+            ),
+        );
     } else if after.persistence.mode == PersistenceMode::Snapshots {
-        assessment.warn(DataLoss, &["persistence.mode"], ("Existing data is kept, but without AOF a crash loses all writes since the last snapshot.", "现有数据会保留，但没有 AOF 时，崩溃会丢失上次快照之后的所有写入。"));
+        assessment.warn(
+            DataLoss,
+            &["persistence.mode"],
+            (
+                "Existing data is kept, but without AOF a crash loses all writes since the last \
+                 snapshot.",
+                "现有数据会保留，但没有 AOF 时，崩溃会丢失上次快照之后的所有写入。",
+            ),
+        );
     }
     memory(old, new, assessment);
 }
@@ -83,7 +120,15 @@ fn memory<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
         );
     }
     if limit(new) < limit(old) || (shrinks && !evicts(new)) {
-        assessment.warn(Precondition, &paths, ("Less memory is available. The upgrade is refused if the current data does not fit.", "可用内存将减少。若现有数据放不下，升级会被拒绝。"));
+        assessment.warn(
+            Precondition,
+            &paths,
+            (
+                "Less memory is available. The upgrade is refused if the current data does not \
+                 fit.",
+                "可用内存将减少。若现有数据放不下，升级会被拒绝。",
+            ),
+        );
     }
 }
 
@@ -98,7 +143,8 @@ pub(super) fn standalone(old: &Values, new: &Values, assessment: &mut Assessment
             DataLoss,
             &["tuning.databases", MEMORY_LIMIT, "memory.percent"],
             (
-                "The pre-upgrade Job may be unable to log in and check the data. Change authentication and TLS in a separate upgrade.",
+                "The pre-upgrade Job may be unable to log in and check the data. Change \
+                 authentication and TLS in a separate upgrade.",
                 "升级前 Job 可能无法登录并检查数据。请在单独的升级中更改认证和 TLS。",
             ),
         );
@@ -124,12 +170,42 @@ pub(crate) fn shared_password(
 ) {
     let source = ["authentication.source"];
     if new.source == PasswordSource::None {
-        assessment.refuse(&source, ("Authentication cannot be disabled on a running release, because replication would break during the rolling restart.", "不能在运行中的 Release 上关闭认证，否则滚动重启期间复制会中断。"));
+        assessment.refuse(
+            &source,
+            (
+                "Authentication cannot be disabled on a running release, because replication \
+                 would break during the rolling restart.",
+                "不能在运行中的 Release 上关闭认证，否则滚动重启期间复制会中断。",
+            ),
+        );
     } else if old.source != PasswordSource::None {
-        assessment.warn(Precondition, &["authentication"], ("If the password differs, the upgrade is refused unless the Secret also has the current one under previous-KEY.", "若密码不同，除非 Secret 的 previous-KEY 键中存有当前密码，否则升级会被拒绝。"));
+        assessment.warn(
+            Precondition,
+            &["authentication"],
+            (
+                "If the password differs, the upgrade is refused unless the Secret also has the \
+                 current one under previous-KEY.",
+                "若密码不同，除非 Secret 的 previous-KEY 键中存有当前密码，否则升级会被拒绝。",
+            ),
+        );
     } else if can_enable {
-        assessment.warn(Downtime, &source, ("Clients without the password are rejected. Enabling authentication cannot be rolled back.", "没有密码的客户端将被拒绝。启用认证后无法回滚。"));
+        assessment.warn(
+            Downtime,
+            &source,
+            (
+                "Clients without the password are rejected. Enabling authentication cannot be \
+                 rolled back.",
+                "没有密码的客户端将被拒绝。启用认证后无法回滚。",
+            ),
+        );
     } else {
-        assessment.refuse(&source, ("Enabling authentication with running replicas requires version 6.0, or 6.2 with Sentinel. Upgrade the version first.", "在有副本运行时启用认证需要 6.0 版本（Sentinel 需要 6.2），请先升级版本。"));
+        assessment.refuse(
+            &source,
+            (
+                "Enabling authentication with running replicas requires version 6.0, or 6.2 with \
+                 Sentinel. Upgrade the version first.",
+                "在有副本运行时启用认证需要 6.0 版本（Sentinel 需要 6.2），请先升级版本。",
+            ),
+        );
     }
 }

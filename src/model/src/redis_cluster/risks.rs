@@ -37,9 +37,25 @@ pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
     );
     risks::servers(old, new, replicas, assessment);
     if new.shards.count < old.shards.count {
-        assessment.warn(RiskKind::Precondition, &["shards.count"], ("The scale-in is refused if the remaining shards lack the memory for the migrated keys.", "若剩余分片的内存不足以容纳迁入的键，缩容会被拒绝。"));
+        assessment.warn(
+            RiskKind::Precondition,
+            &["shards.count"],
+            (
+                "The scale-in is refused if the remaining shards lack the memory for the migrated \
+                 keys.",
+                "若剩余分片的内存不足以容纳迁入的键，缩容会被拒绝。",
+            ),
+        );
     }
     if new.shards.replicas_per_shard == 0 {
-        assessment.warn(RiskKind::DataLoss, &["shards.replicasPerShard"], ("No replicas remain. From then on, a restart causes downtime and a lost volume loses the shard's keys.", "不再有副本。此后重启会造成服务中断，卷丢失则该分片的键丢失。"));
+        assessment.warn(
+            RiskKind::DataLoss,
+            &["shards.replicasPerShard"],
+            (
+                "No replicas remain. From then on, a restart causes downtime and a lost volume \
+                 loses the shard's keys.",
+                "不再有副本。此后重启会造成服务中断，卷丢失则该分片的键丢失。",
+            ),
+        );
     }
 }

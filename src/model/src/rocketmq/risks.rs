@@ -31,9 +31,25 @@ pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
         let mut restarts = assessment.restarts_outside("brokers");
         let shared = ["nameServers", "imageRegistry", "imagePullSecrets", "tls"];
         restarts.retain(|path| shared.iter().any(|group| is_within(path, group)));
-        assessment.warn(Downtime, &restarts, ("The only name server restarts. Running clients use cached routes, but new clients cannot start meanwhile.", "唯一的 NameServer 将重启。运行中的客户端使用缓存的路由，但期间新客户端无法启动。"));
+        assessment.warn(
+            Downtime,
+            &restarts,
+            (
+                "The only name server restarts. Running clients use cached routes, but new \
+                 clients cannot start meanwhile.",
+                "唯一的 NameServer 将重启。运行中的客户端使用缓存的路由，但期间新客户端无法启动。",
+            ),
+        );
         if new.name_servers.storage.mode == StorageMode::EmptyDir {
-            assessment.warn(Precondition, &restarts, ("The upgrade is refused if the name server holds KV config, which would be lost with its EmptyDir.", "若 NameServer 存有 KV 配置，升级会被拒绝，因为这些配置会随 EmptyDir 丢失。"));
+            assessment.warn(
+                Precondition,
+                &restarts,
+                (
+                    "The upgrade is refused if the name server holds KV config, which would be \
+                     lost with its EmptyDir.",
+                    "若 NameServer 存有 KV 配置，升级会被拒绝，因为这些配置会随 EmptyDir 丢失。",
+                ),
+            );
         }
     }
 }
@@ -50,11 +66,13 @@ fn version(tag: &str) -> Option<[u32; 3]> {
 fn image(path: &str, old: &str, new: &str, assessment: &mut Assessment) {
     let reason = match (version(old), version(new)) {
         (_, None) => (
-            "The tag must start with a RocketMQ version, such as 5.4.0-custom, so that a downgrade can be ruled out.",
+            "The tag must start with a RocketMQ version, such as 5.4.0-custom, so that a \
+             downgrade can be ruled out.",
             "标签必须以 RocketMQ 版本号开头（如 5.4.0-custom），以便排除降级。",
         ),
         (Some(old), Some(new)) if new < old => (
-            "RocketMQ cannot be downgraded once the newer version has run, because the older one may not read its data.",
+            "RocketMQ cannot be downgraded once the newer version has run, because the older one \
+             may not read its data.",
             "新版本运行过后 RocketMQ 不能降级，因为旧版本可能无法读取其数据。",
         ),
         (Some(old), Some(new)) if old < [4, 9, 0] && new >= [5, 0, 0] => (
@@ -83,7 +101,14 @@ fn broker_restarts(old: &Brokers, new: &Brokers, assessment: &mut Assessment) {
         );
     }
     if old.storage.mode == StorageMode::EmptyDir {
-        assessment.refuse(&restarts, ("This restarts the brokers, and with brokers.storage.mode EmptyDir all their messages would be lost.", "此更改会重启 Broker，而 brokers.storage.mode 为 EmptyDir 时其全部消息都会丢失。"));
+        assessment.refuse(
+            &restarts,
+            (
+                "This restarts the brokers, and with brokers.storage.mode EmptyDir all their \
+                 messages would be lost.",
+                "此更改会重启 Broker，而 brokers.storage.mode 为 EmptyDir 时其全部消息都会丢失。",
+            ),
+        );
     } else if !new.allow_restart {
         assessment.refuse(
             &restarts,
@@ -94,19 +119,52 @@ fn broker_restarts(old: &Brokers, new: &Brokers, assessment: &mut Assessment) {
         );
     }
     if old.groups.min(new.groups) == 1 {
-        assessment.warn(Downtime, &restarts, ("There is only one broker group, so sends fail while its master restarts or switches over.", "只有一个 Broker 组，其主节点重启或切换期间发送会失败。"));
+        assessment.warn(
+            Downtime,
+            &restarts,
+            (
+                "There is only one broker group, so sends fail while its master restarts or \
+                 switches over.",
+                "只有一个 Broker 组，其主节点重启或切换期间发送会失败。",
+            ),
+        );
     }
     if old.replicas_per_group.min(new.replicas_per_group) == 0 {
-        assessment.warn(Downtime, &restarts, ("Brokers have no replicas, so a broker's messages are unavailable to consumers while it restarts.", "Broker 没有副本，重启期间消费者无法读取其消息。"));
+        assessment.warn(
+            Downtime,
+            &restarts,
+            (
+                "Brokers have no replicas, so a broker's messages are unavailable to consumers \
+                 while it restarts.",
+                "Broker 没有副本，重启期间消费者无法读取其消息。",
+            ),
+        );
     }
 }
 
 fn messages(old: &Brokers, new: &Brokers, assessment: &mut Assessment) {
     if new.groups < old.groups {
         if new.discard_unread_messages || new.discard_dead_letters {
-            assessment.warn(DataLoss, &["brokers.groups"], ("The removed groups lose the messages that brokers.discardUnreadMessages or brokers.discardDeadLetters allows to be dropped.", "被移除的组将丢失 brokers.discardUnreadMessages 或 brokers.discardDeadLetters 允许丢弃的消息。"));
+            assessment.warn(
+                DataLoss,
+                &["brokers.groups"],
+                (
+                    "The removed groups lose the messages that brokers.discardUnreadMessages or \
+                     brokers.discardDeadLetters allows to be dropped.",
+                    "被移除的组将丢失 brokers.discardUnreadMessages 或 brokers.discardDeadLetters \
+                     允许丢弃的消息。",
+                ),
+            );
         } else {
-            assessment.warn(Precondition, &["brokers.groups"], ("Unread and dead-letter messages block the scale-in. Consumed messages on the removed groups can no longer be replayed.", "未读消息和死信会阻止缩容。被移除的组上已消费的消息无法再回溯。"));
+            assessment.warn(
+                Precondition,
+                &["brokers.groups"],
+                (
+                    "Unread and dead-letter messages block the scale-in. Consumed messages on the \
+                     removed groups can no longer be replayed.",
+                    "未读消息和死信会阻止缩容。被移除的组上已消费的消息无法再回溯。",
+                ),
+            );
         }
     }
     if new.replicas_per_group == 0 {
@@ -143,6 +201,15 @@ fn messages(old: &Brokers, new: &Brokers, assessment: &mut Assessment) {
     // A broker ignores a value that it cannot parse, and uses its default.
     let default = hours(&Values::default().brokers);
     if hours(new).or(default) < hours(old).or(default) || (forces(new) && !forces(old)) {
-        assessment.warn(DataLoss, &["brokers.configuration"], ("Retention becomes shorter (fileReservedTime, cleanFileForciblyEnable). Older messages are deleted even if unread.", "消息保留时间将缩短（fileReservedTime、cleanFileForciblyEnable）。较早的消息即使未读也会被删除。"));
+        assessment.warn(
+            DataLoss,
+            &["brokers.configuration"],
+            (
+                "Retention becomes shorter (fileReservedTime, cleanFileForciblyEnable). Older \
+                 messages are deleted even if unread.",
+                "消息保留时间将缩短（fileReservedTime、cleanFileForciblyEnable）。\
+                 较早的消息即使未读也会被删除。",
+            ),
+        );
     }
 }

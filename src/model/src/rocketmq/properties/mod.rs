@@ -28,7 +28,8 @@ pub(super) const ADVISORIES: &[Rule<Values>] = &[
     Rule {
         id: KEY_IS_KNOWN,
         allowed: "RocketMQ property names, which are case-sensitive",
-        hint: "correct or remove the key; for a build with additional properties, use an image tag that contains -custom",
+        hint: "correct or remove the key; for a build with additional properties, use an image \
+               tag that contains -custom",
         check: |subject| {
             find(subject.values, |tag, kind, _| {
                 let is_covered = COVERED.iter().any(|prefix| tag.starts_with(prefix))
@@ -63,8 +64,10 @@ pub(super) const ADVISORIES: &[Rule<Values>] = &[
     },
     Rule {
         id: "configuration-value-parses",
-        allowed: "true or false for a boolean, and a number without a unit for an int (up to 2147483647), long or double",
-        hint: "convert the value to the property's unit, such as 168 (hours) for 7d or 8388608 (bytes) for 8M",
+        allowed: "true or false for a boolean, and a number without a unit for an int (up to \
+                  2147483647), long or double",
+        hint: "convert the value to the property's unit, such as 168 (hours) for 7d or 8388608 \
+               (bytes) for 8M",
         check: |subject| {
             find(subject.values, |_, kind, text| {
                 let kind = kind.filter(|kind| !parses(kind, text))?;
