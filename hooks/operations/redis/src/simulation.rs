@@ -4,6 +4,8 @@
 //! refused, and in which words, is as servers of 7.0 said it (`recordings` of the client).
 
 #[cfg(test)]
+mod guards;
+#[cfg(test)]
 mod platform;
 #[cfg(test)]
 mod recovery;

@@ -1,0 +1,148 @@
+//! Guards that depend on details which the simulator does not model. Each test edits the simulator's responses.
+
+use midships_engine::step::{Memory, Operation, Planning, Verdict};
+use midships_model::fields::StorageMode;
+
+use super::platform::{Mode, Platform, Values};
+use super::*;
+use crate::check_access::CheckAccess;
+use crate::check_data::CheckData;
+use crate::dead_pods::Fleet;
+use crate::steps::{Observation, RedisStep};
+use crate::survey::Run;
+use crate::view::View;
+
+type Response = Result<Answer, Unanswered>;
+
+fn observe(
+    mut platform: Platform,
+    queries: impl Fn(&Observation) -> Vec<Query>,
+    edit: impl Fn(&Query, &mut Response),
+) -> Observation {
+    platform.advance(BEGINNING + 10_000);
+    let mut seen = Observation::new(BEGINNING, Memory::new());
+    while let Some(query) = seen.unasked(queries(&seen)).pop() {
+        let mut response = platform.ask(BEGINNING, &query);
+        edit(&query, &mut response);
+        seen.answers.insert(query, response);
+    }
+    seen
+}
+
+fn refused_field(
+    mode: Mode,
+    operation: &impl Operation<Step = RedisStep>,
+    edit: impl Fn(&Query, &mut Response),
+) -> Option<String> {
+    let platform = Platform::running(Values::of(mode));
+    match operation.plan(&observe(platform, |seen| operation.observe(seen), edit)) {
+        Planning::Refused(problem) => Some(problem.object),
+        _ => None,
+    }
+}
+
+fn pods(response: &mut Response) -> &mut [Pod] {
+    match response {
+        Ok(Answer::Kubernetes(kubernetes::Answer::Pods(pods))) => pods,
+        _ => &mut [],
+    }
+}
+
+fn sets(response: &mut Response) -> &mut [StatefulSet] {
+    match response {
+        Ok(Answer::Kubernetes(kubernetes::Answer::StatefulSets(sets))) => sets,
+        _ => &mut [],
+    }
+}
+
+#[test]
+fn a_new_master_name_is_refused() {
+    let operation = CheckAccess::new(Values::of(Mode::Sentinel).desired(), Run::Before);
+    let field = refused_field(Mode::Sentinel, &operation, |_, response| {
+        for pod in pods(response) {
+            pod.environment
+                .insert("MIDSHIPS_MASTER_NAME".to_owned(), "former".to_owned());
+        }
+    });
+    assert_eq!(field.as_deref(), Some("masterName"));
+}
+
+#[test]
+fn a_tls_change_that_cuts_off_the_running_servers_is_refused() {
+    let operation = CheckAccess::new(Values::of(Mode::Cluster).desired(), Run::Before);
+    for (applied, expected) in [("certificates", Some("tls.secretName")), ("", None)] {
+        let field = refused_field(Mode::Cluster, &operation, |query, response| match query {
+            Query::Redis { address, .. } => {
+                *response = Err(Unanswered {
+                    object: address.clone(),
+                    why: "connection refused".to_owned(),
+                });
+            }
+            _ => {
+                if let Ok(Answer::Kubernetes(kubernetes::Answer::ConfigMap(Some(map)))) = response {
+                    let file = serde_json::json!({"values": {"tls": {"secretName": applied}}});
+                    map.data.insert("desired.json".to_owned(), file.to_string());
+                }
+            }
+        });
+        assert_eq!(field.as_deref(), expected);
+    }
+}
+
+#[test]
+fn the_only_copy_keeps_its_host_path() {
+    for (path, expected) in [("/new", Some("persistence.storage")), ("/old", None)] {
+        let mut desired = Values::of(Mode::Standalone).desired();
+        let storage = desired.requirements.storage.as_mut().unwrap();
+        (storage.mode, storage.host_path) = (StorageMode::HostPath, path.to_owned());
+        let operation = CheckData::new(desired, Run::Before);
+        let field = refused_field(Mode::Standalone, &operation, |_, response| {
+            for set in sets(response) {
+                set.data = DataVolume::HostPath {
+                    path: "/old".to_owned(),
+                };
+            }
+        });
+        assert_eq!(field.as_deref(), expected);
+    }
+}
+
+#[test]
+fn a_server_that_loads_from_an_empty_dir_is_not_evicted() {
+    let values = Values::of(Mode::Cluster);
+    let fleet = Fleet::of(&values.desired(), false);
+    for is_empty_dir in [false, true] {
+        let edit = |query: &Query, response: &mut Response| {
+            for pod in pods(response) {
+                (pod.ready, pod.has_run, pod.restarts) = (false, true, 1);
+            }
+            for set in sets(response) {
+                set.revision = Some("newer".to_owned());
+                if is_empty_dir {
+                    set.data = DataVolume::EmptyDir;
+                }
+            }
+            if let Query::Redis {
+                request: Request::Information(_),
+                ..
+            } = query
+            {
+                let loading = midships_client_redis::Information::of("loading:1");
+                *response = Ok(Answer::Redis(midships_client_redis::Answer::Information(
+                    loading,
+                )));
+            }
+        };
+        let seen = observe(
+            Platform::running(values),
+            |seen| fleet.queries(View::new(seen)),
+            edit,
+        );
+        let verdict = fleet.assess(View::new(&seen)).unwrap();
+        assert_eq!(
+            matches!(verdict, Verdict::Act { .. }),
+            !is_empty_dir,
+            "{verdict:?}"
+        );
+    }
+}
