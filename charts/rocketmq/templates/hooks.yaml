@@ -218,7 +218,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if $.Values.accessControl.secretName }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if and $.Values.accessControl.secretName (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
@@ -235,7 +235,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if $.Values.accessControl.secretName }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if and $.Values.accessControl.secretName (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
@@ -441,7 +441,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if $.Values.accessControl.secretName }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if and $.Values.accessControl.secretName (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
@@ -465,7 +465,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if $.Values.accessControl.secretName }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if and $.Values.accessControl.secretName (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
@@ -487,7 +487,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if $.Values.accessControl.secretName }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if and $.Values.accessControl.secretName (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
