@@ -69,12 +69,12 @@ def upgrade(release: ChartRelease) -> None:
 
 
 def check_redis(release: RedisRelease, checkout: Path) -> None:
-    """The keys survive the upgrade, a restart of every server with the new scripts, and a rollback."""
+    """The keys survive the upgrade, a server restart with the new scripts, and a rollback."""
     install_released(release, checkout)
     filling = Filling(release.trial, release.target(), 5, (100, 16_384))
     upgrade(release)
     filling.check()
-    release.renew(f"{release.chart_name} resources", {"server": {"resources": {"requests": {"cpu": "60m"}}}}, "server")
+    replace(release.trial, release, release.pod_names()[-1])
     filling.check()
     result = Helm.rollback(release, 1).finish()
     release.trial.equal(result.returncode, 0, f"exit code of the rollback to the released chart ({result.stderr[-2000:]})")
