@@ -266,7 +266,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-      {{- range $shard := until 64 }}
+      {{- range $shard := until (int $.Values.shards.count) }}
       {{- range $server := until 5 }}
       - data-{{ $name }}-shard-{{ $shard }}-{{ $server }}
       {{- end }}
@@ -275,7 +275,7 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-      {{- range $shard := until 64 }}
+      {{- range $shard := until (int $.Values.shards.count) }}
       - {{ $name }}-shard-{{ $shard }}
       {{- end }}
     verbs: [delete]

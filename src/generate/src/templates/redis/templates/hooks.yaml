@@ -1,9 +1,9 @@
 <% from "shared/macros" import hook_job %>
 <% from "shared/hooks" import bound, common_rules, object, on_demand, pinning_rules, removals %>
 <# Every pod that a release can have, with a prefix. The values alone do not name the pods that a scale-in removes. #>
-<% macro pods(prefix) %>
+<% macro pods(prefix, shards=none) %>
 <% if isCluster %>
-      {{- range $shard := until << mostShards >> }}
+      {{- range $shard := until << shards or mostShards >> }}
       {{- range $server := until << mostReplicas + 1 >> }}
       - << prefix >>{{ $name }}-shard-{{ $shard }}-{{ $server }}
       {{- end }}
@@ -20,9 +20,9 @@
 <%- endif %>
 <%- endmacro %>
 <# Every StatefulSet that a release can have. #>
-<% macro sets() %>
+<% macro sets(shards=none) %>
 <% if isCluster %>
-      {{- range $shard := until << mostShards >> }}
+      {{- range $shard := until << shards or mostShards >> }}
       - {{ $name }}-shard-{{ $shard }}
       {{- end }}
 <%- elif isSentinel %>
@@ -68,12 +68,12 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
-<< pods("data-") >>
+<< pods("data-", "(int $.Values.shards.count)") >>
     verbs: [patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames:
-<< sets() >>
+<< sets("(int $.Values.shards.count)") >>
     verbs: [delete]
 <% elif isCluster %>
   # Helm does not delete a StatefulSet that only a failed revision created.
