@@ -71,7 +71,7 @@ def check_page(trial: Trial, home: Path) -> None:
 
 def check_plugin(trial: Trial, home: Path) -> None:
     """Helm 4 runs the post-renderer of the archive."""
-    helm, environment = trial.bed.helm(4), {**os.environ, "HELM_PLUGINS": str(home / "plugins")}
+    helm, environment = trial.bed.helm(4), {**os.environ, "HELM_DATA_HOME": str(home / "helm")}
     output([*helm, "plugin", "install", home / "helm-plugin"], env=environment)
     (home / "policy.yaml").write_text("labels: [{set: {team: from-the-archive}}]\n")
     renderer = ["--post-renderer=midships", f"--post-renderer-args=--policy={home}/policy.yaml"]
