@@ -62,19 +62,17 @@ def add_userland(root):
 
 
 def build_rocketmq(work, version):
-    """RocketMQ as the official images have it: Java 8 under 4.x, Java 17 under 5.x, at the same path."""
+    """RocketMQ as the official images have it: Java 8 for every version, at the same path."""
     home = f"/home/rocketmq/rocketmq-{version}"
     system, product = make(work / "system"), make(work / "product")
     installation = product / home[1:]
     for directory in ("bin", "conf", "lib"):
         make(installation / directory)
+    add_java_8(system)
     if version.startswith("4."):
-        add_java_8(system)
         for server in ("namesrv", "broker", "tools"):
             logback = (PARTS / "logback.xml").read_text().replace("%SERVER%", server)
             (installation / f"conf/logback_{server}.xml").write_text(logback)
-    else:
-        add_java_17(system)
     # The three lines of the official broker.conf that matter; the chart brings its own file.
     lines = ["brokerClusterName = DefaultCluster", "brokerName = broker-a", "brokerId = 0"]
     (installation / "conf/broker.conf").write_text("\n".join(lines) + "\n")
@@ -88,7 +86,7 @@ def build_rocketmq(work, version):
 
 def add_java_8(root):
     """Debian sid still has Java 8; taken with all that it needs, C library included."""
-    versions = debian.unpack("sid", root, ["openjdk-8-jre-headless", "bash", "dash"])
+    versions = debian.unpack("sid", root, ["openjdk-8-jre-headless", "bash", "dash", "libcrypt1"])
     say(f"Java 8 is {versions['openjdk-8-jre-headless']} of Debian sid")
     add_userland(root)
     for directory in ("usr/share/doc", "usr/share/man", "usr/share/locale", "usr/share/info", "usr/share/lintian"):
