@@ -230,12 +230,12 @@ pub struct Publish {
     /// File containing the signing key's password [default: the value of `COSIGN_PASSWORD`]
     #[arg(long, value_name = "FILE", requires = "sign_key")]
     pub sign_password_file: Option<PathBuf>,
-    /// Push this static midships-hook binary as the image PATH/hook and use it in the charts
+    /// Push this static midships-hook binary as the image PATH/hook and use it in the charts; repeat for each architecture
     #[arg(long, value_name = "BINARY")]
-    pub hook_image: Option<PathBuf>,
-    /// Push this static midships-console binary as the image PATH/console and use it in the console chart
+    pub hook_image: Vec<PathBuf>,
+    /// Push this static midships-console binary as the image PATH/console and use it in the console chart; repeat for each architecture
     #[arg(long, value_name = "BINARY")]
-    pub console_image: Option<PathBuf>,
+    pub console_image: Vec<PathBuf>,
     /// Registry host that nodes pull images from, if it differs from the destination
     #[arg(long, value_name = "HOST[:PORT]", requires = "hook_image")]
     pub pull_registry: Option<String>,

@@ -221,3 +221,86 @@ fn an_index_lists_what_was_packed() {
     );
     assert_eq!(code, 0, "{said}");
 }
+
+/// A home directory with a signing key and a minimal static binary for each architecture.
+fn home_with_binaries() -> TempDir {
+    let home = TempDir::new().unwrap();
+    for (name, machine) in [("amd64", 62), ("arm64", 183)] {
+        let mut header = [0; 64];
+        header[..6].copy_from_slice(b"\x7fELF\x02\x01");
+        (header[16], header[18]) = (3, machine);
+        fs::write(home.path().join(name), header).unwrap();
+    }
+    let key = include_bytes!("../../publish/tests/keys/cosign.key");
+    fs::write(home.path().join("key"), key).unwrap();
+    fs::write(home.path().join("password"), "pass word").unwrap();
+    home
+}
+
+fn publish_redis(front: &Front, home: &TempDir, options: &str, expected: i32) -> String {
+    let all = format!("--plain-http --username {ROBOT} --password-stdin --chart redis {options}");
+    let words: Vec<&str> = all.split_whitespace().collect();
+    let (code, said) = publish(front, home.path(), &words, SECRET);
+    assert_eq!(code, expected, "{options}: {said}");
+    said
+}
+
+#[test]
+#[ignore = "needs docker-registry"]
+fn a_multi_architecture_image_is_signed_in_a_project_that_requires_signatures() {
+    let home = home_with_binaries();
+    let front = Front::start(Rules {
+        blocks: Some(|signed| !signed),
+        ..Rules::default()
+    });
+    let said = publish_redis(&front, &home, "--hook-image arm64 --hook-image arm64", 1);
+    assert!(said.contains("more than one binary is for arm64"), "{said}");
+    assert!(front.requests().is_empty());
+
+    // The key is forgotten at first.
+    publish_redis(&front, &home, "--hook-image arm64 --hook-image amd64", 0);
+    let signed =
+        "--hook-image amd64 --hook-image arm64 --sign-key key --sign-password-file password";
+    let said = publish_redis(&front, &home, signed, 0);
+    assert_eq!(said.matches("unchanged ").count(), 4, "{said}");
+
+    let get = |path: String| -> serde_json::Value {
+        let types =
+            ["index", "manifest"].map(|kind| format!("application/vnd.oci.image.{kind}.v1+json"));
+        let (status, body) = front
+            .behind()
+            .get(&format!("/v2/a/b/hook/{path}"), &types.join(", "));
+        assert!(status.contains("200"), "{path}: {status}");
+        serde_json::from_slice(&body).unwrap()
+    };
+    let index = get(format!("manifests/{}", env!("CARGO_PKG_VERSION")));
+    for (position, architecture) in ["amd64", "arm64"].into_iter().enumerate() {
+        let entry = &index["manifests"][position];
+        assert_eq!(entry["platform"]["architecture"], architecture);
+        let digest = entry["digest"].as_str().unwrap();
+        let manifest = get(format!("manifests/{digest}"));
+        let config = manifest["config"]["digest"].as_str().unwrap();
+        assert_eq!(get(format!("blobs/{config}"))["architecture"], architecture);
+        // Nodes pull this manifest by digest, so it needs its own signature.
+        get(format!("manifests/{}.sig", digest.replace(':', "-")));
+    }
+}
+
+#[test]
+#[ignore = "needs docker-registry"]
+fn versions_stay_immutable_in_a_project_that_blocks_unscanned_artifacts() {
+    let home = TempDir::new().unwrap();
+    let front = Front::start(Rules {
+        blocks: Some(|_| true),
+        ..Rules::default()
+    });
+    for (options, code, expected) in [
+        ("", 0, "created "),
+        ("--source-date-epoch 1", 1, "versions are immutable"),
+        ("--source-date-epoch 1 --force", 0, "replaced "),
+        ("--force", 0, "replaced "),
+    ] {
+        let said = publish_redis(&front, &home, options, code);
+        assert!(said.contains(expected), "{options}: {said}");
+    }
+}

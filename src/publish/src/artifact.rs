@@ -29,7 +29,7 @@ impl Blob {
 
     /// What the bytes are.
     #[must_use]
-    pub fn media_type(&self) -> &str {
+    pub fn media_type(&self) -> &'static str {
         self.media_type
     }
 
@@ -111,6 +111,28 @@ impl Artifact {
             layers,
             manifest,
         }
+    }
+
+    /// An image index. It has no layers, and its configuration is empty.
+    pub(crate) fn index(name: &str, tag: &str, manifest: Blob) -> Self {
+        Self {
+            name: name.to_owned(),
+            tag: tag.to_owned(),
+            config: Blob::new("", Vec::new()),
+            layers: Vec::new(),
+            manifest,
+        }
+    }
+
+    /// The same content under another tag.
+    pub(crate) fn with_tag(self, tag: String) -> Self {
+        Self { tag, ..self }
+    }
+
+    /// The blobs to upload before the manifest.
+    pub(crate) fn blobs(&self) -> Vec<&Blob> {
+        let config = Some(&self.config).filter(|config| !config.bytes.is_empty());
+        self.layers.iter().chain(config).collect()
     }
 
     /// The last part of the repository's name.

@@ -134,6 +134,12 @@ impl Architecture {
         const LOADER: u32 = 3;
 
         ensure!(
+            !binary.starts_with(b"\xcf\xfa\xed\xfe"),
+            NotAProgramSnafu {
+                problem: "built for macOS, but nodes need the binary from the Linux release archive"
+            }
+        );
+        ensure!(
             binary.starts_with(b"\x7fELF"),
             NotAProgramSnafu {
                 problem: "not an ELF file"
@@ -284,6 +290,13 @@ impl Image {
         &self.artifact
     }
 
+    /// The entry for this image in an image index.
+    pub(crate) fn descriptor(&self) -> Value {
+        let mut descriptor = self.artifact.manifest().descriptor();
+        descriptor["platform"] = json!({ "architecture": self.architecture.name(), "os": "linux" });
+        descriptor
+    }
+
     /// One file that `ctr images import`, `podman load` and `docker load` read: an OCI image layout with the manifest of
     /// a Docker archive beside it. The image is called `reference`, such as `registry.example.org/midships/hook:0.1.0`.
     ///
@@ -291,8 +304,7 @@ impl Image {
     /// Never in memory; the signature is that of the writer.
     pub fn archive(&self, reference: &str, created: Timestamp) -> Result<Vec<u8>, Error> {
         let path = |blob: &Blob| format!("blobs/{}", blob.digest().replace(':', "/"));
-        let mut descriptor = self.artifact.manifest().descriptor();
-        descriptor["platform"] = json!({ "architecture": self.architecture.name(), "os": "linux" });
+        let mut descriptor = self.descriptor();
         descriptor["annotations"] = json!({
             "io.containerd.image.name": reference,
             "org.opencontainers.image.ref.name": self.artifact.tag(),
@@ -392,6 +404,7 @@ mod tests {
                 "binary: not a 64-bit little-endian ELF file",
             ),
             (b"\x7fELF\x02\x01".to_vec(), "binary: truncated ELF headers"),
+            (b"\xcf\xfa\xed\xfe".to_vec(), "binary: built for macOS"),
             (cut, "binary: truncated ELF headers"),
             (object, "binary: not an ELF executable"),
             (

@@ -17,6 +17,7 @@ mod credentials;
 mod image;
 mod index;
 mod metadata;
+mod multi_arch;
 mod package;
 mod progress;
 mod registry;
@@ -32,6 +33,7 @@ pub use crate::credentials::{Credentials, Error as CredentialsError, Login, with
 pub use crate::image::{Architecture, Error as ImageError, Image, Program};
 pub use crate::index::{BaseAddress, Error as IndexError, Index};
 pub use crate::metadata::{Dependency, Error as MetadataError, Maintainer, Metadata};
+pub use crate::multi_arch::{DuplicateArchitecture, image_artifacts};
 pub use crate::package::{Error as PackageError, Package};
 pub use crate::progress::{Bars, Lines, Progress};
 pub use crate::registry::{

@@ -205,13 +205,20 @@ impl Destination {
     /// When container runtimes would not take the first part of the name for a registry: they ask for a dot, a port or
     /// `localhost` in it (`distribution/reference`, "familiar names").
     pub fn image_name(&self, image: &Image) -> Result<ImageName, Error> {
+        self.pull_name(image.artifact())
+    }
+
+    /// Like [`Self::image_name`], for an image or an image index.
+    ///
+    /// # Errors
+    /// As [`Self::image_name`].
+    pub fn pull_name(&self, artifact: &Artifact) -> Result<ImageName, Error> {
         let registry = &self.registry;
         ensure!(
             (registry.contains(['.', ':']) || registry == "localhost")
                 && !registry.bytes().any(|byte| byte.is_ascii_uppercase()),
             NotForNodesSnafu { registry }
         );
-        let artifact = image.artifact();
         Ok(ImageName {
             repository: format!("{registry}/{}", self.repository(artifact)),
             tag: format!("{}@{}", artifact.tag(), artifact.manifest().digest()),
@@ -411,6 +418,12 @@ impl Registry {
     ) -> Result<Pushed, Error> {
         let mut session = self.session(artifact).await?;
         let outcome = match (session.standing().await?, existing) {
+            // A blocked tag may have been overwritten since this manifest was pushed.
+            (Standing::Same, Existing::Replace)
+                if session.look_up(&session.reference).await?.is_none() =>
+            {
+                Outcome::Replaced
+            }
             (Standing::Same, _) => Outcome::Unchanged,
             (Standing::Absent, _) => Outcome::Created,
             (Standing::Different { .. }, Existing::Replace) => Outcome::Replaced,
@@ -426,6 +439,14 @@ impl Registry {
             digest: artifact.manifest().digest().to_owned(),
             outcome,
         })
+    }
+
+    /// Reads the tag of a pushed artifact back. A registry that requires signatures reveals it only after [`Self::sign`].
+    ///
+    /// # Errors
+    /// When the tag names something else, or the registry does not answer.
+    pub async fn verify(&self, artifact: &Artifact) -> Result<(), Error> {
+        self.session(artifact).await?.verify().await
     }
 
     /// Signs an artifact that was pushed. Signatures by others stay, and one that is there is not written again.
@@ -526,13 +547,30 @@ impl Session<'_> {
 
     /// What the tag names now.
     async fn standing(&self) -> Result<Standing, Error> {
+        if let Some(standing) = self.look_up(&self.reference).await? {
+            return Ok(standing);
+        }
+        // A manifest contains its version. If ours exists and is blocked too, it was pushed with this tag.
+        let digest = self.artifact.manifest().digest().to_owned();
+        let ours = self.reference.clone_with_digest(digest);
+        Ok(match self.look_up(&ours).await? {
+            None => Standing::Same,
+            Some(_) => Standing::Different {
+                digest: "(hidden by the registry's policy)".to_owned(),
+            },
+        })
+    }
+
+    /// Returns `None` if the manifest exists but a policy blocks it, as Harbor does for unsigned or unscanned artifacts.
+    async fn look_up(&self, reference: &Reference) -> Result<Option<Standing>, Error> {
         let asked = self
             .client
-            .fetch_manifest_digest(&self.reference, &self.authentication);
+            .fetch_manifest_digest(reference, &self.authentication);
         match asked.await {
-            Ok(digest) if digest == self.artifact.manifest().digest() => Ok(Standing::Same),
-            Ok(digest) => Ok(Standing::Different { digest }),
-            Err(error) if is_absent(&error) => Ok(Standing::Absent),
+            Ok(digest) if digest == self.artifact.manifest().digest() => Ok(Some(Standing::Same)),
+            Ok(digest) => Ok(Some(Standing::Different { digest })),
+            Err(error) if is_blocked(&error) => Ok(None),
+            Err(error) if is_absent(&error) => Ok(Some(Standing::Absent)),
             Err(error) => Err(self.failure("look up the tag", error)),
         }
     }
@@ -560,16 +598,19 @@ impl Session<'_> {
     async fn push(&mut self, progress: &Arc<dyn Progress>) -> Result<(), Error> {
         let artifact = self.artifact;
         let reference = self.registry.destination.reference(artifact);
-        let blobs: Vec<&Blob> = artifact
-            .layers()
-            .iter()
-            .chain([artifact.config()])
-            .collect();
+        let blobs = artifact.blobs();
         let total: usize = blobs.iter().map(|blob| blob.bytes().len()).sum();
         progress.begin(&reference, total as u64);
         let result = self.send(&blobs, progress).await;
         progress.end();
         result?;
+        self.verify().await
+    }
+
+    /// Checks that the tag names this artifact.
+    async fn verify(&mut self) -> Result<(), Error> {
+        let artifact = self.artifact;
+        let reference = self.registry.destination.reference(artifact);
         self.refresh().await?;
         let present = match self.standing().await? {
             Standing::Same => return Ok(()),
@@ -618,7 +659,7 @@ impl Session<'_> {
             .push_manifest_raw(
                 &self.reference,
                 self.artifact.manifest().bytes().to_vec(),
-                HeaderValue::from_static(OCI_IMAGE_MEDIA_TYPE),
+                HeaderValue::from_static(self.artifact.manifest().media_type()),
             )
             .await
             .map_err(|error| self.failure("push the manifest", error))?;
@@ -682,6 +723,17 @@ fn is_absent(error: &OciDistributionError) -> bool {
                 )
             })
         }
+        _ => false,
+    }
+}
+
+/// Whether a project policy denied the read. Harbor answers 412 with an error code of its own.
+fn is_blocked(error: &OciDistributionError) -> bool {
+    match error {
+        OciDistributionError::ServerError { code, .. } => *code == 412,
+        OciDistributionError::RegistryError { envelope, .. } => envelope.errors.iter().any(|error| {
+            matches!(&error.code, OciErrorCode::Other(code) if code == "PROJECTPOLICYVIOLATION")
+        }),
         _ => false,
     }
 }

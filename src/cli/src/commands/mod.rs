@@ -176,6 +176,12 @@ pub enum Error {
         /// Why.
         source: midships_publish::RegistryError,
     },
+    /// The binaries do not form a multi-architecture image.
+    #[snafu(display("{source}"))]
+    Architecture {
+        /// Why.
+        source: midships_publish::DuplicateArchitecture,
+    },
     /// Who pushes is not usable.
     #[snafu(display("{source}"))]
     Credentials {

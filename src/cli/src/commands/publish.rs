@@ -9,16 +9,23 @@ use midships_generate::{CONSOLE_IMAGE, HOOK_IMAGE, OwnImage};
 use midships_publish::{
     Artifact, Authorities, Bars, Connection, Credentials, Destination, Existing, Image, Lines,
     Login, Program, Progress, Protocol, Pushed, Registry, RegistryError, SigningKey, Standing,
-    without_line_end,
+    image_artifacts, without_line_end,
 };
 use snafu::{OptionExt, ResultExt};
 
 use super::{
-    AuthoritiesSnafu, CredentialsSnafu, Error, ImageSnafu, InputSnafu, NotTextSnafu, OutputSnafu,
-    PushSnafu, RuntimeSnafu, SigningKeySnafu, Verdict, package, read,
+    ArchitectureSnafu, AuthoritiesSnafu, CredentialsSnafu, Error, ImageSnafu, InputSnafu,
+    NotTextSnafu, OutputSnafu, PushSnafu, RuntimeSnafu, SigningKeySnafu, Verdict, package, read,
 };
 use crate::arguments;
 use crate::printer::Printer;
+
+/// Helm's default configuration directory, relative to the home directory.
+const HELM_CONFIG: &str = if cfg!(target_os = "macos") {
+    "Library/Preferences/helm"
+} else {
+    ".config/helm"
+};
 
 /// Pushes and writes `OUTCOME REFERENCE@DIGEST` to standard output for each artifact: the image first, so that no chart is
 /// seen whose default image is missing, and the signature of each right behind it.
@@ -102,7 +109,7 @@ fn login_files() -> Vec<PathBuf> {
     let helm = path("HELM_REGISTRY_CONFIG").or_else(|| {
         let directory = path("HELM_CONFIG_HOME")
             .or_else(|| path("XDG_CONFIG_HOME").map(|directory| directory.join("helm")))
-            .or_else(|| below_home(".config/helm"));
+            .or_else(|| below_home(HELM_CONFIG));
         directory.map(|directory| directory.join("registry/config.json"))
     });
     let docker = path("DOCKER_CONFIG")
@@ -139,23 +146,26 @@ fn artifacts(
     let created = options.created.timestamp;
     let mut artifacts = Vec::new();
     let mut images = Vec::new();
-    for (path, program, field) in [
+    for (paths, program, field) in [
         (&options.hook_image, Program::Hook, HOOK_IMAGE),
         (&options.console_image, Program::Console, CONSOLE_IMAGE),
     ] {
-        let Some(path) = path else {
-            continue;
-        };
         let limit = (!options.allow_large_images).then_some(program.largest());
         let version = env!("CARGO_PKG_VERSION");
-        let image = Image::with_size_limit(program, &read(path)?, version, created, limit)
-            .context(ImageSnafu)?;
+        let built = paths.iter().map(|path| {
+            Image::with_size_limit(program, &read(path)?, version, created, limit)
+                .context(ImageSnafu)
+        });
+        let built = image_artifacts(built.collect::<Result<_, _>>()?).context(ArchitectureSnafu)?;
+        let Some(tagged) = built.last() else {
+            continue;
+        };
         let seen = match &options.pull_registry {
             Some(registry) => destination.seen_as(registry).context(PushSnafu)?,
             None => destination.clone(),
         };
-        let name = seen.image_name(&image).context(PushSnafu)?;
-        artifacts.push(image.artifact().clone());
+        let name = seen.pull_name(tagged).context(PushSnafu)?;
+        artifacts.extend(built);
         images.push(OwnImage {
             field,
             repository: name.repository,
@@ -191,6 +201,7 @@ async fn push(
         pushed.push(registry.push(artifact, existing, progress).await?);
         if let Some(key) = key {
             pushed.push(registry.sign(artifact, key, progress).await?);
+            registry.verify(artifact).await?;
         }
     }
     Ok(pushed)

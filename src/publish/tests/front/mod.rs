@@ -51,6 +51,8 @@ pub struct Rules {
     pub uses: usize,
     /// What the token server says for how many seconds a token is good.
     pub expires_in: u64,
+    /// Decides from whether a manifest is signed if reading it is blocked, like a Harbor project policy.
+    pub blocks: Option<fn(bool) -> bool>,
 }
 
 impl Default for Rules {
@@ -61,6 +63,7 @@ impl Default for Rules {
             may_push: true,
             uses: usize::MAX,
             expires_in: 300,
+            blocks: None,
         }
     }
 }
@@ -249,7 +252,27 @@ impl State {
         stream.write_all(&request.body).unwrap();
         let mut bytes = Vec::new();
         stream.read_to_end(&mut bytes).unwrap();
+        if reads && self.is_blocked(request, &bytes) == Some(true) {
+            let body = r#"{"errors":[{"code":"PROJECTPOLICYVIOLATION","message":"blocked"}]}"#;
+            return answer("412 Precondition Failed", "", body);
+        }
         bytes
+    }
+
+    /// Harbor applies its policies to every manifest that exists, except signatures.
+    fn is_blocked(&self, request: &Request, response: &[u8]) -> Option<bool> {
+        let blocks = self.rules.blocks?;
+        let (_, path) = request.line.split_once(' ')?;
+        let (repository, reference) = path.split_once("/manifests/")?;
+        let response = String::from_utf8_lossy(response);
+        let digest = response
+            .lines()
+            .find_map(|line| line.strip_prefix("Docker-Content-Digest: sha256:"))?;
+        let (status, _) = self.registry.get(
+            &format!("{repository}/manifests/sha256-{digest}.sig"),
+            "application/vnd.oci.image.manifest.v1+json",
+        );
+        Some(!reference.starts_with("sha256-") && blocks(status.contains("200")))
     }
 }
 
