@@ -12,7 +12,7 @@ use k8s_openapi::api::policy::v1 as policy;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{DeleteOptions, ObjectMeta, Preconditions};
 use kube::Resource;
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, PostParams, PropagationPolicy};
-use kube::config::{Config, KubeConfigOptions};
+use kube::config::Config;
 use kube::core::{NamespaceResourceScope, Status};
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
@@ -81,11 +81,12 @@ impl Client {
     /// # Errors
     /// [`Error::NoConfiguration`] when no kubeconfig can be read, [`Error::Unusable`] when its content cannot be used.
     pub async fn from_kubeconfig(namespace: Option<&str>) -> Result<Self> {
-        let configuration = Config::from_kubeconfig(&KubeConfigOptions::default())
-            .await
-            .map_err(|error| Error::NoConfiguration {
-                why: format!("kubeconfig: {error}"),
-            })?;
+        let configuration =
+            crate::kubeconfig::load()
+                .await
+                .map_err(|error| Error::NoConfiguration {
+                    why: format!("kubeconfig: {error}"),
+                })?;
         Self::new(configuration, namespace)
     }
 

@@ -10,6 +10,7 @@ pub mod event;
 pub mod growth;
 pub mod inventory;
 pub mod job;
+mod kubeconfig;
 pub mod objects;
 pub mod pinning;
 pub mod release;

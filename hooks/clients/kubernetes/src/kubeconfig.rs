@@ -1,0 +1,91 @@
+//! Loads the user's kubeconfig and selects a proxy as kubectl does.
+
+use std::net::IpAddr;
+
+use http::Uri;
+use hyper_util::client::proxy::matcher::Matcher;
+use kube::config::{Config, KubeConfigOptions, Kubeconfig, KubeconfigError};
+
+/// The configuration of the current context.
+pub(crate) async fn load() -> Result<Config, KubeconfigError> {
+    let file = Kubeconfig::read()?;
+    let explicit = proxy_url(&file);
+    let mut config = Config::from_custom_kubeconfig(file, &KubeConfigOptions::default()).await?;
+    // kube 5.0 compares NO_PROXY with the proxy's address instead of the server's.
+    let variable = |name: &str| {
+        [name.to_uppercase(), name.to_owned()]
+            .iter()
+            .find_map(|name| std::env::var(name).ok().filter(|value| !value.is_empty()))
+            .unwrap_or_default()
+    };
+    let proxy = explicit.or_else(|| {
+        select(
+            &config.cluster_url,
+            &variable("https_proxy"),
+            &variable("no_proxy"),
+        )
+    });
+    config.proxy_url = proxy
+        .map(|proxy| proxy.parse())
+        .transpose()
+        .map_err(KubeconfigError::ParseProxyUrl)?;
+    Ok(config)
+}
+
+/// The `proxy-url` of the current context's cluster.
+fn proxy_url(file: &Kubeconfig) -> Option<String> {
+    let current = file.current_context.as_ref()?;
+    let context = file.contexts.iter().find(|entry| entry.name == *current)?;
+    let name = &context.context.as_ref()?.cluster;
+    let cluster = file.clusters.iter().find(|entry| entry.name == *name)?;
+    let url = cluster.cluster.as_ref()?.proxy_url.clone();
+    url.filter(|url| !url.is_empty())
+}
+
+/// The proxy that the environment selects for a server. Loopback addresses never use one.
+fn select(server: &Uri, proxy: &str, no_proxy: &str) -> Option<String> {
+    let host = server.host()?.trim_matches(['[', ']']);
+    let is_loopback = host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+    if is_loopback || no_proxy.trim() == "*" {
+        return None;
+    }
+    // The matcher knows neither ports nor the `*.` prefix.
+    let port = format!(":{}", server.port_u16().unwrap_or(443));
+    let entries = no_proxy
+        .split(',')
+        .map(|entry| entry.trim().trim_end_matches(&port));
+    let no_proxy = entries.collect::<Vec<_>>().join(",").replace("*.", ".");
+    let matcher = Matcher::builder().https(proxy).no(no_proxy).build();
+    matcher.intercept(server)?;
+    let scheme = if proxy.contains("://") { "" } else { "http://" };
+    Some(format!("{scheme}{proxy}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_proxy_applies_to_the_server() {
+        for (server, no_proxy, is_proxied) in [
+            ("api.example.org", "", true),
+            ("api.example.org", "proxy.example.net", true),
+            ("api.example.org", "localhost, .example.org", false),
+            ("api.example.org", "*.example.org", false),
+            ("api.example.org:6443", "api.example.org:6443", false),
+            ("api.example.org:6443", "api.example.org:443", true),
+            ("192.0.2.1:6443", "192.0.2.0/24", false),
+            ("192.0.2.1:6443", "*", false),
+            ("127.0.0.1:6443", "", false),
+            ("[::1]:6443", "", false),
+        ] {
+            let uri = format!("https://{server}").parse().unwrap();
+            assert_eq!(
+                select(&uri, "proxy.example.net:3128", no_proxy).as_deref(),
+                is_proxied.then_some("http://proxy.example.net:3128"),
+                "{server} with {no_proxy}"
+            );
+            assert_eq!(select(&uri, "", no_proxy), None);
+        }
+    }
+}
