@@ -105,7 +105,11 @@ def parts():
 def extras():
     """The parts that the bed runs without; each is built only when a scenario asks for it by name."""
     stamp = f"-X sigs.k8s.io/release-utils/version.gitVersion=v{COSIGN}"
-    return [go_part("cosign", f"cosign {COSIGN}", "about 2 minutes", ["cosign"], ["github.com/sigstore/cosign/v3/cmd/cosign"], stamp)]
+    monitoring, unpack = ["prometheus", "promtool", "alertmanager", "amtool"], ["python3", "-B", "monitoring.py", "OUT"]
+    return [
+        go_part("cosign", f"cosign {COSIGN}", "about 2 minutes", ["cosign"], ["github.com/sigstore/cosign/v3/cmd/cosign"], stamp),
+        Part("monitoring", "Prometheus and Alertmanager", "half a minute", monitoring, unpack, [PARTS / "monitoring.py"], "usr/bin"),
+    ]
 
 
 def build(names=()):
