@@ -11,7 +11,9 @@ from pathlib import Path
 import cluster
 import recipes
 import recipes_haproxy
+import recipes_rabbitmq
 import recipes_redis
+import recipes_redis_conda
 from places import CACHE, PARTS, REGISTRY, REGISTRY_ADDRESS, BedError, fingerprint, lock, run, say
 
 BASE = ["pause:1", "busybox:1"]
@@ -20,18 +22,28 @@ NAMES = [
     *BASE,
     *(f"rocketmq:{version}" for version in ROCKETMQ),
     *(f"redis:{version}" for version in recipes_redis.REDIS),
+    *recipes_redis_conda.NAMES,
     *(f"valkey:{version}" for version in recipes_redis.VALKEY),
     "redis_exporter:1",
     *(f"haproxy:{version}" for version in recipes_haproxy.SUITES),
+    *(f"rabbitmq:{series}" for series in recipes_rabbitmq.SERIES),
 ]
-RECIPES = {**recipes.RECIPES, **recipes_redis.RECIPES, **recipes_haproxy.RECIPES}
+RECIPES = {**recipes.RECIPES, **recipes_redis.RECIPES, **recipes_haproxy.RECIPES, **recipes_rabbitmq.RECIPES}
 # Where an image is in the registry, which is where Docker Hub has it.
-OWNERS = {"rocketmq": "apache", "redis": "library", "valkey": "valkey", "redis_exporter": "oliver006", "haproxy": "library"}
+OWNERS = {
+    "rocketmq": "apache",
+    "redis": "library",
+    "valkey": "valkey",
+    "redis_exporter": "oliver006",
+    "haproxy": "library",
+    "rabbitmq": "library",
+}
 # What images are made of, so that one is made anew when its recipe has changed.
 INGREDIENTS = ["recipes.py", "layout.py", "debian.py", "logback.xml", "pause.c"]
 OWN_INGREDIENTS = {
     **{family: "recipes_redis.py" for family in recipes_redis.RECIPES},
     **{family: "recipes_haproxy.py" for family in recipes_haproxy.RECIPES},
+    "rabbitmq": "recipes_rabbitmq.py",
 }
 
 
@@ -47,6 +59,8 @@ def built(name):
         raise BedError(f"no recipe for the image `{name}`; there are: {' '.join(NAMES)}")
     family, _ = name.split(":")
     files = [*INGREDIENTS, *([OWN_INGREDIENTS[family]] if family in OWN_INGREDIENTS else [])]
+    if name in recipes_redis_conda.NAMES:
+        files.append("recipes_redis_conda.py")
     key = fingerprint(*(PARTS / file for file in files))
     place = CACHE / "images" / f"{name.replace(':', '-')}-{key}"
     with lock(CACHE / "images.lock", "building images"):
@@ -82,7 +96,8 @@ def build(name, place):
     place.parent.mkdir(parents=True, exist_ok=True)
     family, version = name.split(":")
     with tempfile.TemporaryDirectory(dir=place.parent) as work:
-        layout = RECIPES[family](Path(work), version)
+        recipe = recipes_redis_conda.build_redis if name in recipes_redis_conda.NAMES else RECIPES[family]
+        layout = recipe(Path(work), version)
         for older in place.parent.glob(f"{name.replace(':', '-')}-*"):
             shutil.rmtree(older)
         layout.rename(place)
