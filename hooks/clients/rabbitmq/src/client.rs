@@ -1,0 +1,163 @@
+//! Authenticated requests to individual nodes.
+
+use std::time::Duration;
+
+use reqwest::{Method, RequestBuilder, Response, Url};
+use secrecy::{ExposeSecret, SecretString};
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::Error;
+
+/// Sends requests to any node of a cluster. Every method takes the node's `host:port`, and none retries.
+#[derive(Clone, Debug)]
+pub struct Client {
+    http: reqwest::Client,
+    username: String,
+    password: SecretString,
+}
+
+impl Client {
+    /// Creates a client whose requests each end within `timeout`.
+    ///
+    /// # Errors
+    /// When the HTTP client cannot be initialized.
+    pub fn new(username: &str, password: SecretString, timeout: Duration) -> Result<Self, Error> {
+        // reqwest needs a provider even for plain HTTP. An error means that one is installed already.
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let http = reqwest::Client::builder()
+            .tls_certs_only([])
+            .no_proxy()
+            .redirect(reqwest::redirect::Policy::none())
+            // A restarted pod has a new IP, and a pooled connection to the old one would hang.
+            .pool_max_idle_per_host(0)
+            .connect_timeout(timeout.min(Duration::from_secs(3)))
+            .timeout(timeout)
+            .build()?;
+        Ok(Self {
+            http,
+            username: username.to_owned(),
+            password,
+        })
+    }
+
+    /// Reads `/api/PATH`. The path segments are percent-encoded here.
+    ///
+    /// # Errors
+    /// When the request fails or the response is not a `T`.
+    pub async fn get<T: DeserializeOwned>(
+        &self,
+        address: &str,
+        path: &[&str],
+        query: &[(&str, &str)],
+    ) -> Result<T, Error> {
+        let response = send(self.request(Method::GET, address, path)?.query(query)).await?;
+        Ok(serde_json::from_slice(&response.bytes().await?)?)
+    }
+
+    /// Posts JSON to `/api/PATH`. An empty response is returned as null.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn post(&self, address: &str, path: &[&str], body: &Value) -> Result<Value, Error> {
+        let response = send(self.request(Method::POST, address, path)?.json(body)).await?;
+        let bytes = response.bytes().await?;
+        Ok(if bytes.is_empty() {
+            Value::Null
+        } else {
+            serde_json::from_slice(&bytes)?
+        })
+    }
+
+    /// Exports the cluster's definitions as JSON. They include password hashes and federation URIs, but no messages.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn export_definitions(&self, address: &str) -> Result<String, Error> {
+        Ok(self
+            .library(address)
+            .export_cluster_wide_definitions()
+            .await?)
+    }
+
+    /// Merges definitions into the cluster, except for those that belong to midships or identify the source cluster.
+    ///
+    /// # Errors
+    /// When the request fails. The import is not atomic.
+    pub async fn import_definitions(
+        &self,
+        address: &str,
+        mut definitions: Value,
+    ) -> Result<(), Error> {
+        crate::definitions::remove_internal(&mut definitions);
+        Ok(self
+            .library(address)
+            .import_cluster_wide_definitions(definitions)
+            .await?)
+    }
+
+    fn library(&self, address: &str) -> rabbitmq_http_client::api::Client<String, &str, &str> {
+        rabbitmq_http_client::api::Client::from_http_client(
+            self.http.clone(),
+            format!("http://{address}/api"),
+            self.username.as_str(),
+            self.password.expose_secret(),
+        )
+    }
+
+    pub(crate) fn request(
+        &self,
+        method: Method,
+        address: &str,
+        path: &[&str],
+    ) -> Result<RequestBuilder, Error> {
+        let request = self.http.request(method, url(address, path)?);
+        Ok(request.basic_auth(&self.username, Some(self.password.expose_secret())))
+    }
+}
+
+fn url(address: &str, path: &[&str]) -> Result<Url, Error> {
+    // URL normalization drops such a segment, so the request would reach another object.
+    if let Some(name) = path.iter().find(|name| matches!(**name, "." | "..")) {
+        return Err(Error::Invalid {
+            why: format!("the management API cannot address the name `{name}`"),
+        });
+    }
+    let invalid = || Error::Invalid {
+        why: format!("`{address}` is not a valid host:port"),
+    };
+    let mut url = Url::parse(&format!("http://{address}/api")).map_err(|_| invalid())?;
+    url.path_segments_mut()
+        .map_err(|()| invalid())?
+        .extend(path);
+    Ok(url)
+}
+
+pub(crate) async fn send(request: RequestBuilder) -> Result<Response, Error> {
+    let response = request.send().await?;
+    let status = response.status();
+    if status.is_success() {
+        return Ok(response);
+    }
+    Err(Error::rejected(status, &response.text().await?))
+}
+
+/// Sends a request that has nothing to do if its object is gone.
+pub(crate) async fn send_if_present(request: RequestBuilder) -> Result<(), Error> {
+    match send(request).await {
+        Err(error) if error.status() != Some(404) => Err(error),
+        _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_stay_in_their_path_segment() {
+        let encoded = url("node:15672", &["queues", "/", "a b?c#%2F"]).unwrap();
+        assert_eq!(encoded.path(), "/api/queues/%2F/a%20b%3Fc%23%252F");
+        assert!(url("node:15672", &["queues", "/", ".."]).is_err());
+    }
+}

@@ -1,0 +1,241 @@
+//! Reads, declares and deletes individual definitions: virtual hosts, users, queues and so on.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use reqwest::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::client::{send, send_if_present};
+use crate::{Client, Error, INTERNAL_USER};
+
+const UPSTREAM: &str = "federation-upstream";
+
+/// Identifies a definition. The first of two strings is the virtual host. Each variant sorts after those that it depends on.
+#[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Id {
+    /// A global runtime parameter.
+    Parameter(String),
+    /// A virtual host.
+    Vhost(String),
+    /// A user.
+    User(String),
+    /// A user's permissions.
+    Permission(String, String),
+    /// A federation upstream.
+    Upstream(String, String),
+    /// A policy.
+    Policy(String, String),
+    /// An exchange.
+    Exchange(String, String),
+    /// A queue or stream.
+    Queue(String, String),
+    /// A binding.
+    Binding(Box<Binding>),
+}
+
+/// A binding has no name: all its properties identify it.
+#[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize, Deserialize)]
+pub struct Binding {
+    /// The virtual host.
+    pub vhost: String,
+    /// The source exchange.
+    pub source: String,
+    /// The destination queue or exchange.
+    pub destination: String,
+    /// Whether the destination is a queue.
+    pub to_queue: bool,
+    /// The routing key.
+    pub routing_key: String,
+    /// The arguments as JSON with sorted keys.
+    pub arguments: String,
+}
+
+/// Definitions with their fields, in the format of a definitions export.
+pub type Definitions = BTreeMap<Id, Value>;
+
+fn text(fields: &Value, key: &str) -> String {
+    fields[key].as_str().unwrap_or_default().to_owned()
+}
+
+impl Id {
+    /// Identifies an entry in a section of a definitions export. Returns `None` for other kinds of entries.
+    #[must_use]
+    pub fn of(section: &str, fields: &Value) -> Option<Self> {
+        let (vhost, name) = (text(fields, "vhost"), text(fields, "name"));
+        Some(match section {
+            "global_parameters" => Self::Parameter(name),
+            "vhosts" => Self::Vhost(name),
+            "users" => Self::User(name),
+            "permissions" => Self::Permission(vhost, text(fields, "user")),
+            "parameters" if fields["component"] == UPSTREAM => Self::Upstream(vhost, name),
+            "policies" => Self::Policy(vhost, name),
+            "exchanges" => Self::Exchange(vhost, name),
+            "queues" => Self::Queue(vhost, name),
+            "bindings" => {
+                let mut arguments =
+                    Value::Object(fields["arguments"].as_object().cloned().unwrap_or_default());
+                arguments.sort_all_objects();
+                Self::Binding(Box::new(Binding {
+                    vhost,
+                    source: text(fields, "source"),
+                    destination: text(fields, "destination"),
+                    to_queue: fields["destination_type"] == "queue",
+                    routing_key: text(fields, "routing_key"),
+                    arguments: arguments.to_string(),
+                }))
+            }
+            _ => return None,
+        })
+    }
+
+    fn path(&self) -> Vec<&str> {
+        match self {
+            Self::Parameter(name) => vec!["global-parameters", name],
+            Self::Vhost(name) => vec!["vhosts", name],
+            Self::User(name) => vec!["users", name],
+            Self::Permission(vhost, user) => vec!["permissions", vhost, user],
+            Self::Upstream(vhost, name) => vec!["parameters", UPSTREAM, vhost, name],
+            Self::Policy(vhost, name) => vec!["policies", vhost, name],
+            Self::Exchange(vhost, name) => vec!["exchanges", vhost, name],
+            Self::Queue(vhost, name) => vec!["queues", vhost, name],
+            Self::Binding(binding) => {
+                let kind = if binding.to_queue { "q" } else { "e" };
+                vec![
+                    "bindings",
+                    &binding.vhost,
+                    "e",
+                    &binding.source,
+                    kind,
+                    &binding.destination,
+                ]
+            }
+        }
+    }
+}
+
+impl fmt::Display for Id {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (kind, vhost, name) = match self {
+            Self::Parameter(name) => return write!(formatter, "global parameter {name:?}"),
+            Self::Vhost(name) => return write!(formatter, "vhost {name:?}"),
+            Self::User(name) => return write!(formatter, "user {name:?}"),
+            Self::Permission(vhost, user) => ("permissions of user", vhost, user),
+            Self::Upstream(vhost, name) => ("federation upstream", vhost, name),
+            Self::Policy(vhost, name) => ("policy", vhost, name),
+            Self::Exchange(vhost, name) => ("exchange", vhost, name),
+            Self::Queue(vhost, name) => ("queue", vhost, name),
+            Self::Binding(binding) => {
+                write!(formatter, "binding from {:?} ", binding.source)?;
+                ("to", &binding.vhost, &binding.destination)
+            }
+        };
+        write!(formatter, "{kind} {name:?} in vhost {vhost:?}")
+    }
+}
+
+/// Indexes the entries of a definitions export.
+#[must_use]
+pub fn index(mut export: Value) -> Definitions {
+    let mut definitions = Definitions::new();
+    for (section, entries) in export.as_object_mut().into_iter().flatten() {
+        for fields in entries.as_array_mut().into_iter().flatten() {
+            definitions.extend(Id::of(section, fields).map(|id| (id, fields.take())));
+        }
+    }
+    definitions
+}
+
+/// Removes the entries that would lock the hook out of the importing cluster or give it the identity of the exporting one.
+pub fn remove_internal(export: &mut Value) {
+    for (section, entries) in export.as_object_mut().into_iter().flatten() {
+        let Some(entries) = entries.as_array_mut() else {
+            continue;
+        };
+        entries.retain(|fields| match Id::of(section, fields) {
+            Some(Id::User(name)) => name != INTERNAL_USER,
+            Some(Id::Parameter(name)) => {
+                !name.starts_with("midships-")
+                    && name != "internal_cluster_id"
+                    && name != "cluster_name"
+            }
+            _ => true,
+        });
+    }
+}
+
+impl Client {
+    /// Reads all definitions.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn definitions(&self, address: &str) -> Result<Definitions, Error> {
+        self.get(address, &["definitions"], &[]).await.map(index)
+    }
+
+    /// Creates or updates a definition.
+    ///
+    /// # Errors
+    /// When the request fails, for example because a queue exists with other arguments.
+    pub async fn declare(&self, address: &str, id: &Id, fields: &Value) -> Result<(), Error> {
+        let method = if matches!(id, Id::Binding(_)) {
+            Method::POST
+        } else {
+            Method::PUT
+        };
+        send(self.request(method, address, &id.path())?.json(fields))
+            .await
+            .map(drop)
+    }
+
+    /// Deletes a definition if it exists. Deleting a queue or a virtual host deletes its messages.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn delete(&self, address: &str, id: &Id) -> Result<(), Error> {
+        let key;
+        let mut path = id.path();
+        if matches!(id, Id::Binding(_)) {
+            // A binding's URL ends in a hash that only the server can compute.
+            let bindings: Vec<Value> = self.get(address, &path, &[]).await?;
+            let Some(binding) = bindings
+                .iter()
+                .find(|fields| Id::of("bindings", fields).as_ref() == Some(id))
+            else {
+                return Ok(());
+            };
+            key = text(binding, "properties_key");
+            path.push(&key);
+        }
+        send_if_present(self.request(Method::DELETE, address, &path)?).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn argument_order_does_not_distinguish_bindings() {
+        let id = |arguments| Id::of("bindings", &json!({"source": "x", "arguments": arguments}));
+        assert_eq!(id(json!({"a": 1, "b": 2})), id(json!({"b": 2, "a": 1})));
+        assert_ne!(id(json!({"a": 1})), id(json!({"a": 2})));
+    }
+
+    #[test]
+    fn an_import_keeps_the_identity_of_the_target_cluster() {
+        let mut export = json!({
+            "users": [{"name": "midships"}, {"name": "app"}],
+            "global_parameters": [{"name": "internal_cluster_id"}, {"name": "midships-topology"}],
+        });
+        remove_internal(&mut export);
+        assert_eq!(
+            index(export).into_keys().collect::<Vec<_>>(),
+            [Id::User("app".into())]
+        );
+    }
+}

@@ -1,0 +1,22 @@
+//! A client for the RabbitMQ management API, versions 3.13 to 4.3.
+//!
+//! `rabbitmq_http_client` hashes passwords and transfers definitions. Polling uses plain requests instead: that library cannot select
+//! columns or change queue replicas, and it resolves a backtrace for every error, which is routine while a node restarts.
+
+mod client;
+mod cluster;
+pub mod definitions;
+mod error;
+pub mod passwords;
+mod queues;
+
+pub use client::Client;
+pub use cluster::{FeatureFlag, Node, Overview, Totals};
+pub use error::Error;
+pub use queues::{Queue, QueuePage, QueueType};
+
+/// The port of the management API.
+pub const MANAGEMENT_PORT: u16 = 15672;
+
+/// The administrator that midships itself uses. Its password is in the Secret `FULLNAME-hook`.
+pub const INTERNAL_USER: &str = "midships";
