@@ -28,8 +28,6 @@ pub enum Action {
     Run(Run),
     /// Print the steps that `run` would take (dry run).
     Plan(Plan),
-    /// Send a test message to each RocketMQ master and read it back (used by `helm test`).
-    Check(Check),
     /// List midships releases and their health.
     Releases(Releases),
     /// List the running and past operations of each release.
@@ -42,10 +40,6 @@ pub enum Action {
     Watch(Watch),
     /// Mark a pending-install, pending-upgrade or pending-rollback release as failed, to unblock `helm upgrade`.
     Unlock(Unlock),
-    /// Query the brokers, topics and consumer groups of any RocketMQ cluster (read-only).
-    Rocketmq(Rocketmq),
-    /// Query the topology, keys and clients of any Redis or Valkey server (read-only without `--write`).
-    Redis(redis::Redis),
     /// Print a shell completion script.
     Completions {
         /// Shell to generate the script for
@@ -60,12 +54,6 @@ pub enum Action {
     /// Copy this program into a directory, for pod scripts that need a TLS client.
     #[command(hide = true)]
     Place(Place),
-    /// Send a request to a RocketMQ server and print the response (used by pod scripts with TLS).
-    #[command(hide = true)]
-    Send(Send),
-    /// Wait until all brokers of a cluster present trusted certificates (used before TLS proxies start).
-    #[command(hide = true)]
-    Encrypted(Encrypted),
 }
 
 /// Where a password is made.
@@ -438,6 +426,8 @@ mod tests {
     use clap::CommandFactory;
 
     use super::*;
+    use crate::families::rocketmq::RocketmqCommand;
+    use crate::families::tests::parse;
 
     #[test]
     fn the_command_line_is_consistent() {
@@ -455,7 +445,7 @@ mod tests {
                 "billing",
             ];
             let words = words.iter().chain(servers);
-            let Action::Rocketmq(asked) = Arguments::try_parse_from(words)?.action else {
+            let RocketmqCommand::Rocketmq(asked) = parse(words)? else {
                 panic!("not rocketmq");
             };
             let Question::Progress { common, group, .. } = asked.question else {

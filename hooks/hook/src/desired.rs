@@ -6,10 +6,12 @@ use midships_engine::step::Problem;
 use midships_model::desired::{ANNOTATION, Desired, FORMAT};
 use midships_model::model::{ChartValues, Model};
 use midships_model::rules::{Release, Subject, check};
-use midships_model::{redis, redis_cluster, redis_sentinel, rocketmq, rocketmq_topic_transfer};
+use midships_model::{rocketmq, rocketmq_topic_transfer};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use snafu::{ResultExt, Snafu, ensure};
+
+use crate::failure::Failure;
 
 /// Why a desired state cannot be used.
 #[derive(Debug, Snafu)]
@@ -112,6 +114,14 @@ impl Error {
     }
 }
 
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        error
+            .problem()
+            .map_or_else(|| Self::Usage(error.to_string()), Self::Refused)
+    }
+}
+
 /// What is desired of a release of a chart of `RocketMQ`.
 #[derive(Debug)]
 pub enum Wanted {
@@ -124,15 +134,6 @@ pub enum Wanted {
     },
     /// A topic of `RocketMQ` that goes from some brokers to others.
     TopicTransfer(Box<rocketmq_topic_transfer::Desired>),
-}
-
-/// What is desired of a release of any family.
-#[derive(Debug)]
-pub enum OfAnyFamily {
-    /// Of a chart of `RocketMQ`.
-    Rocketmq(Wanted),
-    /// Of a chart of Redis or Valkey.
-    Redis(Box<midships_operations_redis::Desired>),
 }
 
 impl Wanted {
@@ -163,72 +164,63 @@ impl Wanted {
     }
 }
 
-/// Reads what is desired of a release of any chart with operations.
-///
-/// # Errors
-/// When the file cannot be read, is of another format or breaks the model's rules.
-pub fn read_any(path: &Path) -> Result<OfAnyFamily, Error> {
-    let (name, text) = text_of(path)?;
-    parse_any(&name, &text, revision(path))
+/// A `desired.json` in a supported format, whose values are not validated yet.
+#[derive(Debug)]
+pub struct File {
+    path: String,
+    document: Value,
+    /// The Helm revision, if known.
+    pub revision: Option<u64>,
+}
+
+impl File {
+    /// Reads the file and the Helm revision next to it.
+    pub fn read(path: &Path) -> Result<Self, Error> {
+        let (name, text) = text_of(path)?;
+        Self::parse(&name, &text, revision(path))
+    }
+
+    /// Parses the content of a file. `path` is only used in messages.
+    pub fn parse(path: &str, text: &[u8], revision: Option<u64>) -> Result<Self, Error> {
+        Ok(Self {
+            path: path.to_owned(),
+            document: parse(path, text)?,
+            revision,
+        })
+    }
+
+    /// The chart name, or an empty string.
+    pub fn chart(&self) -> &str {
+        self.document["chart"].as_str().unwrap_or_default()
+    }
+
+    /// Deserializes the values and checks the chart's rules.
+    pub fn typed<V: ChartValues>(&self) -> Result<Desired<V>, Error>
+    where
+        Desired<V>: DeserializeOwned,
+    {
+        typed(&self.path, self.document.clone())
+    }
+
+    /// The desired state with its values as JSON.
+    pub fn untyped(&self) -> Option<Desired<Value>> {
+        serde_json::from_value(self.document.clone()).ok()
+    }
+
+    /// The error for a chart that is not one of `known`.
+    pub fn unknown_chart(&self, known: Vec<&'static str>) -> Error {
+        Error::UnknownChart {
+            path: self.path.clone(),
+            found: self.document["chart"].to_string(),
+            known,
+        }
+    }
 }
 
 /// The Helm revision, from the file `revision` next to the desired state.
 pub fn revision(path: &Path) -> Option<u64> {
     let text = std::fs::read_to_string(path.with_file_name("revision")).ok()?;
     text.trim().parse().ok()
-}
-
-/// The desired state of a cluster chart with untyped values. `None` for a topic transfer or a file that [`read_any`] rejects.
-pub fn read_cluster(path: &Path) -> Option<Desired<Value>> {
-    let desired: Desired<Value> = serde_json::from_slice(&std::fs::read(path).ok()?).ok()?;
-    (desired.chart != rocketmq_topic_transfer::CHART).then_some(desired)
-}
-
-fn parse_any(path: &str, text: &[u8], revision: Option<u64>) -> Result<OfAnyFamily, Error> {
-    let (chart, document) = parse(path, text)?;
-    match chart.as_deref() {
-        Some(rocketmq::CHART) => Ok(OfAnyFamily::Rocketmq(Wanted::Rocketmq {
-            file: Box::new(typed(path, document)?),
-            revision,
-        })),
-        Some(rocketmq_topic_transfer::CHART) => Ok(OfAnyFamily::Rocketmq(Wanted::TopicTransfer(
-            Box::new(typed(path, document)?),
-        ))),
-        Some(redis::CHART) => {
-            let file = typed(path, document)?;
-            Ok(of_redis(midships_operations_redis::Desired::of_single(
-                &file, revision,
-            )))
-        }
-        Some(redis_cluster::CHART) => {
-            let file = typed(path, document)?;
-            Ok(of_redis(midships_operations_redis::Desired::of(
-                &file, revision,
-            )))
-        }
-        Some(redis_sentinel::CHART) => {
-            let file = typed(path, document)?;
-            Ok(of_redis(midships_operations_redis::Desired::of_watched(
-                &file, revision,
-            )))
-        }
-        _ => UnknownChartSnafu {
-            path,
-            found: found(&document),
-            known: vec![
-                rocketmq::CHART,
-                rocketmq_topic_transfer::CHART,
-                redis::CHART,
-                redis_cluster::CHART,
-                redis_sentinel::CHART,
-            ],
-        }
-        .fail(),
-    }
-}
-
-fn of_redis(desired: midships_operations_redis::Desired) -> OfAnyFamily {
-    OfAnyFamily::Redis(Box::new(desired))
 }
 
 /// Reads the desired state of a release of the chart `rocketmq`.
@@ -241,16 +233,11 @@ pub fn read(path: &Path) -> Result<rocketmq::Desired, Error> {
 }
 
 fn parse_rocketmq(path: &str, text: &[u8]) -> Result<rocketmq::Desired, Error> {
-    let (chart, document) = parse(path, text)?;
-    ensure!(
-        chart.as_deref() == Some(rocketmq::CHART),
-        UnknownChartSnafu {
-            path,
-            found: found(&document),
-            known: vec![rocketmq::CHART],
-        }
-    );
-    typed(path, document)
+    let file = File::parse(path, text, None)?;
+    if file.chart() != rocketmq::CHART {
+        return Err(file.unknown_chart(vec![rocketmq::CHART]));
+    }
+    file.typed()
 }
 
 fn text_of(path: &Path) -> Result<(String, Vec<u8>), Error> {
@@ -259,13 +246,8 @@ fn text_of(path: &Path) -> Result<(String, Vec<u8>), Error> {
     Ok((name, text))
 }
 
-/// What stands in a file as the chart.
-fn found(document: &Value) -> String {
-    document.get("chart").unwrap_or(&Value::Null).to_string()
-}
-
-/// A file of a known format, and the chart that it names.
-fn parse(path: &str, text: &[u8]) -> Result<(Option<String>, Value), Error> {
+/// A file of a known format.
+fn parse(path: &str, text: &[u8]) -> Result<Value, Error> {
     ensure!(!text.trim_ascii().is_empty(), AbsentSnafu { path });
     let mut document: Value = serde_json::from_slice(text).context(NotJsonSnafu { path })?;
     let format = document.get("format").unwrap_or(&Value::Null);
@@ -280,8 +262,7 @@ fn parse(path: &str, text: &[u8]) -> Result<(Option<String>, Value), Error> {
     if let Some(values) = document.get_mut("values").and_then(Value::as_object_mut) {
         values.remove("global");
     }
-    let chart = document.get("chart").and_then(Value::as_str);
-    Ok((chart.map(str::to_owned), document))
+    Ok(document)
 }
 
 /// The values of a chart that break none of its rules.
@@ -401,88 +382,19 @@ pub mod tests {
         })
     }
 
-    fn of_redis(document: &Value) -> midships_operations_redis::Desired {
-        let text = document.to_string();
-        match parse_any("desired.json", text.as_bytes(), None).unwrap() {
-            OfAnyFamily::Redis(desired) => *desired,
-            other @ OfAnyFamily::Rocketmq(_) => panic!("{other:?}"),
-        }
-    }
-
-    #[test]
-    fn sentinels_are_known_by_their_pods_and_with_tls_by_its_port() {
-        let mut values = redis_sentinel::Values::default();
-        "carts-tls".clone_into(&mut values.tls.secret_name);
-        let document = json!({
-            "format": 1, "chart": "redis-sentinel", "chartVersion": "0.1.0", "release": "carts", "namespace": "shop",
-            "fullName": "carts-redis-sentinel", "templates": {}, "values": values
-        });
-        let desired = of_redis(&document);
-        let watch = desired.watch().unwrap();
-        assert_eq!(watch.master_name, "mymaster");
-        let last = watch.sentinels.last().unwrap();
-        assert_eq!(
-            last.address,
-            "carts-redis-sentinel-sentinel-2.carts-redis-sentinel-sentinel-pods.shop.svc.cluster.local:26380"
-        );
-        let ports = desired
-            .servers()
-            .all(|server| server.address.ends_with(":6380"));
-        assert!(ports);
+    /// A document as the file of revision 3.
+    pub fn file(document: &Value) -> File {
+        File::parse("desired.json", document.to_string().as_bytes(), Some(3)).unwrap()
     }
 
     #[test]
     fn each_chart_is_read_as_its_own_and_no_other_one() {
-        let read = |document: &Value| match parse_any(
-            "desired.json",
-            document.to_string().as_bytes(),
-            Some(3),
-        )? {
-            OfAnyFamily::Rocketmq(wanted) => Ok::<_, Error>(wanted),
-            other @ OfAnyFamily::Redis(_) => panic!("{other:?}"),
-        };
-        match read(&document()).unwrap() {
-            Wanted::Rocketmq { revision, .. } => assert_eq!(revision, Some(3)),
-            other @ Wanted::TopicTransfer(_) => panic!("{other:?}"),
-        }
-        let transfer = read(&transfer_document()).unwrap();
+        assert_eq!(file(&document()).revision, Some(3));
+        let transfer = Wanted::TopicTransfer(Box::new(file(&transfer_document()).typed().unwrap()));
         assert_eq!(transfer.place(), ("shop", "move-rocketmq-topic-transfer"));
-        assert!(matches!(transfer, Wanted::TopicTransfer(_)));
-        for (chart, values, address) in [
-            (
-                "redis",
-                json!(redis::Values::default()),
-                "carts-redis-server-0.carts-redis-server.shop.svc:6379",
-            ),
-            (
-                "redis-cluster",
-                json!(redis_cluster::Values::default()),
-                "carts-redis-cluster-shard-0-0.carts-redis-cluster-servers.shop.svc.cluster.local:6379",
-            ),
-            (
-                "redis-sentinel",
-                json!(redis_sentinel::Values::default()),
-                "carts-redis-sentinel-server-0.carts-redis-sentinel-server-pods.shop.svc.cluster.local:6379",
-            ),
-        ] {
-            let document = json!({
-                "format": 1, "chart": chart, "chartVersion": "0.1.0", "release": "carts", "namespace": "shop",
-                "fullName": format!("carts-{chart}"), "templates": {"server": "s"}, "values": values
-            });
-            let desired = of_redis(&document);
-            let first = desired
-                .servers()
-                .next()
-                .map(|server| server.address.as_str());
-            assert_eq!(first, Some(address));
-        }
         let told = refusal(&transfer_document());
         assert!(
             told.contains("chart is \"rocketmq-topic-transfer\"; supported charts: `rocketmq`")
         );
-        let mut unnamed = transfer_document();
-        unnamed["values"]["target"]["release"] = json!("");
-        let told = read(&unnamed).unwrap_err().to_string();
-        assert!(told.contains("target.release"), "{told}");
     }
 }

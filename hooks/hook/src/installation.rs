@@ -8,6 +8,7 @@ use midships_model::desired::Desired;
 use serde_json::Value;
 
 use crate::arguments::Phase;
+use crate::families;
 use crate::secrets::{Flaw, SecretReference};
 use crate::succession::{Succession, Trigger};
 
@@ -57,7 +58,9 @@ impl Applied {
             revision: last.get("revision").and_then(|text| text.parse().ok()),
             has_store: data("journal").await?.is_some() && data("operations").await?.is_some(),
             has_workloads: sets != Answer::StatefulSets(Vec::new()),
-            secret: desired.and_then(|desired| SecretReference::of(desired.get("values")?)),
+            secret: desired.and_then(|desired| {
+                families::secret(desired["chart"].as_str()?, desired.get("values")?)
+            }),
         })
     }
 }
@@ -104,7 +107,7 @@ impl Installation {
     /// # Errors
     /// When the run must be refused.
     pub fn check_secret(&self, directory: &Path) -> Result<Option<Problem>, Problem> {
-        let secret = SecretReference::of(&self.desired.values);
+        let secret = families::secret(&self.desired.chart, &self.desired.values);
         let Some((flaw, problem)) = secret.as_ref().and_then(|secret| secret.check(directory))
         else {
             return Ok(None);
@@ -160,13 +163,14 @@ mod tests {
             revision: Some(revision),
             has_store: true,
             has_workloads: true,
-            secret: SecretReference::of(&values(secret)),
+            secret: families::secret("redis", &values(secret)),
         }
     }
 
     /// The result for revision 2, which names the Secret `mine`.
     fn verdict(applied: Applied, password: Option<&str>) -> &'static str {
         let mut document = crate::desired::tests::document();
+        document["chart"] = json!("redis");
         document["values"] = values("mine");
         let installation = Installation {
             desired: serde_json::from_value(document).unwrap(),

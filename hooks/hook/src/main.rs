@@ -8,6 +8,7 @@ mod clusters;
 mod desired;
 mod exit;
 mod failure;
+mod families;
 mod family;
 mod installation;
 mod log;
@@ -19,11 +20,13 @@ mod plan;
 mod pod;
 mod questions;
 mod redis;
+mod registration;
 mod releases;
 mod reporter;
 mod rocketmq;
 mod run;
 mod secrets;
+mod session;
 mod signing;
 mod status;
 mod succession;
@@ -33,7 +36,7 @@ mod world;
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory, Parser};
+use clap::FromArgMatches;
 
 use crate::arguments::{Action, Arguments};
 use crate::exit::Exit;
@@ -46,38 +49,37 @@ fn main() -> ExitCode {
         ));
         std::process::exit(Exit::Bug.code());
     }));
-    let arguments = match Arguments::try_parse() {
-        Ok(arguments) => arguments,
-        Err(refusal) => {
-            // Help and version come this way too; a closed output leaves nothing to do.
-            let _ = refusal.print();
-            return if refusal.use_stderr() {
-                Exit::Usage.into()
-            } else {
-                Exit::Done.into()
-            };
+    let exit = dispatch().unwrap_or_else(|refusal| {
+        // Help and version come this way too; a closed output leaves nothing to do.
+        let _ = refusal.print();
+        if refusal.use_stderr() {
+            Exit::Usage
+        } else {
+            Exit::Done
         }
-    };
-    let exit = match arguments.action {
+    });
+    exit.into()
+}
+
+fn dispatch() -> Result<Exit, clap::Error> {
+    let matches = families::command_line().try_get_matches()?;
+    if let Some(exit) = families::dispatch(&matches) {
+        return exit;
+    }
+    Ok(match Arguments::from_arg_matches(&matches)?.action {
         Action::Run(arguments) => run::run(&arguments),
         Action::Plan(arguments) => plan::plan(&arguments),
-        Action::Check(arguments) => check::check(&arguments),
         Action::Releases(arguments) => releases::list(&arguments),
         Action::Operations(arguments) => releases::operations(&arguments),
         Action::Topology(arguments) => releases::topology(&arguments),
         Action::Status(arguments) => status::status(&arguments),
         Action::Watch(arguments) => watch::watch(&arguments),
         Action::Unlock(arguments) => unlock::unlock(&arguments),
-        Action::Rocketmq(arguments) => questions::rocketmq::ask(arguments),
-        Action::Redis(arguments) => questions::redis::ask(&arguments),
         Action::Completions { shell } => completions(shell),
         Action::MakePassword(arguments) => password::make(&arguments),
         Action::CountNodes(arguments) => nodes::count(&arguments),
         Action::Place(arguments) => pod::place(&arguments),
-        Action::Send(arguments) => pod::send(&arguments),
-        Action::Encrypted(arguments) => pod::encrypted(&arguments),
-    };
-    exit.into()
+    })
 }
 
 fn completions(shell: clap_complete::Shell) -> Exit {
@@ -85,7 +87,7 @@ fn completions(shell: clap_complete::Shell) -> Exit {
     let mut script = Vec::new();
     clap_complete::generate(
         shell,
-        &mut Arguments::command(),
+        &mut families::command_line(),
         "midships-hook",
         &mut script,
     );

@@ -1,98 +1,29 @@
 //! `plan`: prints what `run` would do.
 
-use midships_engine::runner;
-use midships_engine::step::{Planning, Step};
-
 use crate::arguments::{self, Phase};
 use crate::clock::Clock;
+use crate::desired::File;
 use crate::exit::Exit;
-use crate::family::{Family, Work};
-use crate::log;
-use crate::operate::{Prepared, read_desired, told};
-use crate::redis::RedisWork;
-use crate::rocketmq::RocketmqWork;
-use crate::world::RealWorld;
+use crate::failure::Failure;
+use crate::families;
+use crate::registration::Context;
 
 /// Tells what a run would do, and changes nothing.
 pub fn plan(arguments: &arguments::Plan) -> Exit {
-    let phase = arguments.phase;
     let clock = Clock::start();
-    let prepared = read_desired(&arguments.desired)
-        .and_then(|desired| Prepared::new(clock, desired, &arguments.access, phase, false));
-    let phases = match phase {
-        Some(phase) => vec![phase],
-        None => vec![Phase::Before, Phase::After],
-    };
-    let phases = phases.into_iter();
-    match prepared {
-        Ok(Prepared::Rocketmq { desired, world }) => {
-            let works = phases.map(|phase| RocketmqWork::new(&desired, phase));
-            tell_plans(*world, works)
-        }
-        Ok(Prepared::Redis { desired, world }) => {
-            let works = phases.map(|phase| RedisWork::new((*desired).clone(), phase));
-            tell_plans(*world, works)
-        }
-        Err(failure) => failure.conclude(clock, None),
-    }
+    preview(arguments, clock).unwrap_or_else(|failure| failure.conclude(clock, None))
 }
 
-/// Tells what works would do in a world of their family.
-fn tell_plans<F, W>(mut world: RealWorld<F>, works: impl Iterator<Item = W>) -> Exit
-where
-    F: Family<
-            Query = <W::Step as Step>::Query,
-            Answer = <W::Step as Step>::Answer,
-            Command = <W::Step as Step>::Command,
-        >,
-    W: Work,
-{
-    world.glance();
-    let mut exit = Exit::Done;
-    let mut open_told = false;
-    for operation in works.flat_map(|work| work.operations()) {
-        let title = format!("{} ({})", operation.name(), operation.phase());
-        match runner::plan_only(&mut world, operation.as_ref()) {
-            Ok(preview) => {
-                if let Some(open) = preview.open.filter(|_| !open_told) {
-                    log::say(&format!(
-                        "a run would first finish or roll back this unfinished plan:\n{open}"
-                    ));
-                    open_told = true;
-                }
-                log::say(&format!("{title}: {}", described(&preview.planning)));
-                if matches!(preview.planning, Planning::Refused(_)) {
-                    exit = Exit::Refused;
-                }
-            }
-            Err(interrupted) => {
-                if let Some(why) = world.awaited() {
-                    log::say(&format!("{title}: would wait before planning: {why}"));
-                    continue;
-                }
-                log::complain(&format!("{title}: interrupted: {}", interrupted.why));
-                return Exit::Crash;
-            }
-        }
-    }
-    exit
-}
-
-fn described<S: Step>(planning: &Planning<S>) -> String {
-    match planning {
-        Planning::Nothing { why } | Planning::Absent { why } => format!("nothing to do: {why}"),
-        Planning::Wait { why, .. } => format!("would wait: {why}"),
-        Planning::Refused(problem) => format!("would be refused: {}", told(problem)),
-        Planning::Steps(steps) => {
-            let lines = steps.iter().enumerate().map(|(index, step)| {
-                let undoable = if step.undoable() {
-                    ""
-                } else {
-                    " (cannot be undone)"
-                };
-                format!("\n  {}. {}{undoable}", index + 1, step.name())
-            });
-            format!("{} steps{}", steps.len(), lines.collect::<String>())
-        }
-    }
+fn preview(arguments: &arguments::Plan, clock: Clock) -> Result<Exit, Failure> {
+    let release = families::release(&File::read(&arguments.desired)?)?;
+    let session = release.connect(&Context {
+        clock,
+        access: &arguments.access,
+        phase: arguments.phase,
+        is_run: false,
+    })?;
+    Ok(match arguments.phase {
+        Some(phase) => session.plan(&[phase]),
+        None => session.plan(&[Phase::Before, Phase::After]),
+    })
 }

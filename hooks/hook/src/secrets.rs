@@ -6,8 +6,6 @@
 use std::path::Path;
 
 use midships_engine::step::Problem;
-use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX};
-use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
 use serde_json::Value;
 
 /// The longest password that Redis accepts, in bytes.
@@ -57,42 +55,41 @@ pub struct SecretReference {
     keys: Vec<Key>,
 }
 
+/// The non-empty string at a JSON pointer.
+pub fn text_at<'a>(values: &'a Value, pointer: &str) -> Option<&'a str> {
+    values
+        .pointer(pointer)?
+        .as_str()
+        .filter(|text| !text.is_empty())
+}
+
 impl SecretReference {
-    /// The Secret that these values name, if any.
-    pub fn of(values: &Value) -> Option<Self> {
-        let text = |path| {
-            values
-                .pointer(path)?
-                .as_str()
-                .filter(|text| !text.is_empty())
-        };
-        let key = |name: &str, file, is_required| Key {
+    /// The Secret `name`, as set in the values field `field`.
+    pub fn new(field: &'static str, name: &str) -> Self {
+        Self {
+            field,
             name: name.to_owned(),
+            keys: Vec::new(),
+        }
+    }
+
+    /// Adds a key that must exist, mounted as `file`.
+    pub fn required(self, key: &str, file: &'static str) -> Self {
+        self.with(key, file, true)
+    }
+
+    /// Adds a key that may hold a former credential, mounted as `file`.
+    pub fn optional(self, key: &str, file: &'static str) -> Self {
+        self.with(key, file, false)
+    }
+
+    fn with(mut self, key: &str, file: &'static str, is_required: bool) -> Self {
+        self.keys.push(Key {
+            name: key.to_owned(),
             file,
             is_required,
-        };
-        if text("/authentication/source") == Some("Secret") {
-            let password = text("/authentication/secretKey")?;
-            return Some(Self {
-                field: "authentication.secretName",
-                name: text("/authentication/secretName")?.to_owned(),
-                keys: vec![
-                    key(password, PASSWORD_KEY, true),
-                    key(
-                        &format!("{PREVIOUS_PREFIX}{password}"),
-                        PREVIOUS_PASSWORD_KEY,
-                        false,
-                    ),
-                ],
-            });
-        }
-        Some(Self {
-            field: "accessControl.secretName",
-            name: text("/accessControl/secretName")?.to_owned(),
-            keys: [ACCESS_KEY, SECRET_KEY]
-                .map(|name| key(name, name, true))
-                .into(),
-        })
+        });
+        self
     }
 
     /// The most severe flaw of the Secret mounted at `directory`. The message never quotes a value.
@@ -138,13 +135,15 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::families::secret;
 
     fn check(values: &Value, files: &[(&str, &[u8])]) -> Option<String> {
         let directory = tempfile::tempdir().unwrap();
         for (name, bytes) in files {
             std::fs::write(directory.path().join(name), bytes).unwrap();
         }
-        let (_, problem) = SecretReference::of(values)
+        let (_, problem) = secret("redis", values)
+            .or(secret("rocketmq", values))
             .unwrap()
             .check(directory.path())?;
         assert!(!format!("{problem:?}").contains("s3cret"));
@@ -193,7 +192,7 @@ mod tests {
         assert!(with(b"admin\n", b"s3cret").unwrap().contains("`accessKey`"));
         assert!(with(b"admin", b"s3cret\n").unwrap().contains("`secretKey`"));
         assert_eq!(
-            SecretReference::of(&json!({"accessControl": {"secretName": ""}})),
+            secret("rocketmq", &json!({"accessControl": {"secretName": ""}})),
             None
         );
     }

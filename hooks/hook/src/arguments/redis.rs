@@ -218,17 +218,14 @@ fn bytes(text: &str) -> Result<Bytes, String> {
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser;
-
     use super::*;
-    use crate::arguments::{Action, Arguments};
+    use crate::families::redis::RedisCommand;
+    use crate::families::tests::parse;
 
     fn question(words: &[&str]) -> Result<Question, clap::Error> {
         let all = ["midships-hook", "redis"].iter().chain(words);
-        match Arguments::try_parse_from(all)?.action {
-            Action::Redis(redis) => Ok(redis.question),
-            other => panic!("{other:?}"),
-        }
+        let RedisCommand::Redis(redis) = parse(all)?;
+        Ok(redis.question)
     }
 
     #[test]

@@ -1,0 +1,143 @@
+//! Registers the RocketMQ charts.
+
+use clap::Subcommand;
+use midships_engine::step::Problem;
+use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
+use midships_model::{rocketmq, rocketmq_topic_transfer};
+use serde_json::Value;
+
+use crate::arguments::{self, Access, Phase};
+use crate::desired::Wanted;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::operate::{runtime, world};
+use crate::registration::{Chart, Commands, Context, FamilyCommand, Registration, Release};
+use crate::rocketmq::{Rocketmq, RocketmqWork};
+use crate::secrets::{SecretReference, text_at};
+use crate::session::{self, Session};
+use crate::{certificates, check, pod, questions, signing};
+
+/// The registry entry.
+pub const FAMILY: Registration = Registration {
+    charts: &[
+        Chart::cluster(rocketmq::CHART, |file| {
+            Ok(Box::new(Wanted::Rocketmq {
+                file: Box::new(file.typed()?),
+                revision: file.revision,
+            }))
+        }),
+        Chart::operation(rocketmq_topic_transfer::CHART, |file| {
+            Ok(Box::new(Wanted::TopicTransfer(Box::new(file.typed()?))))
+        }),
+    ],
+    secret,
+    commands: Commands::of::<RocketmqCommand>(),
+};
+
+/// The RocketMQ subcommands.
+#[derive(Debug, Subcommand)]
+pub enum RocketmqCommand {
+    /// Send a test message to each RocketMQ master and read it back (used by `helm test`).
+    Check(arguments::Check),
+    /// Query the brokers, topics and consumer groups of any RocketMQ cluster (read-only).
+    Rocketmq(arguments::Rocketmq),
+    /// Send a request to a RocketMQ server and print the response (used by pod scripts with TLS).
+    #[command(hide = true)]
+    Send(arguments::Send),
+    /// Wait until all brokers of a cluster present trusted certificates (used before TLS proxies start).
+    #[command(hide = true)]
+    Encrypted(arguments::Encrypted),
+}
+
+impl FamilyCommand for RocketmqCommand {
+    fn run(self) -> Exit {
+        match self {
+            Self::Check(arguments) => check::check(&arguments),
+            Self::Rocketmq(arguments) => questions::rocketmq::ask(arguments),
+            Self::Send(arguments) => pod::send(&arguments),
+            Self::Encrypted(arguments) => pod::encrypted(&arguments),
+        }
+    }
+}
+
+fn secret(values: &Value) -> Option<SecretReference> {
+    let name = text_at(values, "/accessControl/secretName")?;
+    Some(
+        SecretReference::new("accessControl.secretName", name)
+            .required(ACCESS_KEY, ACCESS_KEY)
+            .required(SECRET_KEY, SECRET_KEY),
+    )
+}
+
+impl Release for Wanted {
+    fn check_new(&self, access: &Access) -> Result<(), Problem> {
+        if let Self::Rocketmq { file, .. } = self {
+            let mount = access.credentials.as_deref();
+            let mount = mount.filter(|mount| {
+                [ACCESS_KEY, SECRET_KEY]
+                    .iter()
+                    .any(|key| mount.join(key).exists())
+            });
+            signing::read(mount)?;
+            signing::judge_accounts(mount, &file.values)?;
+        }
+        Ok(())
+    }
+
+    fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
+        let (desired, phase) = (*self, context.phase);
+        let is_delete = phase == Some(Phase::Delete);
+        let family = of_rocketmq(&desired, context.access, is_delete, context.is_run)?;
+        let runtime = runtime().map_err(Failure::Crash)?;
+        if !is_delete {
+            let is_before = phase != Some(Phase::After);
+            let refusal = runtime.block_on(async {
+                let client = family.client();
+                // Who cannot be talked to cannot be asked for whom it knows.
+                match certificates::refusal(client, &desired, is_before).await {
+                    None => {
+                        signing::refusal(client, family.credentials(), &desired, is_before).await
+                    }
+                    refusal => refusal,
+                }
+            });
+            if let Some(problem) = refusal {
+                return Err(problem.into());
+            }
+        }
+        let world = world(runtime, context.clock, desired.place(), family)?;
+        Ok(session::new(world, move |phase| {
+            RocketmqWork::new(&desired, phase)
+        }))
+    }
+}
+
+/// How brokers and name servers are talked to, once it is seen that the Secrets for it are fit.
+fn of_rocketmq(
+    desired: &Wanted,
+    access: &Access,
+    is_delete: bool,
+    is_run: bool,
+) -> Result<Rocketmq, Failure> {
+    let (signed, tls) = (access.credentials.as_deref(), access.tls.as_deref());
+    let read = signing::read(signed).and_then(|signed| {
+        Ok((
+            signed,
+            certificates::encryption(tls, desired.requires_tls())?,
+        ))
+    });
+    let (credentials, encryption) = match read {
+        // A release may go whatever has become of its Secrets: what is not signed is refused where it matters, and where TLS cannot
+        // be spoken nothing is signed.
+        Err(_) if is_delete => (None, None),
+        read => read?,
+    };
+    if let (Wanted::Rocketmq { file, .. }, false) = (desired, is_delete) {
+        signing::judge_accounts(signed, &file.values)?;
+    }
+    // Who only asks for a plan need not have the private key.
+    if let (Some(directory), Wanted::Rocketmq { .. }, true) = (tls, desired, is_run) {
+        certificates::judge(directory)?;
+    }
+    Ok(Rocketmq::new(credentials, encryption))
+}

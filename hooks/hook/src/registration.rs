@@ -1,0 +1,112 @@
+//! What a product family provides to the hook: its charts, its credentials Secret and its subcommands.
+
+use clap::{ArgMatches, Command, Subcommand};
+use midships_engine::step::Problem;
+use serde_json::Value;
+
+use crate::arguments::{Access, Phase};
+use crate::clock::Clock;
+use crate::desired::{self, File};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::secrets::SecretReference;
+use crate::session::Session;
+
+/// One entry of the family registry.
+pub struct Registration {
+    /// The charts whose Jobs run the hook.
+    pub charts: &'static [Chart],
+    /// Finds the user's credentials Secret in the values of a cluster chart.
+    pub secret: fn(&Value) -> Option<SecretReference>,
+    /// The family's own subcommands.
+    pub commands: Commands,
+}
+
+type Reader = fn(&File) -> Result<Box<dyn Release>, desired::Error>;
+
+/// A chart of a family.
+pub struct Chart {
+    /// The chart name in `desired.json`.
+    pub name: &'static str,
+    /// Whether its releases have servers of their own.
+    pub is_cluster: bool,
+    /// Deserializes and validates the desired state.
+    pub read: Reader,
+}
+
+impl Chart {
+    /// A chart that installs servers.
+    pub const fn cluster(name: &'static str, read: Reader) -> Self {
+        Self {
+            name,
+            is_cluster: true,
+            read,
+        }
+    }
+
+    /// A chart that runs one operation on other releases.
+    pub const fn operation(name: &'static str, read: Reader) -> Self {
+        Self {
+            name,
+            is_cluster: false,
+            read,
+        }
+    }
+}
+
+/// How `run` or `plan` was invoked.
+pub struct Context<'a> {
+    /// The clock of this process.
+    pub clock: Clock,
+    /// The mounted credentials and certificates.
+    pub access: &'a Access,
+    /// `None` when `plan` previews both upgrade phases.
+    pub phase: Option<Phase>,
+    /// False for `plan`.
+    pub is_run: bool,
+}
+
+/// The validated desired state of a release.
+pub trait Release {
+    /// Runs the family's checks before a first install, when no server exists yet.
+    fn check_new(&self, _access: &Access) -> Result<(), Problem> {
+        Ok(())
+    }
+
+    /// Reads the credentials and connects to Kubernetes.
+    fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure>;
+}
+
+/// An enum whose variants are top-level subcommands of `midships-hook`.
+pub trait FamilyCommand: Subcommand {
+    /// Runs the subcommand.
+    fn run(self) -> Exit;
+}
+
+/// A [`FamilyCommand`] with its type erased.
+pub struct Commands {
+    /// Adds the subcommands to the command line.
+    pub add: fn(Command) -> Command,
+    /// Whether a subcommand belongs to the family.
+    pub has: fn(&str) -> bool,
+    /// Runs the subcommand that was parsed.
+    pub run: fn(&ArgMatches) -> Result<Exit, clap::Error>,
+}
+
+impl Commands {
+    /// The subcommands of `C`.
+    pub const fn of<C: FamilyCommand>() -> Self {
+        Self {
+            add: |program| {
+                // Augmenting the program directly would replace its help text with the enum's doc comment.
+                let own = C::augment_subcommands(Command::new("family"));
+                program.subcommands(
+                    own.get_subcommands()
+                        .map(|command| command.clone().display_order(None)),
+                )
+            },
+            has: C::has_subcommand,
+            run: |matches| C::from_arg_matches(matches).map(C::run),
+        }
+    }
+}
