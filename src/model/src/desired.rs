@@ -51,6 +51,17 @@ impl<V: Serialize> Desired<V> {
             ("/values/brokers/storage", "lostNodes", true),
             ("/values/controllers/storage", "lostNodes", true),
             ("/values/nameServers/storage", "lostNodes", true),
+            ("/values", "topics", true),
+            ("/values", "consumerGroups", true),
+            ("/values/brokers", "namePrefix", true),
+            ("/values/nameServers", "configuration", true),
+            ("/values/brokers", "jvmOptions", true),
+            ("/values/controllers", "jvmOptions", true),
+            ("/values/nameServers", "jvmOptions", true),
+            ("/values/proxy", "jvmOptions", true),
+            // The digest of the pod template covers these two.
+            ("/values/outside", "advertise", false),
+            ("/values/outside", "host", false),
         ] {
             if let Some(Value::Object(group)) = file.pointer_mut(group)
                 && (!affects_plans
@@ -77,6 +88,11 @@ mod tests {
                 r#""selfHealing":{"enabled":false,"schedule":"*/5 * * * *"},"#,
                 "",
             )
+            .replace(r#""topics":[],"consumerGroups":[],"#, "")
+            .replace(r#""namePrefix":"","#, "")
+            .replace(r#""jvmOptions":[],"#, "")
+            .replace(r#""advertise":"ClusterDNS","host":"","#, "")
+            .replace(r#"Namespaces":[],"configuration":{}"#, r#"Namespaces":[]"#)
             .replace(r#""lostNodes":[],"#, "")
             .replace(r#""outputLogs":"Auto","#, "")
             .replace(r#""discardUnreadMessages":false,"#, "");

@@ -49,6 +49,8 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/NOTES.txt",
         "templates/_names.tpl",
         "templates/_rules.tpl",
+        "templates/_unchanged.tpl",
+        "templates/advertising.yaml",
         "templates/brokers.yaml",
         "templates/check.yaml",
         "templates/configuration.yaml",

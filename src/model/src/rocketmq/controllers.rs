@@ -55,6 +55,11 @@ pub struct Controllers {
     #[schemars(title = "JVM heap size", range(min = 0, max = 65536))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "JVM 堆大小", "x-help-zh" = "Java 堆大小（-Xmx）。0 表示内存上限的一半。堆以外内存的四分之一用作直接内存。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub heap_megabytes: u32,
+    /// Additional JVM options, such as `-XX:MaxGCPauseMillis=50`. Heap and direct memory sizes are rejected.
+    #[serde(default)]
+    #[schemars(title = "JVM options", inner(regex(pattern = super::jvm::OPTION_PATTERN), length(max = 1024)), length(max = 64))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "JVM 参数", "x-help-zh" = "附加的 JVM 参数，如 -XX:MaxGCPauseMillis=50。不能在此设置堆和直接内存的大小。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    pub jvm_options: Vec<String>,
     /// Volume for each controller's broker metadata and in-sync replica sets.
     #[schemars(title = "Storage", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "存储", "x-help-zh" = "Controller 保存 Broker 及其同步状态的位置。"))]
     pub storage: Storage,
@@ -73,6 +78,7 @@ impl Default for Controllers {
             image: super::image("apache/rocketmq", APP_VERSION),
             resources: super::resources("50m", "256Mi", "", "512Mi"),
             heap_megabytes: 0,
+            jvm_options: Vec::new(),
             storage: super::storage("2Gi"),
             pod: Pod {
                 anti_affinity: AntiAffinity::Soft,

@@ -1,14 +1,18 @@
 //! The values of the chart `rocketmq`: name servers, brokers, controllers, proxies, the console and the hook program.
 
 pub mod access_control;
+pub mod advertising;
 pub mod console;
 pub mod controllers;
+mod jvm;
+pub mod name_server_settings;
 pub mod names;
 pub mod properties;
 mod risks;
 pub mod rules;
 pub mod settings;
 pub mod tls;
+pub mod topics;
 
 use std::collections::BTreeMap;
 
@@ -16,9 +20,11 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
 use self::access_control::AccessControl;
+use self::advertising::Advertise;
 use self::console::Console;
 use self::controllers::Controllers;
 use self::tls::Tls;
+use self::topics::{ConsumerGroup, Topic};
 use crate::description::{Description, DescriptionError};
 use crate::fields::configuration::ConfigurationValue;
 use crate::fields::hook::{Hook, OutputLogs};
@@ -185,6 +191,11 @@ pub struct NameServers {
     #[schemars(title = "KV config namespaces", inner(regex(pattern = r"^[%a-zA-Z0-9_-]+$"), length(max = 127)), length(max = 32), extend("uniqueItems" = true))]
     #[schemars(extend("x-title-zh" = "KV 配置命名空间", "x-help-zh" = "除主题顺序配置外，还要复制到新 NameServer 的 KV 配置命名空间；协议无法列出它们。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub key_value_namespaces: Vec<String>,
+    /// Additional name server properties, such as `serverWorkerThreads: 16`. `orderMessageEnable` defaults to true.
+    #[serde(default)]
+    #[schemars(title = "Extra configuration", schema_with = "configuration_schema")]
+    #[schemars(extend("x-visible-if" = ".source == Own", "x-title-zh" = "附加配置", "x-help-zh" = "NameServer 的附加配置项。orderMessageEnable 默认为 true。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    pub configuration: BTreeMap<String, ConfigurationValue>,
     /// Image of the name servers.
     #[schemars(title = "Image", extend("x-visible-if" = ".source == Own", "x-title-zh" = "镜像", "x-help-zh" = "NameServer 的镜像。"))]
     pub image: Image,
@@ -195,6 +206,11 @@ pub struct NameServers {
     #[schemars(title = "JVM heap size", range(min = 0, max = 65536))]
     #[schemars(extend("x-visible-if" = ".source == Own", "x-title-zh" = "JVM 堆大小", "x-help-zh" = "Java 堆大小（-Xmx）。0 表示内存上限的一半。堆以外内存的四分之一用作直接内存。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub heap_megabytes: u32,
+    /// Additional JVM options, such as `-XX:MaxGCPauseMillis=50`. Heap and direct memory sizes are rejected.
+    #[serde(default)]
+    #[schemars(title = "JVM options", inner(regex(pattern = jvm::OPTION_PATTERN), length(max = 1024)), length(max = 64))]
+    #[schemars(extend("x-visible-if" = ".source == Own", "x-title-zh" = "JVM 参数", "x-help-zh" = "附加的 JVM 参数，如 -XX:MaxGCPauseMillis=50。不能在此设置堆和直接内存的大小。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    pub jvm_options: Vec<String>,
     /// Volume for each name server's KV config, including ordered topic settings.
     #[schemars(title = "Storage", extend("x-visible-if" = ".source == Own", "x-title-zh" = "存储", "x-help-zh" = "NameServer 保存主题顺序配置的位置。"))]
     pub storage: Storage,
@@ -261,6 +277,16 @@ pub struct Brokers {
     )]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "集群名", "x-help-zh" = "RocketMQ 集群名（brokerClusterName）。留空则使用 Release 的全名。", "x-level" = "advanced", "x-mutability" = "create-only"))]
     pub cluster_name: String,
+    /// Broker groups are named `PREFIX-0`, `PREFIX-1` and so on (`brokerName`); leave empty to use the namespace and release. Sites
+    /// that share name servers need different names.
+    #[serde(default)]
+    #[schemars(
+        title = "Broker name prefix",
+        regex(pattern = r"^[A-Za-z0-9_-]*$"),
+        length(max = 64)
+    )]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Broker 名称前缀", "x-help-zh" = "Broker 组命名为 前缀-0、前缀-1 等（brokerName）；留空则使用命名空间和 Release 名称。共用 NameServer 的站点须使用不同的名称。", "x-level" = "advanced", "x-mutability" = "create-only"))]
+    pub name_prefix: String,
     /// Number of broker groups, each with one master. Scale-in drains and removes the highest-numbered groups.
     #[schemars(title = "Broker groups", range(min = 1, max = 32))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Broker 组数", "x-help-zh" = "Broker 组的数量，每组一个主节点。缩容时排空并移除编号最大的组。", "x-level" = "basic", "x-mutability" = "add_brokers/remove_brokers"))]
@@ -338,6 +364,11 @@ pub struct Brokers {
     #[schemars(title = "JVM direct memory", range(min = 0, max = 65536))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "JVM 直接内存", "x-help-zh" = "Java 直接内存（-XX:MaxDirectMemorySize）。0 表示内存上限的四分之一。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub direct_memory_megabytes: u32,
+    /// Additional JVM options, such as `-XX:MaxGCPauseMillis=50`. Heap and direct memory sizes are rejected.
+    #[serde(default)]
+    #[schemars(title = "JVM options", inner(regex(pattern = jvm::OPTION_PATTERN), length(max = 1024)), length(max = 64))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "JVM 参数", "x-help-zh" = "附加的 JVM 参数，如 -XX:MaxGCPauseMillis=50。不能在此设置堆和直接内存的大小。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    pub jvm_options: Vec<String>,
     /// Volume for each broker's message store.
     #[schemars(title = "Storage", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "存储", "x-help-zh" = "Broker 保存消息的位置。"))]
     pub storage: Storage,
@@ -403,12 +434,17 @@ pub struct Proxy {
     #[schemars(title = "JVM heap size", range(min = 0, max = 65536))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "JVM 堆大小", "x-help-zh" = "Java 堆大小（-Xmx）。0 表示内存上限的五分之二；上限的八分之一用作直接内存。", "x-unit" = "MB", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub heap_megabytes: u32,
+    /// Additional JVM options, such as `-XX:MaxGCPauseMillis=50`. Heap and direct memory sizes are rejected.
+    #[serde(default)]
+    #[schemars(title = "JVM options", inner(regex(pattern = jvm::OPTION_PATTERN), length(max = 1024)), length(max = 64))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "JVM 参数", "x-help-zh" = "附加的 JVM 参数，如 -XX:MaxGCPauseMillis=50。不能在此设置堆和直接内存的大小。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    pub jvm_options: Vec<String>,
     /// Scheduling, metadata and other pod settings.
     #[schemars(title = "Pod settings", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
     pub pod: Pod,
 }
 
-/// How clients outside the cluster reach name servers and brokers, which they then know by the same names as those inside.
+/// How clients outside the cluster reach name servers and brokers.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Outside {
@@ -435,6 +471,17 @@ pub struct Outside {
     #[schemars(title = "First NodePort", range(min = 1, max = 32767))]
     #[schemars(extend("x-visible-if" = ".nodePorts == true", "x-title-zh" = "首个节点端口", "x-help-zh" = "NameServer 的节点端口。其后每四个端口对应一个 Broker（使用该端口及其减二的端口），每组占 20 个端口。", "x-level" = "advanced", "x-mutability" = "create-only"))]
     pub first_node_port: u16,
+    /// Address that brokers give to all clients, in-cluster ones included (`brokerIP1`). Change it if external clients cannot
+    /// resolve cluster DNS names.
+    #[serde(default)]
+    #[schemars(title = "Advertised broker address")]
+    #[schemars(extend("x-visible-if" = "brokers.enabled == true", "x-title-zh" = "Broker 公布地址", "x-help-zh" = "Broker 告知所有客户端（包括集群内）的地址（brokerIP1）。集群外客户端无法解析集群内域名时请更改此项。", "x-level" = "basic", "x-mutability" = "restart"))]
+    pub advertise: Advertise,
+    /// IP or host name that forwards the node ports unchanged, such as a virtual IP or a NAT address.
+    #[serde(default)]
+    #[schemars(title = "Advertised host", regex(pattern = HOST_OR_EMPTY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-visible-if" = "brokers.enabled == true && .advertise == Host", "x-required" = true, "x-title-zh" = "公布的主机", "x-help-zh" = "原样转发节点端口的 IP 或域名，如虚拟 IP 或 NAT 地址。", "x-level" = "basic", "x-mutability" = "restart"))]
+    pub host: String,
     /// Annotate each external Service with its advertised host name for `ExternalDNS`.
     #[schemars(title = "ExternalDNS annotations")]
     #[schemars(extend("x-title-zh" = "ExternalDNS 注解", "x-help-zh" = "这些 Service 是否通过注解把客户端使用的名称告知 ExternalDNS。", "x-level" = "advanced", "x-mutability" = "online"))]
@@ -500,6 +547,16 @@ pub struct Values {
     /// Brokers store and deliver messages.
     #[schemars(title = "Brokers", extend("x-title-zh" = "Broker", "x-help-zh" = "Broker 的设置。"))]
     pub brokers: Brokers,
+    /// Topics to create or update on every broker group. Removing an entry does not delete the topic.
+    #[serde(default)]
+    #[schemars(title = "Topics", length(max = 2000))]
+    #[schemars(extend("x-visible-if" = "brokers.enabled == true", "x-title-zh" = "主题", "x-help-zh" = "在每个 Broker 组上创建或更新的主题。移除条目不会删除主题。", "x-level" = "basic", "x-mutability" = "online"))]
+    pub topics: Vec<Topic>,
+    /// Consumer groups to create or update on every broker group. Removing an entry does not delete the group or its offsets.
+    #[serde(default)]
+    #[schemars(title = "Consumer groups", length(max = 2000))]
+    #[schemars(extend("x-visible-if" = "brokers.enabled == true", "x-title-zh" = "消费组", "x-help-zh" = "在每个 Broker 组上创建或更新的消费组。移除条目不会删除消费组及其位点。", "x-level" = "basic", "x-mutability" = "online"))]
+    pub consumer_groups: Vec<ConsumerGroup>,
     /// Automatic master failover. Requires RocketMQ 5.2.0 or later.
     #[schemars(transform = rolled_out)]
     #[schemars(title = "Controllers", extend("x-title-zh" = "Controller", "x-help-zh" = "主节点自动故障转移。需要 RocketMQ 5.2.0 或更高版本。"))]
@@ -512,8 +569,8 @@ pub struct Values {
     #[schemars(transform = rolled_out)]
     #[schemars(title = "Dashboard", extend("x-title-zh" = "Dashboard", "x-help-zh" = "RocketMQ Dashboard，用于管理主题、消费组和消息的 Web 界面。"))]
     pub console: Console,
-    /// Access from outside the Kubernetes cluster. External clients use the same broker host names as in-cluster clients.
-    #[schemars(title = "External access", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外的客户端如何访问 NameServer 和 Broker；使用的名称与集群内相同。"))]
+    /// Access from outside the Kubernetes cluster.
+    #[schemars(title = "External access", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外的客户端如何访问 NameServer 和 Broker。"))]
     pub outside: Outside,
     /// Client authentication and authorization (ACL). Requires RocketMQ 4, or 5.3.3 or later.
     #[schemars(title = "Access control", extend("x-title-zh" = "访问控制", "x-help-zh" = "客户端认证与授权（ACL）。需要 RocketMQ 4，或 5.3.3 及更高版本。"))]
@@ -591,49 +648,10 @@ impl Default for Values {
                 enabled: true,
                 clients: Vec::new(),
             },
-            name_servers: NameServers {
-                source: NameServerSource::Own,
-                count: 2,
-                release: OtherRelease {
-                    name: String::new(),
-                    namespace: String::new(),
-                    count: 2,
-                },
-                addresses: Vec::new(),
-                key_value_namespaces: Vec::new(),
-                image: image("apache/rocketmq", APP_VERSION),
-                resources: resources("100m", "256Mi", "", "512Mi"),
-                heap_megabytes: 0,
-                storage: storage("1Gi"),
-                pod: Pod::default(),
-            },
-            brokers: Brokers {
-                enabled: true,
-                cluster_name: String::new(),
-                groups: 2,
-                replicas_per_group: 1,
-                replication: Timing::Asynchronous,
-                flush: Timing::Asynchronous,
-                allow_restart: true,
-                new_groups_from: 0,
-                ordered_topics: OrderedTopics::Leave,
-                kept_volumes: KeptVolumes::Refuse,
-                drain_minutes: 30,
-                discard_dead_letters: false,
-                discard_unread_messages: false,
-                client_route_refresh_seconds: 30,
-                commit_log_file_megabytes: 1024,
-                configuration: BTreeMap::new(),
-                image: image("apache/rocketmq", APP_VERSION),
-                resources: resources("250m", "1Gi", "", "2Gi"),
-                heap_megabytes: 0,
-                direct_memory_megabytes: 0,
-                storage: storage("20Gi"),
-                pod: Pod {
-                    anti_affinity: AntiAffinity::Soft,
-                    ..Pod::default()
-                },
-            },
+            name_servers: default_name_servers(),
+            brokers: default_brokers(),
+            topics: Vec::new(),
+            consumer_groups: Vec::new(),
             controllers: Controllers::default(),
             proxy: Proxy {
                 enabled: false,
@@ -646,6 +664,7 @@ impl Default for Values {
                     annotations: BTreeMap::new(),
                 },
                 remoting_host: String::new(),
+                jvm_options: Vec::new(),
                 image: image("apache/rocketmq", APP_VERSION),
                 resources: resources("100m", "512Mi", "", "1Gi"),
                 heap_megabytes: 0,
@@ -658,6 +677,8 @@ impl Default for Values {
                 source_ranges: Vec::new(),
                 node_ports: false,
                 first_node_port: FIRST_NODE_PORT,
+                advertise: Advertise::ClusterDNS,
+                host: String::new(),
                 external_dns: false,
                 annotations: BTreeMap::new(),
             },
@@ -687,6 +708,59 @@ fn default_hook() -> Hook {
         annotations: BTreeMap::new(),
         node_selector: BTreeMap::new(),
         tolerations: Vec::new(),
+    }
+}
+
+fn default_name_servers() -> NameServers {
+    NameServers {
+        source: NameServerSource::Own,
+        count: 2,
+        release: OtherRelease {
+            name: String::new(),
+            namespace: String::new(),
+            count: 2,
+        },
+        addresses: Vec::new(),
+        key_value_namespaces: Vec::new(),
+        configuration: BTreeMap::new(),
+        jvm_options: Vec::new(),
+        image: image("apache/rocketmq", APP_VERSION),
+        resources: resources("100m", "256Mi", "", "512Mi"),
+        heap_megabytes: 0,
+        storage: storage("1Gi"),
+        pod: Pod::default(),
+    }
+}
+
+fn default_brokers() -> Brokers {
+    Brokers {
+        enabled: true,
+        cluster_name: String::new(),
+        name_prefix: String::new(),
+        groups: 2,
+        replicas_per_group: 1,
+        replication: Timing::Asynchronous,
+        flush: Timing::Asynchronous,
+        allow_restart: true,
+        new_groups_from: 0,
+        ordered_topics: OrderedTopics::Leave,
+        kept_volumes: KeptVolumes::Refuse,
+        drain_minutes: 30,
+        discard_dead_letters: false,
+        discard_unread_messages: false,
+        client_route_refresh_seconds: 30,
+        commit_log_file_megabytes: 1024,
+        configuration: BTreeMap::new(),
+        image: image("apache/rocketmq", APP_VERSION),
+        resources: resources("250m", "1Gi", "", "2Gi"),
+        heap_megabytes: 0,
+        direct_memory_megabytes: 0,
+        jvm_options: Vec::new(),
+        storage: storage("20Gi"),
+        pod: Pod {
+            anti_affinity: AntiAffinity::Soft,
+            ..Pod::default()
+        },
     }
 }
 

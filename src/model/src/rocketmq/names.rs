@@ -189,6 +189,15 @@ impl Values {
         }
     }
 
+    /// The `brokerName` of a group.
+    #[must_use]
+    pub fn broker_name(&self, release: &Names, group: u32) -> String {
+        match self.brokers.name_prefix.as_str() {
+            "" => release.group_name(group),
+            prefix => format!("{prefix}-{group}"),
+        }
+    }
+
     /// The addresses of the release's controllers, in order.
     #[must_use]
     pub fn controller_addresses(&self, release: &Names) -> Vec<String> {

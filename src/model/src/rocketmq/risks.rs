@@ -1,5 +1,6 @@
 //! Downtime, data loss and refusals of an upgrade of RocketMQ. The refusals mirror those of the pre-upgrade Job.
 
+use super::advertising::Advertise;
 use super::{Brokers, NameServerSource, Timing, Values};
 use crate::description::is_within;
 use crate::fields::StorageMode;
@@ -7,8 +8,8 @@ use crate::risk::Assessment;
 use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
 
 pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
-    // Only with TLS do server pods have an init container from the hook image.
-    if new.tls.secret_name.is_empty() {
+    // Only with TLS or load balancer addresses do server pods have an init container from the hook image.
+    if new.tls.secret_name.is_empty() && new.outside.advertise != Advertise::LoadBalancer {
         assessment.mark_online(&["hook"]);
     }
     image(

@@ -1610,6 +1610,11 @@ brokers.replicasPerGroup|{{ int $brokers.replicasPerGroup }}
             &["brokers.pod.env[0].value", "brokers.pod.tolerations[0]"],
         ),
     ]),
+    super::topics::NAMES_ARE_DISTINCT,
+    super::topics::MESSAGE_TYPE_IS_SUPPORTED,
+    super::jvm::MEMORY_HAS_FIELDS,
+    super::advertising::ADDRESS_IS_EXPOSED,
+    super::name_server_settings::KEYS_ARE_NOT_MANAGED,
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
 ];
 

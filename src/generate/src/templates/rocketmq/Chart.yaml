@@ -18,7 +18,6 @@
       image: << rocketmqImage >>
       platforms:
         - linux/amd64
-        - linux/arm64
     # For the platform that the hook program was built for.
     - name: midships-hook
       image: << hookImage >>

@@ -1,4 +1,4 @@
-//! Checks `brokers.configuration` and `proxy.configuration` against the properties that RocketMQ has.
+//! Checks the `configuration` maps against the properties that RocketMQ has.
 //!
 //! RocketMQ ignores an unknown property without a log line, and a broker does the same with a value that it cannot parse
 //! (`MixAll.properties2Object`). The lists cover all supported versions together.
@@ -13,10 +13,11 @@ const COVERED: [&str; 7] = ["4.", "5.0.", "5.1.", "5.2.", "5.3.", "5.4.0", "5.5.
 /// The ID of the rule about misspelled keys.
 pub const KEY_IS_KNOWN: &str = "configuration-key-is-known";
 
-/// The name and Java type of each property of the section `brokers` or `proxy`; none for other sections.
+/// The name and Java type of each property of the section `brokers`, `nameServers` or `proxy`; none for other sections.
 pub fn of_section(section: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
     let list = match section {
         "brokers" => include_str!("broker.txt"),
+        "nameServers" => include_str!("name-server.txt"),
         "proxy" => include_str!("proxy.txt"),
         _ => "",
     };
@@ -40,17 +41,21 @@ pub(super) const ADVISORIES: &[Rule<Values>] = &[
         },
         template: r#"{{- $section := .Values.<< section >> }}
 {{- $tag := $section.image.tag }}
-{{- if and $section.enabled (regexMatch "^(4\\.|5\\.[0-3]\\.|5\\.[45]\\.0)" $tag) (not (contains "-custom" $tag)) }}
+{{- if and << '(eq $section.source "Own")' if section == "nameServers" else "$section.enabled" >> (regexMatch "^(4\\.|5\\.[0-3]\\.|5\\.[45]\\.0)" $tag) (not (contains "-custom" $tag)) }}
 {{- range $key, $_ := $section.configuration }}
 {{- if not (include "rocketmq.propertyType.<< section >>" $key) }}
 << section >>.configuration.{{ $key }}|an unknown key, which RocketMQ ignores
 {{- end }}
 {{- end }}
 {{- end }}"#,
-        sections: &["brokers", "proxy"],
+        sections: &["brokers", "nameServers", "proxy"],
         examples: &[
             accepted(
                 r#"{"brokers":{"image":{"tag":"5.4.0-custom"},"configuration":{"extra":1}},"proxy":{"enabled":true,"image":{"tag":"5.6.0"},"configuration":{"extra":1}}}"#,
+            ),
+            refused(
+                r#"{"nameServers":{"configuration":{"orderMessageEnabled":true}}}"#,
+                &["nameServers.configuration.orderMessageEnabled"],
             ),
             accepted(r#"{"proxy":{"configuration":{"extra":1}}}"#),
             refused(
@@ -76,7 +81,8 @@ pub(super) const ADVISORIES: &[Rule<Values>] = &[
         },
         template: r#"{{- $patterns := dict "boolean" "(?i)^(true|false)$" "int" "^[+-]?[0-9]+$" "long" "^[+-]?[0-9]+$" "double" "^[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][+-]?[0-9]+)?[dDfF]?$" }}
 {{- $limits := dict "int" 2147483647.0 "long" 9223372036854775807.0 }}
-{{- if .Values.<< section >>.enabled }}
+{{- $section := .Values.<< section >> }}
+{{- if << '(eq $section.source "Own")' if section == "nameServers" else "$section.enabled" >> }}
 {{- range $key, $value := .Values.<< section >>.configuration }}
 {{- $type := include "rocketmq.propertyType.<< section >>" $key }}
 {{- $text := ternary $value (toJson $value) (kindIs "string" $value) }}
@@ -86,7 +92,7 @@ pub(super) const ADVISORIES: &[Rule<Values>] = &[
 {{- end }}
 {{- end }}
 {{- end }}"#,
-        sections: &["brokers", "proxy"],
+        sections: &["brokers", "nameServers", "proxy"],
         examples: &[
             accepted(
                 r#"{"brokers":{"configuration":{"maxMessageSize":2147483647,"fileReservedTime":"048","deleteWhen":"04;05","traceTopicEnable":"TRUE","consumerFallbehindThreshold":17179869184}}}"#,
@@ -116,6 +122,11 @@ fn find(
             "brokers",
             &values.brokers.image,
             &values.brokers.configuration,
+        ),
+        (
+            "nameServers",
+            &values.name_servers.image,
+            &values.name_servers.configuration,
         ),
         ("proxy", &values.proxy.image, &values.proxy.configuration),
     ] {
@@ -154,6 +165,8 @@ pub(super) fn managed_keys() -> Vec<(String, String)> {
             "allAckInSyncStateSet brokerRole",
             "brokers.replication",
         ),
+        ("brokers", "brokerIP1", "outside.advertise"),
+        ("brokers", "brokerName", "brokers.namePrefix"),
         ("brokers", "brokerClusterName", "brokers.clusterName"),
         (
             "brokers",

@@ -11,7 +11,7 @@
 {{- define "rocketmq.accessConfiguration" -}}
 << accessConfiguration >>
 {{- end }}
-<% for section in ["brokers", "proxy"] %>
+<% for section in ["brokers", "nameServers", "proxy"] %>
 
 {{/* The Java type of a key of << section >>.configuration. Empty if RocketMQ has no such property. */}}
 {{- define "rocketmq.propertyType.<< section >>" -}}

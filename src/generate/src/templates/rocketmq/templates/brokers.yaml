@@ -68,7 +68,17 @@
               value: {{ include "rocketmq.heap.brokers" $ | quote }}
             - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
               value: {{ include "rocketmq.directMemory.brokers" $ | quote }}
+            {{- $advertise := $.Values.outside.advertise | default "ClusterDNS" }}
+            {{- if eq $advertise "NodeIP" }}
             - name: MIDSHIPS_HOST
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.hostIP
+            {{- else if eq $advertise "Host" }}
+            - name: MIDSHIPS_HOST
+              value: {{ $.Values.outside.host | quote }}
+            {{- end }}
+            - name: {{ eq $advertise "ClusterDNS" | ternary "MIDSHIPS_HOST" "MIDSHIPS_SERVICE_HOST" }}
               value: {{ include "rocketmq.brokerHost" (dict "root" $ "group" $group "role" $role) | quote }}
             {{- if $.Values.outside.nodePorts }}
             - name: MIDSHIPS_PORT
@@ -77,7 +87,7 @@
             - name: MIDSHIPS_CLUSTER
               value: {{ include "rocketmq.clusterName" $ | quote }}
             - name: MIDSHIPS_BROKER
-              value: {{ printf "%s_%s-%d" $.Release.Namespace $service $group | quote }}
+              value: {{ printf "%s-%d" ($.Values.brokers.namePrefix | default (printf "%s_%s" $.Release.Namespace $service)) $group | quote }}
             {{- if $.Values.controllers.enabled }}
             - name: MIDSHIPS_GROUP_HOSTS
               value: {{ printf "%s-%d-" $service $group | quote }}

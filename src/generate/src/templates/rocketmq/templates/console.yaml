@@ -111,22 +111,20 @@ spec:
           ports:
             - name: http
               containerPort: << console.port >>
+          <# The official 2.1.0 image requires a login for every actuator path. #>
           startupProbe:
-            httpGet:
-              path: /actuator/health/liveness
+            tcpSocket:
               port: << console.port >>
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: {{ div (add (int .Values.console.pod.startupSeconds) 4) 5 }}
           readinessProbe:
-            httpGet:
-              path: /actuator/health/readiness
+            tcpSocket:
               port: << console.port >>
             periodSeconds: 10
             timeoutSeconds: 5
           livenessProbe:
-            httpGet:
-              path: /actuator/health/liveness
+            tcpSocket:
               port: << console.port >>
             periodSeconds: 10
             timeoutSeconds: 10

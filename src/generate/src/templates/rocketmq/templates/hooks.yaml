@@ -33,12 +33,14 @@
 {{- if .Values.brokers.enabled }}
 {{- $_ := set $templates "broker" (include "rocketmq.brokerTemplateDigest" .) }}
 {{- end }}
+{{- $isUnchanged := include "rocketmq.isUnchanged" (merge (dict "digests" $templates) .) }}
+{{- $checksInstall := or .Values.accessControl.secretName (and .Values.brokers.enabled (or .Values.topics .Values.consumerGroups (ne .Values.nameServers.source "Own"))) }}
 {{- define "<< chart >>.afterJob" -}}
 << job("after") >>
 {{- end }}
 << removals() >>
-<# Before an install there is nothing to check but the user's Secret. A pull Secret from a parent chart does not exist yet. #>
-<% set before = '{{ if and $.Values.accessControl.secretName (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}pre-upgrade,pre-rollback' %>
+<# Before an install only the user's Secret and topic, group and broker names are checked. A pull Secret from a parent chart does not exist yet. #>
+<% set before = '{{ if and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback' %>
 <% for phase, events in [("before", before), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# Only the Job is a hook in both phases. #>
 <% set needs = events if phase == "before" else "" %>

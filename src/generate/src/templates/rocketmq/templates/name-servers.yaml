@@ -29,6 +29,14 @@
               value: {{ include "rocketmq.heap.nameServers" . | quote }}
             - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
               value: {{ include "rocketmq.directMemory.nameServers" . | quote }}
+            {{- with .Values.nameServers.configuration }}
+            {{- $lines := list }}
+            {{- range $key, $value := . }}
+            {{- $lines = append $lines (print $key "=" (ternary $value (toJson $value) (kindIs "string" $value))) }}
+            {{- end }}
+            - name: MIDSHIPS_CONFIGURATION
+              value: {{ join "\n" $lines | replace "\\" "\\\\" | replace "$" "$$" | quote }}
+            {{- end }}
 << environment("nameServers") >>
           ports:
             - name: name-server
