@@ -463,7 +463,7 @@ fn reply(request: &Request, frame: &Frame) -> Result<Reply, DecodeError> {
         Request::TopicRoute { .. } => Reply::Route(Some(in_json(body, route)?)),
         Request::KeyValues { .. } => Reply::KeyValues(in_json(body, texts)?),
         Request::RuntimeInformation => Reply::Runtime(in_json(body, texts)?),
-        Request::BrokerConfiguration => {
+        Request::BrokerConfiguration | Request::NameServerConfiguration => {
             let configuration = properties::from_plain(body).context(PropertiesSnafu)?;
             let expected = "at least one property";
             ensure!(
@@ -506,6 +506,7 @@ fn reply(request: &Request, frame: &Frame) -> Result<Reply, DecodeError> {
         Request::Elections { .. } => Reply::Elections(Some(in_json(body, election::read)?)),
         Request::PutKeyValue { .. }
         | Request::DeleteKeyValue { .. }
+        | Request::UpdateNameServerConfiguration { .. }
         | Request::UpdateBrokerConfiguration { .. }
         | Request::PutConsumerOffset { .. }
         | Request::PutSubscriptionGroup { .. }

@@ -50,6 +50,13 @@ pub enum Request {
         /// The key.
         key: String,
     },
+    /// 319, to a name server: its current configuration.
+    NameServerConfiguration,
+    /// 318, to a name server: sets configuration properties until its next restart.
+    UpdateNameServerConfiguration {
+        /// The new values by property.
+        properties: BTreeMap<String, String>,
+    },
     /// 26, to a broker: its configuration as it stands in memory.
     BrokerConfiguration,
     /// 25, to a broker: sets properties of its configuration. Unknown ones are accepted in silence, so ask for the
@@ -225,6 +232,8 @@ impl Request {
             Self::KeyValues { .. } => 219,
             Self::PutKeyValue { .. } => 100,
             Self::DeleteKeyValue { .. } => 102,
+            Self::NameServerConfiguration => 319,
+            Self::UpdateNameServerConfiguration { .. } => 318,
             Self::BrokerConfiguration => 26,
             Self::UpdateBrokerConfiguration { .. } => 25,
             Self::RuntimeInformation => 28,
@@ -262,6 +271,7 @@ impl Request {
             self,
             Self::PutKeyValue { .. }
                 | Self::DeleteKeyValue { .. }
+                | Self::UpdateNameServerConfiguration { .. }
                 | Self::UpdateBrokerConfiguration { .. }
                 | Self::PutConsumerOffset { .. }
                 | Self::PutSubscriptionGroup { .. }
@@ -283,6 +293,8 @@ impl Request {
             self,
             Self::ClusterInfo
                 | Self::TopicList
+                | Self::NameServerConfiguration
+                | Self::UpdateNameServerConfiguration { .. }
                 | Self::TopicRoute { .. }
                 | Self::KeyValues { .. }
                 | Self::PutKeyValue { .. }
@@ -321,15 +333,15 @@ impl fmt::Display for Request {
             Self::DeleteKeyValue { namespace, key } => {
                 write!(formatter, "removing key `{key}` of namespace `{namespace}`")
             }
+            Self::NameServerConfiguration | Self::UpdateNameServerConfiguration { .. } => {
+                formatter.write_str("name server configuration")
+            }
             Self::BrokerConfiguration => formatter.write_str("broker configuration"),
             Self::UpdateBrokerConfiguration { properties } => {
                 // Values may be secrets, so only the names are said.
                 let names: Vec<&str> = properties.keys().map(String::as_str).collect();
-                write!(
-                    formatter,
-                    "setting broker configuration `{}`",
-                    names.join("`, `")
-                )
+                let names = names.join("`, `");
+                write!(formatter, "setting broker configuration `{names}`")
             }
             Self::RuntimeInformation => formatter.write_str("runtime information"),
             Self::TopicConfigurations => formatter.write_str("topic configurations"),
@@ -428,7 +440,8 @@ pub fn encode(request: &Request, opaque: i32) -> Frame {
     }
     match request {
         Request::SendMessage { body, .. } => frame.body = body.clone().into_bytes(),
-        Request::UpdateBrokerConfiguration { properties } => {
+        Request::UpdateBrokerConfiguration { properties }
+        | Request::UpdateNameServerConfiguration { properties } => {
             frame.body = properties::to_java(properties).into_bytes();
         }
         Request::PutSubscriptionGroup { group } => {
@@ -518,6 +531,8 @@ fn fields(request: &Request) -> Vec<(&'static str, String)> {
         ],
         Request::ClusterInfo
         | Request::TopicList
+        | Request::NameServerConfiguration
+        | Request::UpdateNameServerConfiguration { .. }
         | Request::BrokerConfiguration
         | Request::UpdateBrokerConfiguration { .. }
         | Request::RuntimeInformation
@@ -726,10 +741,15 @@ pub fn requested(frame: &Frame) -> Result<Request, Error> {
             key: header.text("key")?,
         },
         26 => Request::BrokerConfiguration,
-        25 => {
+        319 => Request::NameServerConfiguration,
+        25 | 318 => {
             let properties = properties::from_java(&frame.body)
                 .map_err(|source| Error::Properties { code, source })?;
-            Request::UpdateBrokerConfiguration { properties }
+            if code == 25 {
+                Request::UpdateBrokerConfiguration { properties }
+            } else {
+                Request::UpdateNameServerConfiguration { properties }
+            }
         }
         28 => Request::RuntimeInformation,
         21 => Request::TopicConfigurations,

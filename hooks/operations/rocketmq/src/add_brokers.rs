@@ -157,7 +157,7 @@ impl AddBrokers {
                 });
             let is_gone = |known: &&ElectedBroker| {
                 let mut new = members().filter(|broker| begins_with_nothing(broker));
-                is_new || new.any(|broker| broker.address == known.address)
+                is_new || new.any(|broker| broker.is_at(&known.address))
             };
             let known: Vec<&ElectedBroker> = election.brokers().filter(is_gone).collect();
             if let Some(alive) = known.iter().find(|known| known.alive) {

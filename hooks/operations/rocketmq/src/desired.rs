@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use midships_client_kubernetes::StatefulSet;
 use midships_client_kubernetes::pinning::{Policy, Relocation};
-use midships_client_rocketmq::ClusterInfo;
+use midships_client_rocketmq::{ClusterInfo, Election};
 use midships_engine::journal::hexadecimal;
 pub use midships_engine::step::Phase;
 use midships_model::desired;
 use midships_model::fields::{Storage, StorageMode};
 use midships_model::rocketmq::names::{Names, Role};
+use midships_model::rocketmq::topics::{ConsumerGroup, Topic};
 use midships_model::rocketmq::{
     KeptVolumes, NAME_SERVER_PORT, NameServerSource, ORDER_CONFIGURATION, OrderedTopics, Timing,
     Values,
@@ -17,7 +18,7 @@ use midships_model::rocketmq::{
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::fixed::{CLUSTER_VARIABLE, DataPlace, Fixed, HOST_VARIABLE, port_of};
+use crate::fixed::{CLUSTER_VARIABLE, DataPlace, Fixed, host_of, port_of};
 
 /// The longest that the *after* run waits for pods to serve before it has a plan, in seconds.
 const LONGEST_PATIENCE: u64 = 900;
@@ -27,7 +28,7 @@ const LONGEST_PATIENCE: u64 = 900;
 pub struct Broker {
     /// The pod that it runs in.
     pub pod: String,
-    /// The address that it registers: host and port.
+    /// The address of its Service, host and port. It registers this one unless it advertises an external host.
     pub address: String,
     /// Its `brokerClusterName`.
     pub cluster: String,
@@ -57,16 +58,34 @@ impl Broker {
         self.id == Some(0)
     }
 
+    /// Whether an address that is registered under its broker name can be its own. A node or load balancer IP is known only to
+    /// the pod, so the port decides. Where IDs do not tell a group's brokers apart, a rule ensures that their ports differ.
+    #[must_use]
+    pub fn is_at(&self, address: &str) -> bool {
+        let is_service = |address: &str| address.contains(".svc.");
+        let same_port = address.rsplit(':').next() == self.address.rsplit(':').next();
+        address == self.address || (is_service(&self.address) && !is_service(address) && same_port)
+    }
+
+    /// Whether the controllers count it as in sync with the master of its group.
+    #[must_use]
+    pub fn is_in_sync(&self, election: &Election) -> bool {
+        election
+            .in_sync
+            .iter()
+            .any(|elected| self.is_at(&elected.address))
+    }
+
     /// Whether a name server that says this lists it under its address, and its id if that is known.
     #[must_use]
     pub fn is_registered(&self, info: &ClusterInfo) -> bool {
         info.brokers.get(&self.name).is_some_and(|group| {
             let is_listed = match self.id {
-                Some(id) => group.addresses.get(&id) == Some(&self.address),
-                None => group
+                Some(id) => group
                     .addresses
-                    .values()
-                    .any(|address| *address == self.address),
+                    .get(&id)
+                    .is_some_and(|address| self.is_at(address)),
+                None => group.addresses.values().any(|address| self.is_at(address)),
             };
             group.cluster == self.cluster && is_listed
         })
@@ -94,6 +113,17 @@ pub struct Drain {
     /// Whether messages that no connected consumer is reading may be deleted with their brokers.
     #[serde(default)]
     pub discard_unread: bool,
+}
+
+/// The topics and consumer groups that the values declare.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+pub struct Declared {
+    /// The topics.
+    pub topics: Vec<Topic>,
+    /// The consumer groups.
+    pub groups: Vec<ConsumerGroup>,
+    /// Whether the release's own name servers give producers the order configuration.
+    pub serves_order: bool,
 }
 
 /// What a release shall be.
@@ -148,6 +178,9 @@ pub struct Desired {
     /// How the StatefulSets with HostPath volumes are pinned.
     #[serde(default)]
     pub host_paths: Vec<Policy>,
+    /// Its declared topics and consumer groups.
+    #[serde(default)]
+    pub declared: Declared,
     /// The number of the release's revision that asks for this, where that is known.
     pub revision: Option<u64>,
     /// A digest of everything that the release's values ask for.
@@ -179,7 +212,7 @@ impl Desired {
                 pod: names.broker_pod(group, role),
                 address: format!("{host}:{port}"),
                 cluster: values.cluster_name(&names).to_owned(),
-                name: names.group_name(group),
+                name: values.broker_name(&names, group),
                 id,
             }
         };
@@ -208,7 +241,7 @@ impl Desired {
                 first_node_port: values.outside.first_node_port.into(),
                 commit_log_file_mebibytes: u64::from(values.brokers.commit_log_file_megabytes),
             },
-            source_group: names.group_name(values.brokers.new_groups_from),
+            source_group: values.broker_name(&names, values.brokers.new_groups_from),
             full_name: names.full_name,
             encrypted: !values.tls.secret_name.is_empty(),
             synchronous: values.brokers.replication == Timing::Synchronous,
@@ -227,6 +260,11 @@ impl Desired {
             revision,
             digest: digest(file),
             host_paths: Vec::new(),
+            declared: Declared {
+                topics: values.topics.clone(),
+                groups: values.consumer_groups.clone(),
+                serves_order: own > 0 && values.name_servers.serves_order(),
+            },
         };
         desired.host_paths = desired.pinning(values);
         desired
@@ -285,7 +323,7 @@ impl Desired {
     pub fn standing_broker(&self, set: &StatefulSet) -> Option<Broker> {
         let (number, role) = self.group_and_role(&set.name)?;
         let (prefix, _) = self.brokers.first()?.name.rsplit_once('-')?;
-        let host = set.environment.get(HOST_VARIABLE)?;
+        let host = host_of(set)?;
         let address = format!("{host}:{}", port_of(set));
         let id = match role {
             "master" => Some(0),

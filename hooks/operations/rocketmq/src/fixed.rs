@@ -12,6 +12,10 @@ use crate::desired::Desired;
 pub(crate) const CLUSTER_VARIABLE: &str = "MIDSHIPS_CLUSTER";
 /// The variable that tells a broker the name that it registers.
 pub(crate) const HOST_VARIABLE: &str = "MIDSHIPS_HOST";
+/// The variable with the name of a broker's Service, where it advertises another host.
+const SERVICE_HOST_VARIABLE: &str = "MIDSHIPS_SERVICE_HOST";
+/// The variable with a broker's `brokerName`.
+const NAME_VARIABLE: &str = "MIDSHIPS_BROKER";
 /// The variable that tells how controllers agree.
 const CONSENSUS_VARIABLE: &str = "MIDSHIPS_CONSENSUS";
 /// The variable that tells a broker the port at which it listens, where that is not the usual one.
@@ -123,15 +127,21 @@ pub fn changed(
             let first = desired.fixed.first_node_port;
             return Some(other_port(&set.name, stands, wanted, first));
         }
-        for (variable, field, wanted) in [
+        let variable = |name: &str| set.environment.get(name).map(String::as_str);
+        for (stands, field, wanted) in [
             (
-                CLUSTER_VARIABLE,
+                variable(CLUSTER_VARIABLE),
                 "brokers.clusterName",
                 broker.cluster.as_str(),
             ),
-            (HOST_VARIABLE, "clusterDomain", host),
+            (host_of(set), "clusterDomain", host),
+            (
+                variable(NAME_VARIABLE).map(name_prefix),
+                "brokers.namePrefix",
+                name_prefix(&broker.name),
+            ),
         ] {
-            if let Some(stands) = set.environment.get(variable)
+            if let Some(stands) = stands
                 && stands != wanted
             {
                 return Some(problem(&set.name, field, stands, wanted));
@@ -249,6 +259,18 @@ fn other_port(set: &str, stands: u32, wanted: u32, first: u32) -> Problem {
     // Every port is as far from the first one as it was.
     let stood = (first + stands).saturating_sub(wanted).to_string();
     problem(set, "outside.firstNodePort", &stood, &first.to_string())
+}
+
+/// A broker name without the number of its group.
+fn name_prefix(name: &str) -> &str {
+    name.rsplit_once('-').map_or(name, |(prefix, _)| prefix)
+}
+
+/// The DNS name of the Service of a StatefulSet's broker.
+pub(crate) fn host_of(set: &StatefulSet) -> Option<&str> {
+    let host = set.environment.get(SERVICE_HOST_VARIABLE);
+    host.or_else(|| set.environment.get(HOST_VARIABLE))
+        .map(String::as_str)
 }
 
 /// The port at which the broker of a StatefulSet listens.

@@ -2,6 +2,7 @@
 
 pub mod add_brokers;
 pub mod change_name_servers;
+pub mod declare_topics;
 pub mod desired;
 pub mod elected;
 pub mod fixed;
@@ -11,6 +12,7 @@ mod health;
 mod lag;
 mod losses;
 pub mod metadata;
+pub mod order;
 pub mod recovery;
 pub mod release;
 pub mod remove_brokers;

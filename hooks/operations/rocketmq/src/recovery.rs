@@ -1,5 +1,6 @@
 //! Operations that keep a release recoverable and repair it. Each plans nothing on a healthy release.
 
+pub mod broker_names;
 mod host_paths;
 mod key_values;
 mod leftovers;
@@ -10,7 +11,7 @@ pub(crate) mod stateful_sets;
 use midships_engine::step::{Limits, Operation, Planning, Seen, Unanswered};
 
 use crate::desired::{Desired, Phase};
-use crate::steps::RocketmqStep;
+use crate::steps::{RocketmqStep, order_serving};
 use crate::survey::{self, unanswering};
 use crate::view::{View, ask_inventory};
 use crate::vocabulary::{Answer, Query};
@@ -34,6 +35,10 @@ pub enum Task {
     ReopenBrokers,
     /// Reports a master that lost its volume while a replica still has the messages.
     CheckLostVolumes,
+    /// Refuses a broker name that another release has registered.
+    CheckBrokerNames,
+    /// Turns on `orderMessageEnable` on name servers that an older chart started.
+    ServeOrder,
 }
 
 /// One recovery operation on a release.
@@ -67,6 +72,8 @@ impl Operation for Recovery {
             Task::RestoreKeyValues => "restore_key_values",
             Task::ReopenBrokers => "reopen_brokers",
             Task::CheckLostVolumes => "check_lost_volumes",
+            Task::CheckBrokerNames => "check_broker_names",
+            Task::ServeOrder => "serve_order",
         }
     }
 
@@ -91,6 +98,8 @@ impl Operation for Recovery {
             Task::RestoreKeyValues => key_values::queries(desired),
             Task::ReopenBrokers => read_only::queries(desired),
             Task::CheckLostVolumes => lost_volumes::queries(desired, view),
+            Task::CheckBrokerNames => broker_names::queries(desired),
+            Task::ServeOrder => order_serving::queries(&desired.name_servers),
         })
     }
 
@@ -104,6 +113,18 @@ impl Operation for Recovery {
             Task::RestoreKeyValues => Ok(key_values::plan(desired, view)),
             Task::ReopenBrokers => Ok(read_only::plan(desired, view)),
             Task::CheckLostVolumes => Ok(lost_volumes::plan(desired, view)),
+            Task::CheckBrokerNames => broker_names::plan(desired, view),
+            Task::ServeOrder => {
+                order_serving::commands(&desired.name_servers, view).map(|commands| {
+                    let step = RocketmqStep::OrderServed {
+                        name_servers: desired.name_servers.clone(),
+                    };
+                    steps_or(
+                        (!commands.is_empty()).then_some(step),
+                        "the name servers serve the order configuration",
+                    )
+                })
+            }
         };
         planned.unwrap_or_else(|unanswered| unanswering(&unanswered.object, &unanswered.why))
     }

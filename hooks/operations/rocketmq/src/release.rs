@@ -5,6 +5,7 @@ use midships_engine::step::Operation;
 
 use crate::add_brokers::AddBrokers;
 use crate::change_name_servers::ChangeNameServers;
+use crate::declare_topics::DeclareTopics;
 use crate::desired::{Desired, Phase};
 use crate::elected::Elected;
 use crate::grow_volumes::GrowVolumes;
@@ -44,6 +45,8 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
     operations.push(Box::new(RenewPods::new(desired.clone(), phase)));
     if phase == Phase::After {
         operations.push(recovery(Task::DeleteLeftovers, desired, phase));
+    } else {
+        operations.push(recovery(Task::CheckBrokerNames, desired, phase));
     }
     operations.push(operation(desired, phase, ChangeNameServers::new));
     if phase == Phase::After {
@@ -59,13 +62,21 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
     operations.push(operation(desired, phase, AddBrokers::new));
     operations.push(Box::new(RestartNameServers::new(desired.clone(), phase)));
     operations.push(operation(desired, phase, RestartBrokers::new));
+    if phase == Phase::After && desired.declared.serves_order {
+        operations.push(recovery(Task::ServeOrder, desired, phase));
+    }
     operations.extend(last);
     if phase == Phase::Before {
         operations.push(recovery(Task::ResetStatefulSets, desired, phase));
-        // The last one: the others look at StatefulSets, which it takes away.
+        // The last one that acts: the others look at StatefulSets, which it takes away.
         operations.push(Box::new(GrowVolumes::new(desired.clone())));
     } else {
         operations.push(recovery(Task::CheckLostVolumes, desired, phase));
+    }
+    // After the check for lost volumes: topics would let producers write to a master whose replica has the only copy.
+    let declares = !desired.declared.topics.is_empty() || !desired.declared.groups.is_empty();
+    if declares && !desired.brokers.is_empty() {
+        operations.push(Box::new(DeclareTopics::new(desired.clone(), phase)));
     }
     operations
 }

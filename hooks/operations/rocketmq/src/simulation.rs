@@ -82,6 +82,7 @@ struct NameServer {
     encrypted: bool,
     serves_from: Moment,
     order: BTreeMap<String, String>,
+    configuration: BTreeMap<String, String>,
     live: BTreeMap<(String, i64), Registration>,
     /// Topics that it still lists, although no broker has them any more.
     deleted: BTreeSet<String>,
@@ -431,6 +432,7 @@ impl Cluster {
             self.name_servers
                 .entry(address.clone())
                 .or_insert_with(|| NameServer {
+                    configuration: BTreeMap::new(),
                     pod,
                     generation: 1,
                     template: template.clone(),
@@ -1143,6 +1145,16 @@ impl NameServer {
             )),
             Request::KeyValues { namespace } if namespace == ORDER_CONFIGURATION => {
                 Some(Reply::KeyValues(self.order.clone()))
+            }
+            Request::KeyValues { namespace } if namespace == crate::steps::transfer::CLAIMS => {
+                Some(Reply::KeyValues(BTreeMap::new()))
+            }
+            Request::NameServerConfiguration => {
+                Some(Reply::Configuration(self.configuration.clone()))
+            }
+            Request::UpdateNameServerConfiguration { properties } => {
+                self.configuration.extend(properties.clone());
+                Some(Reply::Accepted)
             }
             Request::PutKeyValue { key, value, .. } => {
                 self.order.insert(key.clone(), value.clone());

@@ -290,6 +290,21 @@ impl<'a> View<'a> {
         Ok(self.rocketmq(name_server, Request::ClusterInfo)?.0)
     }
 
+    /// The configuration of a name server.
+    pub(crate) fn name_server_settings(
+        self,
+        name_server: &str,
+    ) -> Result<&'a BTreeMap<String, String>, Unanswered> {
+        self.reply(
+            name_server,
+            Request::NameServerConfiguration,
+            |reply| match reply {
+                Reply::Configuration(properties) => Some(properties),
+                _ => None,
+            },
+        )
+    }
+
     /// The topics that a name server knows.
     ///
     /// # Errors

@@ -9,7 +9,7 @@ use midships_model::rocketmq::{
     BROKER_PORT, KeptVolumes, NAME_SERVER_PORT, ORDER_CONFIGURATION, OrderedTopics,
 };
 
-use crate::desired::{Broker, Desired, Drain};
+use crate::desired::{Broker, Declared, Desired, Drain};
 use crate::fixed::{DataPlace, Fixed};
 
 /// A release `shop`, whose clients look at the routes every 5 seconds.
@@ -84,6 +84,7 @@ pub fn desired(name_servers: u32, groups: u32, replicas: u32, allow_restart: boo
             discard_unread: false,
         },
         host_paths: Vec::new(),
+        declared: Declared::default(),
         revision: Some(1),
         digest: format!("{name_servers} {groups} {replicas} {allow_restart}"),
     }

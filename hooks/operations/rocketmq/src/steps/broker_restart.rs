@@ -327,7 +327,7 @@ impl Look<'_> {
             let other = scene.brokers.iter().find(|other| {
                 other.name == broker.name
                     && other.pod != broker.pod
-                    && other.address == elected.address
+                    && other.is_at(&elected.address)
                     && !scene.leaving.contains(&other.pod)
             })?;
             (elected.alive && serves(other)).then_some((leader, other, elected.id))
@@ -573,7 +573,7 @@ impl Look<'_> {
         let lacks = scene
             .brokers
             .iter()
-            .find(|other| other.name == broker.name && !election.is_in_sync(&other.address));
+            .find(|other| other.name == broker.name && !other.is_in_sync(election));
         if let Some(other) = lacks {
             return Ok(wait(format!(
                 "broker {} is not in sync with its master {} yet",

@@ -3,10 +3,12 @@
 pub(crate) mod addition;
 mod broker_restart;
 mod cleanup;
+mod declaration;
 mod forgetting;
 pub mod key_values;
 mod lists;
 mod name_server_restart;
+pub(crate) mod order_serving;
 mod placement;
 mod pod_renewal;
 pub mod registration;
@@ -32,6 +34,7 @@ pub use crate::losses::Safeguards;
 pub use addition::{Addition, AdditionPart};
 pub use broker_restart::Reason;
 pub use cleanup::Cleanup;
+pub use declaration::Declaration;
 pub use forgetting::Gone;
 pub use removal::{Removal, RemovalPart, ShortenedEntry};
 pub use settings::SetBroker;
@@ -301,6 +304,16 @@ pub enum RocketmqStep {
         /// The master.
         broker: Broker,
     },
+    /// Every broker group has the declared topics and consumer groups.
+    TopicsDeclared {
+        /// What is declared, and where.
+        declaration: Box<Declaration>,
+    },
+    /// Name servers include the order configuration in topic routes.
+    OrderServed {
+        /// Their addresses.
+        name_servers: Vec<String>,
+    },
 }
 
 impl RocketmqStep {
@@ -405,6 +418,8 @@ impl Step for RocketmqStep {
             Self::ClaimsGrown { .. } => "claims_grown".to_owned(),
             Self::PodsPinned { policy, .. } => format!("pods_pinned/{}", policy.set),
             Self::CleanedUp { .. } => "cleaned_up".to_owned(),
+            Self::TopicsDeclared { .. } => "topics_declared".to_owned(),
+            Self::OrderServed { .. } => "order_served".to_owned(),
             Self::BrokerReopened { broker } => format!("broker_reopened/{}", broker.pod),
             Self::RoomMade { stateful_set, .. } => format!("room_made/{stateful_set}"),
         }
@@ -420,6 +435,7 @@ impl Step for RocketmqStep {
             | Self::BrokersForgotten { .. }
             | Self::PodsPinned { .. }
             | Self::CleanedUp { .. }
+            | Self::OrderServed { .. }
             | Self::RoomMade { .. } => 120,
             Self::BrokerReopened { .. } => 3 * reopening::REMOVAL_GRACE_SECONDS,
             Self::GroupsRemoved { removal, part } => part.seconds(removal),
@@ -428,6 +444,7 @@ impl Step for RocketmqStep {
             // written to a broker's disk and told to the name servers.
             Self::ClaimsGrown { .. }
             | Self::NameServerRestarted { .. }
+            | Self::TopicsDeclared { .. }
             | Self::GroupsAdded { .. } => 900,
             // A stopping pod has its time of grace. A broker looks at its list every 120 s where the
             // period cannot be set, and then registers within 30 s (facts of 4.9.4 to 5.3.0).
@@ -450,6 +467,12 @@ impl Step for RocketmqStep {
             poll_milliseconds,
             // An eviction may be declined for as long as somebody else's disruption lasts.
             attempts: if self.undoable() { 20 } else { 600 },
+            // A broker that rejects a topic will reject it again.
+            failures: if matches!(self, Self::TopicsDeclared { .. }) {
+                20
+            } else {
+                Limits::default().failures
+            },
             ..Limits::default()
         }
     }
@@ -468,6 +491,8 @@ impl Step for RocketmqStep {
             | Self::PodsPinned { .. }
             | Self::CleanedUp { .. }
             | Self::BrokerReopened { .. }
+            | Self::TopicsDeclared { .. }
+            | Self::OrderServed { .. }
             | Self::RoomMade { .. } => false,
             Self::GroupsAdded { part, .. } => matches!(part, AdditionPart::GroupsMarked(_)),
             Self::TopicTransferred { part, .. } => part.undoable(),
@@ -534,6 +559,8 @@ impl Step for RocketmqStep {
             Self::PodsPinned { cluster, .. } => vec![ask_inventory(cluster)],
             Self::CleanedUp { cluster, cleanups } => cleanup::queries(cluster, cleanups),
             Self::BrokerReopened { broker } => reopening::queries(broker),
+            Self::TopicsDeclared { declaration } => declaration.queries(view),
+            Self::OrderServed { name_servers } => order_serving::queries(name_servers),
         })
     }
 
@@ -556,6 +583,8 @@ impl Step for RocketmqStep {
             | Self::CleanedUp { .. }
             | Self::BrokerReopened { .. }
             | Self::RoomMade { .. }
+            | Self::TopicsDeclared { .. }
+            | Self::OrderServed { .. }
                 if undoing =>
             {
                 Verdict::Done
@@ -608,6 +637,10 @@ impl Step for RocketmqStep {
             }
             Self::CleanedUp { cluster, cleanups } => {
                 cleanup::assess(cluster, cleanups, View::new(seen))
+            }
+            Self::TopicsDeclared { declaration } => applying(declaration.commands(View::new(seen))),
+            Self::OrderServed { name_servers } => {
+                applying(order_serving::commands(name_servers, View::new(seen)))
             }
             Self::BrokerReopened { broker } => {
                 reopening::assess(broker, seen).unwrap_or_else(|unanswered| wait(unanswered.why))
@@ -717,6 +750,14 @@ fn acting(mut commands: Vec<Command>, what: &str) -> Verdict<Command> {
     let why = format!("{} {what}", commands.len());
     commands.truncate(BATCH);
     Verdict::Act { commands, why }
+}
+
+/// Performs the commands that are still needed, or waits until they can be determined.
+fn applying(commands: Result<Vec<Command>, Unanswered>) -> Verdict<Command> {
+    match commands {
+        Ok(commands) => acting(commands, "changes to apply"),
+        Err(unanswered) => wait(format!("{}: {}", unanswered.object, unanswered.why)),
+    }
 }
 
 fn wait(why: impl Into<String>) -> Verdict<Command> {

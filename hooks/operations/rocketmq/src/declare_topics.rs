@@ -1,0 +1,154 @@
+//! `declare_topics`: reconciles the topics and consumer groups that the values declare.
+
+#[cfg(test)]
+mod tests;
+
+use midships_client_rocketmq::system;
+use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
+use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopics};
+
+use crate::desired::{Desired, Phase};
+use crate::steps::{Declaration, RocketmqStep, Scene};
+use crate::view::{View, ask_config_map};
+use crate::vocabulary::{Answer, Query};
+use crate::{health, metadata, survey};
+
+/// The operation, for one release and one phase.
+#[derive(Clone, Debug)]
+pub struct DeclareTopics {
+    desired: Desired,
+    phase: Phase,
+    declaration: Declaration,
+}
+
+/// The refusal of a declared name that RocketMQ uses for itself.
+#[must_use]
+pub fn reserved_name(desired: &Desired) -> Option<Problem> {
+    let cluster = &desired.brokers.first()?.cluster;
+    let is_own_name =
+        |name: &str| name == cluster || desired.brokers.iter().any(|broker| broker.name == name);
+    let topics = desired
+        .declared
+        .topics
+        .iter()
+        .map(|topic| ("topics", &topic.name));
+    let groups = desired
+        .declared
+        .groups
+        .iter()
+        .map(|group| ("consumerGroups", &group.name));
+    let (field, name) = topics
+        .filter(|(_, name)| system::is_system_topic(name, is_own_name))
+        .chain(groups.filter(|(_, name)| metadata::is_system_group(name)))
+        .next()?;
+    Some(Problem {
+        object: field.to_owned(),
+        why: format!("the name `{name}` is reserved by RocketMQ"),
+        remedy:
+            "choose a name that is not a system topic or group, the cluster name or a broker name"
+                .to_owned(),
+    })
+}
+
+impl DeclareTopics {
+    /// Validates the declarations before an upgrade, and applies them after it.
+    #[must_use]
+    pub fn new(desired: Desired, phase: Phase) -> Self {
+        let declaration = Declaration {
+            scene: Scene::of(&desired, Vec::new()),
+            declared: desired.declared.clone(),
+            spread: desired.ordered_topics == OrderedTopics::Spread,
+        };
+        Self {
+            desired,
+            phase,
+            declaration,
+        }
+    }
+
+    /// Refuses a new queue count for an ordered topic. Servers that are down or not created yet must not block the upgrade.
+    fn remapping(&self, view: View<'_>) -> Option<Problem> {
+        // A rollback cannot change its values. It leaves the queues as they are.
+        if health::is_rollback(&self.desired, view) {
+            return None;
+        }
+        let mut reachable = self.declaration.clone();
+        let scene = &mut reachable.scene;
+        scene
+            .brokers
+            .retain(|broker| view.topic_table(&broker.address).is_ok());
+        scene
+            .name_servers
+            .retain(|server| view.key_values(server, ORDER_CONFIGURATION).is_ok());
+        let (topic, current) = reachable.remapped(view).ok()??;
+        Some(Problem {
+            object: "topics".to_owned(),
+            why: format!(
+                "ordered topic `{}` has the queues `{current}`; another count would move keys to \
+                 other queues and break their order",
+                topic.name
+            ),
+            remedy: "restore or omit `queues`; or stop the producers, let the consumers catch up, \
+                     and upgrade with `brokers.orderedTopics: Spread`"
+                .to_owned(),
+        })
+    }
+}
+
+impl Operation for DeclareTopics {
+    type Step = RocketmqStep;
+
+    fn name(&self) -> &'static str {
+        "declare_topics"
+    }
+
+    fn phase(&self) -> &'static str {
+        self.phase.as_str()
+    }
+
+    fn fingerprint(&self) -> String {
+        self.desired.digest.clone()
+    }
+
+    fn limits(&self) -> Limits {
+        survey::limits(&self.desired, self.phase)
+    }
+
+    fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
+        let mut queries = self.declaration.queries(View::new(seen));
+        if self.phase == Phase::Before {
+            queries.push(ask_config_map(&self.desired.after_config_map()));
+        }
+        seen.unasked(queries)
+    }
+
+    fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
+        let view = View::new(seen);
+        let nothing = |why: &str| Planning::Nothing {
+            why: why.to_owned(),
+        };
+        if let Some(problem) = reserved_name(&self.desired) {
+            return Planning::Refused(problem);
+        }
+        if self.phase == Phase::Before {
+            return self.remapping(view).map_or_else(
+                || nothing("the declared topics are valid"),
+                Planning::Refused,
+            );
+        }
+        match self.declaration.commands(view) {
+            Err(unanswered) => survey::unanswering(&unanswered.object, &unanswered.why),
+            Ok(commands) if commands.is_empty() => {
+                nothing("topics and consumer groups are as declared")
+            }
+            Ok(_) => Planning::Steps(vec![
+                RocketmqStep::TopicsDeclared {
+                    declaration: Box::new(self.declaration.clone()),
+                },
+                RocketmqStep::BrokersRegistered {
+                    scene: self.declaration.scene.clone(),
+                },
+            ]),
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! `check_broker_names`: refuses a broker name that another release has registered. Name servers accept both brokers, and the
+//! route then flips between two unrelated message stores.
+
+use midships_client_rocketmq::{ClusterInfo, Request};
+use midships_engine::step::{Planning, Problem};
+
+use super::{Planned, steps_or};
+use crate::desired::{Broker, Desired};
+use crate::survey;
+use crate::view::{View, ask_pods, ask_stateful_sets, list_of, settings_query};
+use crate::vocabulary::Query;
+
+/// The refusal of a first install, if this name server already lists one of the release's broker names.
+#[must_use]
+pub fn taken(desired: &Desired, server: &str, info: &ClusterInfo) -> Option<Problem> {
+    desired.brokers.iter().find_map(|broker| {
+        let address = info.brokers.get(&broker.name)?.addresses.values().next()?;
+        Some(refusal(&broker.name, server, address))
+    })
+}
+
+pub(super) fn queries(desired: &Desired) -> Vec<Query> {
+    let mut queries = vec![
+        ask_stateful_sets(&desired.full_name),
+        ask_pods(&desired.full_name),
+    ];
+    let servers = desired.name_servers.iter();
+    queries.extend(servers.map(|server| Query::rocketmq(server, Request::ClusterInfo)));
+    if desired.own_name_servers.is_empty() {
+        queries.extend(desired.brokers.iter().map(settings_query));
+    }
+    queries
+}
+
+/// Checks only registrations that the upgrade would add, so that an existing conflict never blocks a repair.
+pub(super) fn plan(desired: &Desired, view: View<'_>) -> Planned {
+    let (sets, pods) = view.sets_and_pods(&desired.full_name)?;
+    let exists = |broker: &Broker| {
+        sets.iter().any(|set| set.name == broker.stateful_set())
+            || pods.iter().any(|pod| pod.name == broker.pod)
+    };
+    for server in &desired.name_servers {
+        let Ok(info) = view.cluster_info(server) else {
+            continue;
+        };
+        for members in desired
+            .brokers
+            .chunk_by(|one, other| one.name == other.name)
+        {
+            let Some(listed) = info.brokers.get(&members[0].name) else {
+                continue;
+            };
+            let own = if members.iter().any(exists) {
+                joining_addresses(members, server, view)
+            } else if desired.own_name_servers.is_empty() {
+                // A release of the same name in another Kubernetes cluster has the same Service names.
+                Some(Vec::new())
+            } else {
+                Some(
+                    members
+                        .iter()
+                        .map(|broker| broker.address.clone())
+                        .collect(),
+                )
+            };
+            let mut addresses = listed.addresses.values();
+            if own.is_some_and(|own| !addresses.clone().any(|address| own.contains(address)))
+                && let Some(address) = addresses.next()
+            {
+                return Ok(Planning::Refused(refusal(
+                    &members[0].name,
+                    server,
+                    address,
+                )));
+            }
+        }
+    }
+    if sets.is_empty() {
+        return Ok(survey::nothing_stands());
+    }
+    Ok(steps_or(None, "no other release uses these broker names"))
+}
+
+/// The addresses that a running group advertises, if it is known not to use this name server yet.
+fn joining_addresses(members: &[Broker], server: &str, view: View<'_>) -> Option<Vec<String>> {
+    let advertised = |broker: &Broker| {
+        let settings = view.settings(&broker.address).ok()?;
+        let host = settings.properties.get("brokerIP1")?;
+        let (_, port) = broker.address.rsplit_once(':')?;
+        (!list_of(settings.name_servers()).contains(server)).then(|| format!("{host}:{port}"))
+    };
+    members.iter().map(advertised).collect()
+}
+
+fn refusal(name: &str, server: &str, address: &str) -> Problem {
+    Problem {
+        object: "brokers.namePrefix".to_owned(),
+        why: format!("broker name `{name}` is taken: name server {server} lists it at {address}"),
+        remedy: "install with a `brokers.namePrefix` that no other release on these name servers \
+                 uses. If that broker was just removed, retry in two minutes"
+            .to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::desired::Phase;
+    use crate::recovery::{Recovery, Task};
+    use crate::simulation::Cluster;
+    use crate::simulation::scenario::{desired, version};
+    use crate::surveying::{nothing, refusal, surveyed};
+
+    #[test]
+    fn only_an_upgrade_that_adds_a_taken_name_is_refused() {
+        let mut cluster = Cluster::standing(&desired(2, 1, 1, true), version("5.4.0"));
+        cluster.register_stranger("shop-rocketmq-broker-2");
+        let check = |groups| {
+            Recovery::new(
+                Task::CheckBrokerNames,
+                desired(2, groups, 1, true),
+                Phase::Before,
+            )
+        };
+        nothing(&surveyed(&check(2), &mut cluster));
+        let refused = refusal(&surveyed(&check(3), &mut cluster));
+        assert!(refused.contains("`shop-rocketmq-broker-2` is taken"));
+    }
+
+    #[test]
+    fn an_external_address_is_recognized_by_its_port() {
+        let brokers = desired(1, 1, 1, true).brokers;
+        assert!(brokers[0].is_at("192.0.2.7:10911"));
+        assert!(brokers[0].is_at("2001:db8::7:10911"));
+        assert!(!brokers[0].is_at("192.0.2.7:30008"));
+        assert!(!brokers[0].is_at(&brokers[1].address));
+    }
+}
