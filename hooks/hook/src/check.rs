@@ -315,7 +315,7 @@ impl Check {
         };
         for broker in &self.desired.brokers {
             let election = elections.get(&broker.name);
-            if !election.is_some_and(|election| election.is_in_sync(&broker.address)) {
+            if !election.is_some_and(|election| broker.is_in_sync(election)) {
                 let why = "not in sync with its master".to_owned();
                 faults.push((format!("broker {}", broker.address), why));
             }

@@ -1,5 +1,8 @@
 //! Registers the RocketMQ charts.
 
+mod preflight;
+mod service_address;
+
 use clap::Subcommand;
 use midships_engine::step::Problem;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
@@ -47,6 +50,9 @@ pub enum RocketmqCommand {
     /// Wait until all brokers of a cluster present trusted certificates (used before TLS proxies start).
     #[command(hide = true)]
     Encrypted(arguments::Encrypted),
+    /// Write the load balancer address of a Service to a file (used before brokers start).
+    #[command(hide = true)]
+    ServiceAddress(service_address::ServiceAddress),
 }
 
 impl FamilyCommand for RocketmqCommand {
@@ -56,6 +62,7 @@ impl FamilyCommand for RocketmqCommand {
             Self::Rocketmq(arguments) => questions::rocketmq::ask(arguments),
             Self::Send(arguments) => pod::send(&arguments),
             Self::Encrypted(arguments) => pod::encrypted(&arguments),
+            Self::ServiceAddress(arguments) => arguments.run(),
         }
     }
 }
@@ -80,6 +87,7 @@ impl Release for Wanted {
             });
             signing::read(mount)?;
             signing::judge_accounts(mount, &file.values)?;
+            preflight::check_names(file, access)?;
         }
         Ok(())
     }

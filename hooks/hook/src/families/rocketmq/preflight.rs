@@ -1,0 +1,46 @@
+//! The name checks of a first install, which has no journal yet to run operations with.
+
+use futures::future::join_all;
+use midships_client_rocketmq::{Client, Reply, Request, Timeouts};
+use midships_engine::step::Problem;
+use midships_model::rocketmq;
+use midships_operations_rocketmq::Desired;
+use midships_operations_rocketmq::declare_topics::reserved_name;
+use midships_operations_rocketmq::recovery::broker_names;
+
+use crate::arguments::Access;
+use crate::{certificates, log, operate};
+
+/// Refuses reserved topic names, and broker names that shared name servers already list.
+pub(super) fn check_names(file: &rocketmq::Desired, access: &Access) -> Result<(), Problem> {
+    let desired = Desired::of(file, None);
+    if let Some(problem) = reserved_name(&desired) {
+        return Err(problem);
+    }
+    if !desired.own_name_servers.is_empty() {
+        return Ok(());
+    }
+    // A parent chart may create the TLS Secret, or the name servers, in the same install.
+    let encryption = certificates::encryption(access.tls.as_deref(), file.values.tls.enforced);
+    let client = Client::new(Timeouts::default()).encrypting_with(encryption.ok().flatten());
+    let servers = &desired.name_servers;
+    let calls = servers
+        .iter()
+        .map(|server| client.call(server, &Request::ClusterInfo));
+    let runtime = operate::runtime().map_err(|why| Problem {
+        object: "hook".to_owned(),
+        why,
+        remedy: "retry the install".to_owned(),
+    })?;
+    for (server, answer) in servers.iter().zip(runtime.block_on(join_all(calls))) {
+        match answer.map(|answer| answer.reply) {
+            Ok(Reply::ClusterInfo(info)) => {
+                broker_names::taken(&desired, server, &info).map_or(Ok(()), Err)?;
+            }
+            _ => log::say(&format!(
+                "WARNING: name server {server} did not respond, so its broker names were not checked"
+            )),
+        }
+    }
+    Ok(())
+}
