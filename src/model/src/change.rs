@@ -169,6 +169,12 @@ pub fn field_words(schema: &Value) -> (&'static str, &'static str) {
             "更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，\
              既无副本又未持久化的数据将丢失。",
         ),
+        "rabbitmq" => (
+            "Changing this triggers a rolling restart, with downtime for classic queues and for a \
+             single node. With EmptyDir storage, all data is lost.",
+            "更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir \
+             存储时，全部数据将丢失。",
+        ),
         "sentinels" => (
             "Changing this triggers a rolling restart of the Sentinels only.",
             "更改只会触发 Sentinel 的滚动重启。",
@@ -239,6 +245,12 @@ pub fn words(mutability: &str) -> (&'static str, &'static str) {
              shards being removed (drain_shards).",
             "更改会在线迁移槽：迁入新分片（rebalance_slots），\
              或迁出将被移除的分片（drain_shards）。",
+        ),
+        "add_nodes/remove_nodes" => (
+            "Scale-out adds queue replicas to the new nodes (add_nodes). Scale-in moves replicas \
+             off nodes before it removes them (remove_nodes).",
+            "扩容会在新节点上添加队列副本（add_nodes）。\
+             缩容会先迁出副本再移除节点（remove_nodes）。",
         ),
         "change_replicas" => (
             "Changing this adds or removes replicas (change_replicas), with a switchover if a \

@@ -11,6 +11,7 @@ pub mod fields;
 pub mod midships_console;
 pub mod model;
 pub mod nfs_storage;
+pub mod rabbitmq;
 pub mod redis;
 pub mod redis_cluster;
 pub mod redis_sentinel;

@@ -16,6 +16,11 @@ pub(crate) fn redis_replicated(schema: &mut Schema) {
     });
 }
 
+/// For the `rabbitmq` chart.
+pub(crate) fn rabbitmq(schema: &mut Schema) {
+    mark(schema, "x-restarts", |_| "rabbitmq");
+}
+
 /// For the `rocketmq` chart.
 pub(crate) fn rocketmq(schema: &mut Schema) {
     mark(schema, "x-restarts", |group| match group {

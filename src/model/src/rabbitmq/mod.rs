@@ -1,0 +1,59 @@
+//! The values of the `rabbitmq` chart.
+
+pub mod arguments;
+pub mod configuration;
+pub mod operations;
+pub mod plugins;
+mod risks;
+mod rules;
+pub mod security;
+pub mod server;
+#[cfg(test)]
+mod tests;
+pub mod topology;
+mod values;
+pub mod version;
+
+pub use self::plugins::{
+    AGENT_PORT, AMQP_PORT, AMQP_TLS_PORT, MANAGEMENT_PORT, MANAGEMENT_TLS_PORT, METRICS_PORT,
+};
+pub use self::rules::RESERVED_VARIABLES;
+pub use self::values::{CHART, MAX_REPLICAS, STOP_SECONDS, Values};
+use crate::model::ChartValues;
+use crate::risk::Assessment;
+use crate::rules::Rule;
+
+/// The content of `desired.json`.
+pub type Desired = crate::desired::Desired<Values>;
+
+impl ChartValues for Values {
+    const CHART: &'static str = CHART;
+    const RULES: &'static [Rule<Self>] = rules::RULES;
+
+    fn managed_keys() -> Vec<(String, String)> {
+        configuration::REPLACEMENTS
+            .iter()
+            .map(|(key, field)| (format!("tuning.configuration.{key}"), (*field).to_owned()))
+            .collect()
+    }
+
+    fn assess(&self, new: &Self, assessment: &mut Assessment) {
+        risks::assess(self, new, assessment);
+    }
+
+    fn estimate(&self, _: &[String]) -> Option<u32> {
+        Some(self.estimate_seconds())
+    }
+}
+
+/// Describes a pattern of this chart's schema, for error messages.
+#[must_use]
+pub fn describe_pattern(pattern: &str) -> Option<&'static str> {
+    Some(match pattern {
+        configuration::KEY_PATTERN => "a rabbitmq.conf key such as log.console.level",
+        plugins::PLUGIN_PATTERN => "a plugin name such as rabbitmq_mqtt",
+        topology::ENTITY_PATTERN => "a non-empty name on one line, without surrounding spaces",
+        topology::REGEX_PATTERN => "a regular expression such as .* or ^orders",
+        _ => return None,
+    })
+}

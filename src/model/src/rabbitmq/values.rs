@@ -1,0 +1,312 @@
+//! The root of the values, with the defaults and the settings derived from them.
+
+use std::collections::BTreeMap;
+
+use schemars::{JsonSchema, Schema};
+use serde::{Deserialize, Serialize};
+
+use super::operations::{FeatureFlags, Queues, Recovery, ScaleIn};
+use super::plugins::PLUGIN_PATTERN;
+use super::security::{Authentication, Cookie, Tls};
+use super::server::{Agent, Ingress, Metrics, Persistence, Server, Tuning, Volume};
+use super::topology::Topology;
+use super::version::Version;
+use crate::fields::hook::Hook;
+use crate::fields::monitoring::ServiceMonitor;
+use crate::fields::network::NetworkPolicy;
+use crate::fields::self_healing::SelfHealing;
+use crate::fields::{
+    AccessMode, Bytes, IMAGE_REGISTRY_PATTERN, NAME_PATTERN, Pod, PullPolicy, Retention,
+    StorageMode, annotations_schema, labels_schema, restarts, reword,
+};
+use crate::redis::outside::Outside;
+use crate::redis::server::ServerImage;
+use crate::redis::{
+    DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, OPERATION_SECONDS, hook, resources,
+};
+
+/// The chart's name.
+pub const CHART: &str = "rabbitmq";
+/// The largest supported cluster.
+pub const MAX_REPLICAS: u32 = 7;
+/// The default termination grace period.
+pub const STOP_SECONDS: u32 = 180;
+
+/// Values of the `rabbitmq` chart.
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[schemars(transform = reworded, transform = restarts::rabbitmq)]
+pub struct Values {
+    /// RabbitMQ release series, in quotes. Downgrades are refused, and 4.3 can be reached only from 4.2.
+    #[schemars(title = "Version")]
+    #[schemars(extend("x-title-zh" = "版本", "x-help-zh" = "RabbitMQ 的版本系列，须加引号。不能降级，且只能从 4.2 升级到 4.3。", "x-level" = "basic", "x-mutability" = "restart"))]
+    pub version: Version,
+    /// Number of RabbitMQ nodes: 1, 3, 5 or 7. The cluster is available while a majority is running.
+    #[schemars(title = "Nodes", range(min = 1, max = MAX_REPLICAS))]
+    #[schemars(extend("x-title-zh" = "节点数", "x-help-zh" = "RabbitMQ 节点数：1、3、5 或 7。多数节点运行时集群可用。", "x-level" = "basic", "x-mutability" = "add_nodes/remove_nodes"))]
+    pub replicas: u32,
+    /// Plugins in addition to `rabbitmq_management`, such as `rabbitmq_mqtt`. The ports of protocol plugins are added to the
+    /// Services.
+    #[schemars(title = "Plugins", inner(regex(pattern = PLUGIN_PATTERN)))]
+    #[schemars(extend("uniqueItems" = true, "x-title-zh" = "插件", "x-help-zh" = "除 rabbitmq_management 外启用的插件，如 rabbitmq_mqtt。协议插件的端口会加入 Service。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    pub plugins: Vec<String>,
+    /// Registry prepended to each image repository. Leave empty to use the repositories unchanged.
+    #[schemars(
+        title = "Image registry",
+        regex(pattern = IMAGE_REGISTRY_PATTERN),
+        length(max = 255)
+    )]
+    #[schemars(extend("x-title-zh" = "镜像仓库地址", "x-help-zh" = "添加在每个镜像仓库名之前的 Registry 地址。留空则不添加。", "x-level" = "basic", "x-mutability" = "restart"))]
+    pub image_registry: String,
+    /// Names of the Secrets used to pull images (`imagePullSecrets`).
+    #[schemars(title = "Image pull Secrets", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "镜像拉取 Secret", "x-help-zh" = "拉取镜像所用 Secret 的名称（imagePullSecrets）。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    pub image_pull_secrets: Vec<String>,
+    /// DNS domain of the Kubernetes cluster.
+    #[schemars(
+        title = "Cluster domain",
+        regex(pattern = r"^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$"),
+        length(max = 60)
+    )]
+    #[schemars(extend("x-title-zh" = "集群域名", "x-help-zh" = "Kubernetes 集群的 DNS 域名。", "x-level" = "expert", "x-mutability" = "create-only"))]
+    pub cluster_domain: String,
+    /// Additional labels for all objects except pods and PVCs.
+    #[schemars(title = "Common labels", schema_with = "labels_schema")]
+    #[schemars(extend("x-title-zh" = "通用标签", "x-help-zh" = "所有对象（不含 Pod 与卷）的附加标签。", "x-level" = "advanced", "x-mutability" = "online"))]
+    pub common_labels: BTreeMap<String, String>,
+    /// Annotations for all objects except pods and PVCs.
+    #[schemars(title = "Common annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "通用注解", "x-help-zh" = "所有对象（不含 Pod 与卷）的注解。", "x-level" = "advanced", "x-mutability" = "online"))]
+    pub common_annotations: BTreeMap<String, String>,
+    /// Image, resources and pod settings of the nodes.
+    #[schemars(title = "Server")]
+    #[schemars(extend("x-title-zh" = "服务器", "x-help-zh" = "节点的镜像、资源和 Pod 设置。"))]
+    pub server: Server,
+    /// Data volumes.
+    #[schemars(title = "Persistence")]
+    #[schemars(extend("x-title-zh" = "持久化", "x-help-zh" = "数据卷。"))]
+    pub persistence: Persistence,
+    /// Resource alarms and `rabbitmq.conf` settings.
+    #[schemars(title = "Tuning")]
+    #[schemars(extend("x-title-zh" = "调优", "x-help-zh" = "资源告警阈值和 rabbitmq.conf 配置项。"))]
+    pub tuning: Tuning,
+    /// Administrator account for clients and the management UI.
+    #[schemars(title = "Administrator")]
+    #[schemars(extend("x-title-zh" = "管理员", "x-help-zh" = "用于客户端和管理界面的管理员账号。"))]
+    pub authentication: Authentication,
+    /// Shared secret with which nodes authenticate each other.
+    #[schemars(title = "Erlang cookie")]
+    #[schemars(extend("x-title-zh" = "Erlang Cookie", "x-help-zh" = "节点之间相互认证所用的共享密钥。"))]
+    pub cookie: Cookie,
+    /// Encryption of client connections.
+    #[schemars(title = "TLS")]
+    #[schemars(extend("x-title-zh" = "TLS", "x-help-zh" = "客户端连接的加密。"))]
+    pub tls: Tls,
+    /// Virtual hosts, users, queues and other objects to create.
+    #[schemars(title = "Topology")]
+    #[schemars(extend("x-title-zh" = "拓扑", "x-help-zh" = "要创建的虚拟主机、用户、队列及其他对象。"))]
+    pub topology: Topology,
+    /// Placement of quorum queues and streams.
+    #[schemars(title = "Queue replication")]
+    #[schemars(extend("x-title-zh" = "队列复制", "x-help-zh" = "仲裁队列和流的分布。"))]
+    pub queues: Queues,
+    /// Feature flags for version upgrades. An enabled flag cannot be disabled.
+    #[schemars(title = "Feature flags")]
+    #[schemars(extend("x-title-zh" = "特性标志", "x-help-zh" = "用于版本升级的特性标志，启用后不能关闭。"))]
+    pub feature_flags: FeatureFlags,
+    /// Safeguards for removing nodes.
+    #[schemars(title = "Scale-in")]
+    #[schemars(extend("x-title-zh" = "缩容", "x-help-zh" = "移除节点时的保护措施。"))]
+    pub scale_in: ScaleIn,
+    /// Recovery after most nodes have lost their data.
+    #[schemars(title = "Forced recovery")]
+    #[schemars(extend("x-title-zh" = "强制恢复", "x-help-zh" = "多数节点丢失数据后的恢复。"))]
+    pub recovery: Recovery,
+    /// Restrict which pods can connect.
+    #[schemars(title = "Network policy", extend("x-title-zh" = "网络策略", "x-help-zh" = "限制可以连接的 Pod。"))]
+    pub network_policy: NetworkPolicy,
+    /// Access from outside the Kubernetes cluster. In-cluster clients keep using the existing Service.
+    #[schemars(title = "External access", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外的客户端如何访问服务器；集群内的客户端继续使用原来的 Service。"))]
+    pub outside: Outside,
+    /// External access to the management UI.
+    #[schemars(title = "Management UI Ingress")]
+    #[schemars(extend("x-title-zh" = "管理界面 Ingress", "x-help-zh" = "从集群外访问管理界面。"))]
+    pub ingress: Ingress,
+    /// Prometheus metrics.
+    #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "向 Prometheus 提供的服务器指标。"))]
+    pub metrics: Metrics,
+    /// Scheduled repairs that need no Helm command.
+    #[serde(default)]
+    #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
+    pub self_healing: SelfHealing,
+    /// Sidecar that lets a node start only when it cannot split the cluster. It uses the hook image.
+    #[schemars(title = "Agent")]
+    #[schemars(extend("x-title-zh" = "Agent", "x-help-zh" = "仅在不会造成集群分裂时才允许节点启动的 sidecar，使用 Hook 镜像。"))]
+    pub agent: Agent,
+    /// Helm hook Jobs that run operations before and after an upgrade.
+    #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
+    #[schemars(transform = restart_for_image)]
+    pub hook: Hook,
+}
+
+/// Of the hook settings, only the image is part of the server pods, where it runs the agent.
+fn restart_for_image(schema: &mut Schema) {
+    let original = schema.pointer("/properties/image").cloned();
+    restarts::nothing(schema);
+    if let (Some(image), Some(original)) = (schema.pointer_mut("/properties/image"), original) {
+        *image = original;
+    }
+}
+
+/// Adapts the help of shared fields.
+fn reworded(schema: &mut Schema) {
+    let texts = [
+        (
+            "server.image.repository",
+            "Image repository; leave empty for the official `library/rabbitmq`.",
+            "镜像仓库。留空表示官方镜像 library/rabbitmq。",
+        ),
+        (
+            "server.resources.limits.memory",
+            "Maximum memory of each node. The memory high watermark is derived from it.",
+            "每个节点的内存上限，内存高水位由它得出。",
+        ),
+        (
+            "server.pod.antiAffinity",
+            "How strictly pods are scheduled on different Kubernetes nodes.",
+            "Pod 分布到不同 Kubernetes 节点的严格程度。",
+        ),
+        (
+            "server.pod.terminationGracePeriodSeconds",
+            "Time allowed for a node to transfer its queue leaders and stop. 0 means 180.",
+            "节点转移队列 Leader 并停止所允许的时间。0 表示 180。",
+        ),
+        (
+            "server.pod.startupSeconds",
+            "Time that hook Jobs allow for a node to start. No probe restarts a slow node.",
+            "Hook Job 等待节点启动的时间。探针不会重启启动缓慢的节点。",
+        ),
+        (
+            "hook.image",
+            "Container image of the hook Jobs and of the agent in each server pod.",
+            "Hook Job 及每个服务器 Pod 中 agent 的容器镜像。",
+        ),
+    ];
+    for (path, english, chinese) in texts {
+        reword(schema, path, english, chinese);
+    }
+    let startup = "/properties/server/properties/pod/properties/startupSeconds/x-mutability";
+    if let Some(mutability) = schema.pointer_mut(startup) {
+        *mutability = "online".into();
+    }
+}
+
+impl Default for Values {
+    fn default() -> Self {
+        Self {
+            version: Version::default(),
+            replicas: 3,
+            plugins: Vec::new(),
+            image_registry: String::new(),
+            image_pull_secrets: Vec::new(),
+            cluster_domain: "cluster.local".to_owned(),
+            common_labels: BTreeMap::new(),
+            common_annotations: BTreeMap::new(),
+            server: Server {
+                image: ServerImage {
+                    repository: String::new(),
+                    tag: String::new(),
+                    pull_policy: PullPolicy::IfNotPresent,
+                },
+                resources: resources("250m", "512Mi", "1Gi"),
+                pod: Pod::default(),
+            },
+            persistence: Persistence {
+                storage: Volume {
+                    mode: StorageMode::StorageClass,
+                    size: Bytes("8Gi".to_owned()),
+                    class_name: String::new(),
+                    access_mode: AccessMode::ReadWriteOnce,
+                    on_scale_in: Retention::Retain,
+                    on_uninstall: Retention::Retain,
+                },
+            },
+            tuning: Tuning {
+                memory_percent: 60,
+                disk_free_limit: Bytes("512Mi".to_owned()),
+                configuration: BTreeMap::new(),
+                advanced_config: String::new(),
+            },
+            authentication: Authentication::default(),
+            cookie: Cookie::default(),
+            tls: Tls::default(),
+            topology: Topology::default(),
+            queues: Queues {
+                replicas: 0,
+                rebalance: true,
+            },
+            feature_flags: FeatureFlags {
+                enable_stable: true,
+                khepri: false,
+            },
+            scale_in: ScaleIn::default(),
+            recovery: Recovery::default(),
+            network_policy: NetworkPolicy {
+                enabled: true,
+                clients: Vec::new(),
+            },
+            outside: Outside::default(),
+            ingress: Ingress::default(),
+            metrics: Metrics {
+                enabled: false,
+                service_monitor: ServiceMonitor {
+                    enabled: false,
+                    interval_seconds: 30,
+                    labels: BTreeMap::new(),
+                },
+            },
+            self_healing: SelfHealing::default(),
+            agent: Agent {
+                resources: resources("10m", "16Mi", "64Mi"),
+            },
+            hook: hook(),
+        }
+    }
+}
+
+impl Values {
+    /// The memory high watermark in MiB, or `None` if the memory limit is malformed.
+    #[must_use]
+    pub fn watermark_mebibytes(&self) -> Option<u64> {
+        let limit = self.server.resources.limits.memory.mebibytes()?;
+        Some(limit.saturating_mul(self.tuning.memory_percent.into()) / 100)
+    }
+
+    /// The time allowed for one node to stop and start.
+    #[must_use]
+    pub fn restart_seconds(&self) -> u32 {
+        let stop = match self.server.pod.termination_grace_period_seconds {
+            0 => STOP_SECONDS,
+            seconds => seconds,
+        };
+        stop.saturating_add(self.server.pod.startup_seconds)
+    }
+
+    /// The estimated duration of the longest operation, a rolling restart.
+    #[must_use]
+    pub fn estimate_seconds(&self) -> u32 {
+        OPERATION_SECONDS.saturating_add(self.replicas.saturating_mul(self.restart_seconds()))
+    }
+
+    /// The time limit of a hook Job.
+    #[must_use]
+    pub fn deadline_seconds(&self) -> u32 {
+        match self.hook.deadline_seconds {
+            0 => self
+                .estimate_seconds()
+                .saturating_add(DEADLINE_MARGIN_SECONDS)
+                .max(LEAST_DEADLINE_SECONDS),
+            seconds => seconds,
+        }
+    }
+}
