@@ -1,4 +1,4 @@
-"""Kinds of objects that the charts may make and Kubernetes does not know by itself: ServiceMonitors and routes of Gateways."""
+"""Kinds of objects that the charts may make and Kubernetes does not know by itself: Prometheus Operator resources and HTTPRoutes."""
 
 from __future__ import annotations
 
@@ -35,12 +35,16 @@ class Definition:
         return kept
 
 
-DEFINITIONS = (
+PROMETHEUS_DEFINITIONS = [
     Definition(
         "github.com/prometheus-operator/prometheus-operator@v0.92.0",
-        "example/prometheus-operator-crd/monitoring.coreos.com_servicemonitors.yaml",
-        "servicemonitors.monitoring.coreos.com",
-    ),
+        f"example/prometheus-operator-crd/monitoring.coreos.com_{plural}.yaml",
+        f"{plural}.monitoring.coreos.com",
+    )
+    for plural in ("servicemonitors", "prometheusrules", "alertmanagerconfigs")
+]
+DEFINITIONS = (
+    *PROMETHEUS_DEFINITIONS,
     Definition(
         "sigs.k8s.io/gateway-api@v1.4.0",
         "config/crd/standard/gateway.networking.k8s.io_httproutes.yaml",
@@ -69,10 +73,10 @@ def schemas(bed: Bed) -> Path:
     """The directory of the JSON Schemas of these kinds, as kubeconform looks for them; unknown fields are refused."""
     for definition in DEFINITIONS:
         described = json.loads(output([*bed.kubectl, "create", "--dry-run=client", "-o", "json", "-f", definition.file]))["spec"]
-        version = next(version for version in described["versions"] if version["name"] == "v1")
+        version = next(version for version in described["versions"] if version["storage"])
         schema = strict(version["schema"]["openAPIV3Schema"])
         # What every object has.
         schema["properties"]["metadata"] = {"type": "object"}
         group = described["group"].partition(".")[0]
-        (HOME / f"{described['names']['kind'].lower()}-{group}-v1.json").write_text(json.dumps(schema))
+        (HOME / f"{described['names']['kind'].lower()}-{group}-{version['name']}.json").write_text(json.dumps(schema))
     return HOME

@@ -24,6 +24,7 @@ SAMPLES: dict[str, list[object]] = {
     "accessControl.secretName": ["", "administrator"],
     "tls.secretName": ["", "certificates"],
     "console.usersSecretName": ["people"],
+    "webhook.secretName": ["pager"],
     "console.policies": ["", "policies"],
     "console.pathPrefix": ["", "/console"],
     "console.tokenHeader": ["", "X-Forwarded-Access-Token"],
