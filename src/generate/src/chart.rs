@@ -10,7 +10,7 @@ use midships_model::condition::{Condition, word};
 use midships_model::description::{Description, DescriptionError, Field};
 use midships_model::desired::ANNOTATION;
 use midships_model::rules::text::breaks_yaml;
-use midships_model::rules::{Finding, RuleText};
+use midships_model::rules::{Finding, RuleText, containers};
 use serde_json::{Map, Value, json};
 use snafu::{ResultExt, Snafu, ensure};
 
@@ -19,7 +19,7 @@ use crate::lint::{self, LintError};
 use crate::offering::Completion;
 use crate::registry::{ABOUT, ABOUT_OFFERING, CHARTS, Entry};
 use crate::template::{Context, Renderer};
-use crate::{readme, schema, values_file};
+use crate::{normalize, readme, schema, values_file};
 
 /// The chart's version: that of the program which makes it.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -266,6 +266,7 @@ pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
         let text = renderer
             .named(source, &context)
             .context(RenderSnafu { name: source })?;
+        let text = with_prepared_values(plan.entry.model.chart, source, text);
         let text = match plan.completion {
             Some(_) => of_offering(plan, source, &text),
             None => text,
@@ -303,6 +304,10 @@ pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
         "values.schema.json".to_owned(),
         schema::file(&schema::values(plan.described)).context(JsonSnafu)?,
     );
+    files.insert(
+        "fields.json".to_owned(),
+        schema::file(&normalize::chart_file(plan.described, plan.base)).context(JsonSnafu)?,
+    );
     Ok(Chart {
         name: name.clone(),
         version: plan.version.clone(),
@@ -310,19 +315,26 @@ pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
     })
 }
 
+/// Makes a template normalize the values first, because Helm promises no rendering order. NOTES also print the resulting warnings.
+fn with_prepared_values(chart: &str, source: &str, text: String) -> String {
+    let end = match source.strip_prefix("templates/") {
+        Some("NOTES.txt") => {
+            "{{- range uniq .midships.warnings }}\n\nWARNING: {{ . }}\n{{- end }}\n"
+        }
+        Some(file) if !file.starts_with('_') => "",
+        _ => return text,
+    };
+    format!("{{{{- include \"{chart}.prepare\" . -}}}}\n{text}{end}")
+}
+
 /// A file of the base chart in that of an offering. Its named templates get the offering's name, since two charts of one
-/// family may be in the same parent, where names are shared; and what makes objects first sets what the offering sets.
+/// family may be in the same parent, where names are shared.
 fn of_offering(plan: &Plan<'_>, source: &str, text: &str) -> String {
     let (name, base) = (&plan.name, plan.entry.model.chart);
-    let Some(file) = source.strip_prefix("templates/") else {
+    if !source.starts_with("templates/") {
         return text.to_owned();
-    };
-    let text = text.replace(&format!("\"{base}."), &format!("\"{name}."));
-    if file.starts_with('_') {
-        text
-    } else {
-        format!("{{{{- include \"{name}.complete\" . -}}}}\n{text}")
     }
+    text.replace(&format!("\"{base}."), &format!("\"{name}."))
 }
 
 /// What template sources may read: what stands in every chart, and what the entry of this one says.
@@ -365,15 +377,35 @@ fn context(renderer: &Renderer, plan: &Plan<'_>) -> Result<Value, Error> {
         "advisories": rules(renderer, plan.entry, &plan.entry.model.advisories())?,
         "required": required(plan),
         "conditions": conditions,
+        "hostPathConditions": host_path_conditions(plan.base),
+        "containerNames": containers::reserved_names(plan.base),
+        "containerAdvice": in_quotes(&format!("; allowed: {}; {}", containers::ALLOWED, containers::HINT)),
+        "hasClients": plan.base.schema_at("networkPolicy.clients").is_some(),
+        "ownImageGroups": plan.entry.own_image_groups(plan.base),
         "desiredAnnotation": ANNOTATION,
         "ownImages": own_images(plan.described.defaults()),
     });
-    let facts = (plan.entry.facts)(&plan.values).context(JsonSnafu)?;
+    let facts =
+        (plan.entry.facts)(&midships_model::manifest::strip(&plan.values)).context(JsonSnafu)?;
     let facts = serde_json::to_value(facts).context(JsonSnafu)?;
     if let (Some(context), Value::Object(facts)) = (context.as_object_mut(), facts) {
         context.extend(facts);
     }
     Ok(context)
+}
+
+/// For each storage group, the fields and values under which it uses a `hostPath`.
+fn host_path_conditions(description: &Description) -> Vec<Value> {
+    let fields = description.fields().into_iter();
+    fields
+        .filter(|field| field.path.ends_with("storage.hostPath"))
+        .map(|field| {
+            let terms = field.visible.terms.iter();
+            terms
+                .map(|term| json!([term.path, term.values.iter().map(word).collect::<Vec<_>>()]))
+                .collect()
+        })
+        .collect()
 }
 
 /// The defaults that differ between charts of a checkout and published ones, in JSON as a string of YAML.
@@ -411,7 +443,7 @@ fn rules(renderer: &Renderer, entry: &Entry, table: &[RuleText]) -> Result<Vec<V
                     )
                 })
                 .collect();
-            rules.push(json!({ "name": name, "text": text, "advice": in_quotes(&advice), "specific": specific }));
+            rules.push(json!({ "id": rule.id, "allowed": in_quotes(rule.allowed), "name": name, "text": text, "advice": in_quotes(&advice), "specific": specific }));
         }
     }
     Ok(rules)

@@ -4,10 +4,12 @@
 use midships_model::condition::Condition;
 use midships_model::description::{Description, Field};
 use midships_model::fields::network::{HOST_OR_EMPTY_PATTERN, KEY_OR_EMPTY_PATTERN};
+use midships_model::fields::quantity;
 use midships_model::fields::self_healing::SCHEDULE_PATTERN;
 use midships_model::fields::{
     IMAGE_REGISTRY_PATTERN, KEY_PATTERN, NAME_OR_EMPTY_PATTERN, NAME_PATTERN,
 };
+use midships_model::manifest::MANIFEST_PATTERN;
 use midships_model::{
     midships_console, nfs_storage, redis, redis_sentinel, rocketmq_topic_transfer,
 };
@@ -22,6 +24,7 @@ pub(crate) fn values(description: &Description) -> Value {
             kubeapps(name, property, description);
         }
     }
+    crate::normalize::schema::widen(&mut schema);
     all_of(&mut schema, requirements(description));
     schema
 }
@@ -173,8 +176,15 @@ pub(crate) fn allowed(schema: &Value) -> String {
 /// A pattern of the model in words; the pattern itself where it has none.
 pub(crate) fn in_words(pattern: &str) -> &str {
     match pattern {
-        "^([1-9][0-9]{0,5}m?)?$" => "cores such as 2, millicores such as 500m, or empty",
-        "^[1-9][0-9]{0,5}(Mi|Gi|Ti)$" => "an integer with Mi, Gi or Ti, such as 512Mi",
+        quantity::CPU_PATTERN => "cores such as 0.5, millicores such as 500m, or empty",
+        quantity::BYTES_PATTERN => "a quantity such as 512Mi, 1.5Gi or 2G",
+        quantity::BYTES_OR_ZERO_PATTERN => "a quantity such as 512Mi, 1.5Gi or 2G, or 0",
+        quantity::QUANTITY_PATTERN => "a quantity such as 1 or 2Gi",
+        quantity::RESOURCE_NAME_PATTERN => "ephemeral-storage, hugepages-SIZE or DOMAIN/NAME",
+        midships_model::fields::RELEASE_PATTERN => {
+            "lower-case letters, digits and dashes; RELEASE/FULLNAME if its names are overridden"
+        }
+        MANIFEST_PATTERN => "a Kubernetes object, or a template that renders one",
         "^[%a-zA-Z0-9_-]+$" => "letters, digits, dashes, underscores and percent signs",
         "^[A-Za-z][A-Za-z0-9_.]*$" => {
             "letters, digits, underscores and dots, beginning with a letter"
@@ -234,7 +244,7 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         pattern if pattern.starts_with("^[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?:(") => {
             "host:port with a port from 1 to 65535"
         }
-        other => other,
+        other => midships_model::rabbitmq::describe_pattern(other).unwrap_or(other),
     }
 }
 
@@ -258,7 +268,7 @@ mod tests {
         }
         if let Value::Object(object) = value {
             for (key, value) in object {
-                if key == "properties" {
+                if key == "properties" || key == "patternProperties" {
                     let properties = value.as_object().unwrap();
                     properties
                         .values()

@@ -9,6 +9,8 @@ mod catalogue;
 mod examples;
 mod existing_releases;
 mod hook_jobs;
+mod ordinary_values;
+mod platforms;
 mod trees;
 
 use std::collections::{BTreeMap, BTreeSet};

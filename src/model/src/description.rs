@@ -18,6 +18,8 @@
 //! | `x-enum-help`, `x-enum-help-zh` | what each choice means |
 //! | `x-since` | the version of the chart that brought the field |
 //! | `x-deprecated` | the version that will drop the field and the path of its replacement: `{"since", "replacement"}` |
+//! | `x-manifest` | read only by templates: see [`crate::manifest`] |
+//! | `x-privileged` | an offering locks the field unless it names it |
 //! | `x-hidden` | not for forms |
 
 use schemars::JsonSchema;
@@ -94,8 +96,10 @@ impl Description {
     pub fn of<V: JsonSchema + Serialize + Default>(chart: &str) -> Result<Self, DescriptionError> {
         let settings = SchemaSettings::draft07().with(|settings| settings.inline_subschemas = true);
         let root = settings.into_generator().into_root_schema_for::<V>();
-        let defaults = serde_json::to_value(V::default()).context(DefaultsSnafu)?;
-        Self::from_schema(chart, root.to_value(), defaults)
+        let mut defaults = serde_json::to_value(V::default()).context(DefaultsSnafu)?;
+        let mut schema = root.to_value();
+        crate::manifest::extend("", &mut schema, &mut defaults);
+        Self::from_schema(chart, schema, defaults)
     }
 
     fn from_schema(
@@ -235,7 +239,8 @@ pub fn is_empty(value: &Value) -> bool {
 }
 
 fn add_those_of_parents(properties: &mut Map<String, Value>) {
-    let description = "Global values of a parent chart. Accepted but not used by this chart.";
+    let description =
+        "Global values of a parent chart: imageRegistry, imagePullSecrets and storageClass.";
     properties.insert(
         "global".to_owned(),
         json!({ "type": "object", "title": "Global", "description": description, "x-hidden": true }),

@@ -8,6 +8,7 @@ pub mod condition;
 pub mod description;
 pub mod desired;
 pub mod fields;
+pub mod manifest;
 pub mod midships_console;
 pub mod model;
 pub mod nfs_storage;

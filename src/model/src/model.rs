@@ -39,13 +39,46 @@ pub trait ChartValues: Default + DeserializeOwned + JsonSchema + Serialize + 'st
 }
 
 /// The name from which the names of a release's objects are made: the release's, if it contains the chart's, else both.
+/// A release with overridden names is written `RELEASE/FULLNAME`.
 #[must_use]
 pub fn full_name(chart: &str, release: &str) -> String {
-    if release.contains(chart) {
+    if let Some((_, full_name)) = release.split_once('/') {
+        full_name.to_owned()
+    } else if release.contains(chart) {
         release.to_owned()
     } else {
         format!("{release}-{chart}")
     }
+}
+
+/// How to refer to a release so that [`full_name`] gives its actual name prefix.
+#[must_use]
+pub fn release_reference(chart: &str, release: &str, actual: &str) -> String {
+    if full_name(chart, release) == actual {
+        release.to_owned()
+    } else {
+        format!("{release}/{actual}")
+    }
+}
+
+/// The field that overrides object names, if any, and the release as `RELEASE/FULLNAME`.
+fn name_override(values: &Value, release: Option<&Release>) -> Option<(&'static str, Release)> {
+    let get = |field: &str| values[field].as_str().filter(|name| !name.is_empty());
+    let (field, prefix) = match get("fullnameOverride") {
+        Some(name) => ("fullnameOverride", name.to_owned()),
+        None => (
+            "nameOverride",
+            full_name(get("nameOverride")?, &release?.name),
+        ),
+    };
+    let (name, namespace) = release.map_or(("", ""), |release| (&release.name, &release.namespace));
+    Some((
+        field,
+        Release {
+            name: format!("{name}/{prefix}"),
+            namespace: namespace.to_owned(),
+        },
+    ))
 }
 
 /// The model of a chart.
@@ -114,6 +147,12 @@ impl Model {
         description: &Description,
     ) -> Result<Vec<Finding>, serde_json::Error> {
         let mut findings = (self.check)(values, release, description)?;
+        if let Some((field, renamed)) = name_override(values, release) {
+            let with_override = (self.check)(values, Some(&renamed), description)?;
+            rules::manifest::attribute_to_override(field, &mut findings, with_override);
+        }
+        findings.extend(rules::manifest::check(&self.rules(), values, description));
+        findings.sort();
         for finding in &mut findings {
             if let Some(hint) = self.hints(&finding.rule).remove(&finding.path) {
                 finding.hint = hint;
@@ -199,5 +238,5 @@ fn check<V: ChartValues>(
 }
 
 fn read<V: ChartValues>(values: &Value) -> Option<V> {
-    serde_json::from_value(values.clone()).ok()
+    serde_json::from_value(crate::manifest::strip(values)).ok()
 }

@@ -1,5 +1,7 @@
 //! What a schema cannot say: rules between fields, written once for the generator, the charts and the hook program.
 
+pub mod containers;
+pub(crate) mod manifest;
 pub mod pods;
 pub(crate) mod schedule;
 pub mod shared;

@@ -104,6 +104,7 @@ fn kind(schema: &Value) -> Option<&'static str> {
         Some("string") if schema["x-widget"] == "storage-class" => Some("storageclass"),
         // An amount of CPU is text or a number; what is typed is text.
         Some("string") | None => Some("string"),
+        Some("array") if schema["items"]["required"].is_array() => None,
         Some("array") if inner("items") => Some("array[string]"),
         Some("object") if inner("additionalProperties") => Some("map[string]"),
         Some(_) => None,
@@ -186,6 +187,10 @@ mod tests {
             "tolerations",
             "affinity",
             "topologySpread",
+            "securityContext",
+            "containerSecurityContext",
+            "initContainers",
+            "sidecars",
         ];
         let expected: Vec<String> = ["networkPolicy.clients".to_owned()]
             .into_iter()
@@ -194,7 +199,17 @@ mod tests {
             .chain(of_pods.map(|name| format!("controllers.pod.{name}")))
             .chain(of_pods.map(|name| format!("proxy.pod.{name}")))
             .chain(of_pods.map(|name| format!("console.pod.{name}")))
-            .chain(["hook.tolerations".to_owned()])
+            .chain(
+                [
+                    "hook.tolerations",
+                    "hook.securityContext",
+                    "hook.containerSecurityContext",
+                    "podSecurityContext",
+                    "containerSecurityContext",
+                    "extraManifests",
+                ]
+                .map(String::from),
+            )
             .collect();
         assert_eq!(left, expected);
     }

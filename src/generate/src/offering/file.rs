@@ -221,6 +221,19 @@ pub(super) struct File {
 }
 
 impl File {
+    /// The file with its values in canonical spelling.
+    pub(super) fn normalized(mut self, base: &Description) -> Self {
+        let shape = crate::normalize::Shape::of(base.schema());
+        let sizes = self.sizes.iter_mut().flat_map(|sizes| &mut sizes.choices);
+        for excerpt in sizes
+            .map(|size| &mut size.values)
+            .chain([&mut self.locked, &mut self.presets])
+        {
+            shape.normalize_partial(excerpt);
+        }
+        self
+    }
+
     /// Each part that is written as the base chart's values, with the steps to it.
     pub(super) fn excerpts(&self) -> Vec<(Vec<String>, &Excerpt)> {
         let mut excerpts = vec![
@@ -251,7 +264,9 @@ pub(super) fn schema(bases: &[(&str, Description)]) -> Value {
     let names: Vec<&str> = bases.iter().map(|(name, _)| *name).collect();
     schema["properties"]["chart"]["enum"] = json!(names);
     let branches = bases.iter().map(|(name, base)| {
-        let excerpt = excerpt(base.schema());
+        let mut values = base.schema().clone();
+        crate::normalize::schema::widen(&mut values);
+        let excerpt = excerpt(&values);
         let mut paths: Vec<&str> = groups(base).into_iter().collect();
         paths.extend(base.fields().iter().map(|field| field.path));
         let paths = json!({ "enum": paths });

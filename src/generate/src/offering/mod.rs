@@ -181,6 +181,7 @@ impl Offering {
         if !findings.is_empty() {
             return Ok(Reading::Refused(placed(findings, &root)));
         }
+        let file = file.normalized(&base);
         let mut senseless = Findings::default();
         let states = States::of_file(&file, &base, &mut senseless);
         if !senseless.0.is_empty() {

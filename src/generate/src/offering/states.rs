@@ -45,6 +45,9 @@ impl Findings {
     }
 }
 
+/// Fields that depend on where a chart is installed, and that its error messages tell users to set.
+const SETTABLE_UNLESS_LOCKED: [&str; 3] = ["nameOverride", "fullnameOverride", "platform"];
+
 /// Words that are no text in YAML unless they are quoted.
 const WORDS_OF_YAML: [&str; 9] = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
 
@@ -108,6 +111,14 @@ impl<'a> States<'a> {
                 State::Locked(value.clone())
             } else if let Some(values) = sized.get(path) {
                 State::Sized(values.clone())
+            } else if field.schema["x-privileged"] == true
+                && [exposed, hidden]
+                    .iter()
+                    .flatten()
+                    .all(|(_, length)| *length < path.len())
+            {
+                // These fields could get around any lock, so a group or `others` does not open them.
+                State::Locked(states.defaults[path].clone())
             } else {
                 match (exposed, hidden) {
                     (Some((at, length)), hidden)
@@ -117,6 +128,12 @@ impl<'a> States<'a> {
                     }
                     (_, Some(_)) => State::Hidden,
                     _ if file.others == Others::Hidden => State::Hidden,
+                    _ if SETTABLE_UNLESS_LOCKED
+                        .iter()
+                        .any(|place| is_within(path, place)) =>
+                    {
+                        State::Hidden
+                    }
                     _ => State::Locked(states.defaults[path].clone()),
                 }
             };

@@ -98,6 +98,31 @@ pub(crate) const SHARED: &[Source] = &[
         "templates/refuse.yaml",
         include_str!("../templates/shared/refuse.yaml"),
     ),
+    (
+        "templates/_values.tpl",
+        include_str!("../templates/shared/values"),
+    ),
+    (
+        "templates/_platform.tpl",
+        include_str!("../templates/shared/platform"),
+    ),
+    (
+        "templates/names/register.yaml",
+        include_str!("../templates/shared/register.yaml"),
+    ),
+    (
+        "templates/extra-manifests.yaml",
+        include_str!("../templates/shared/extra-manifests.yaml"),
+    ),
+    (
+        "templates/mesh-policy.yaml",
+        include_str!("../templates/shared/mesh-policy.yaml"),
+    ),
+    (
+        "shared/security",
+        include_str!("../templates/shared/security"),
+    ),
+    ("shared/pods", include_str!("../templates/shared/pods")),
     ("shared/macros", include_str!("../templates/shared/macros")),
     ("shared/hooks", include_str!("../templates/shared/hooks")),
     (
@@ -166,6 +191,15 @@ impl Entry {
         names.filter(|name| !name.starts_with(PART) && !PARTS.contains(name))
     }
 
+    /// The groups whose `image` is a program of this project. In the `rocketmq` chart, `console` is a third-party dashboard.
+    pub(crate) fn own_image_groups(&self, description: &Description) -> Vec<&'static str> {
+        let hook = description.schema_at("hook.image").map(|_| "hook");
+        let is_console = self.model.chart == midships_model::midships_console::CHART;
+        hook.into_iter()
+            .chain(is_console.then_some("console"))
+            .collect()
+    }
+
     /// What is known of its fields, with images as defaults of those fields for them that it has.
     ///
     /// # Errors
@@ -173,7 +207,8 @@ impl Entry {
     pub(crate) fn description(&self, images: &[OwnImage]) -> Result<Description, DescriptionError> {
         let description = self.model.description()?;
         let own = images.iter();
-        let own = own.filter(|image| description.schema_at(image.field).is_some());
+        let groups = self.own_image_groups(&description);
+        let own = own.filter(|image| groups.contains(&image.field.trim_end_matches(".image")));
         let parts = own.flat_map(|image| {
             let OwnImage {
                 field: at,

@@ -1,6 +1,7 @@
 //! Checks a user's values: YAML, then the schema and the rules of the model, everything at once.
 
 pub(crate) mod advisories;
+mod ignored;
 mod nearest;
 mod refusals;
 mod unit;
@@ -16,6 +17,7 @@ use midships_model::rules::{self, Finding, Place, Related, Release, Severity};
 use serde_json::Value;
 use snafu::{OptionExt, ResultExt, Snafu};
 
+use crate::normalize::{Shape, globals};
 use crate::offering::Completion;
 use crate::registry::{self, CHARTS, Entry};
 use crate::yaml;
@@ -188,6 +190,7 @@ pub(crate) fn check(
     let judged = target.fields.judge(&root, &given);
     findings.extend(judged.findings);
     let mut merged = judged.merged;
+    globals::apply(target.described(), &mut merged);
     if let Some(values) = merged.as_object_mut() {
         values.retain(|key, _| !OF_PARENTS.contains(&key.as_str()));
     }
@@ -242,6 +245,7 @@ pub(crate) fn idle(target: &Target<'_>, text: &str) -> Vec<Finding> {
         };
         placed(finding, &root, target.described().defaults())
     });
+    let findings = findings.chain(ignored::warnings(target.described(), &root, &values));
     sorted(findings.chain(advisories::warnings(target, text)).collect())
 }
 
@@ -339,6 +343,10 @@ pub(crate) fn judge(
 ) -> Judged {
     let mut merged = defaults.clone();
     lay_over(&mut merged, given.clone());
+    // An offering file, which has no defaults, is not Helm values.
+    if !midships_model::description::is_empty(defaults) {
+        Shape::of(schema).normalize(&mut merged);
+    }
     let refusals = Refusals { root, schema };
     let mut findings = Vec::new();
     let mut repairs = Vec::new();
@@ -467,12 +475,13 @@ fn fields(entry: &Entry) -> Result<&'static Fields, ValidateError> {
 }
 
 /// The values of a file laid over the chart's defaults, as Helm does: mappings are merged, everything else is replaced, and
-/// `null` removes. What is no mapping changes nothing.
+/// `null` resets. What is no mapping changes nothing. [Manifest fields](midships_model::manifest) appear only if they are changed.
 ///
 /// # Errors
 /// When no chart has that name.
 pub fn merged(chart: &str, text: &str) -> Result<Value, ValidateError> {
-    Ok(laid_over(Target::named(chart)?.described(), text))
+    let values = laid_over(Target::named(chart)?.described(), text);
+    Ok(midships_model::manifest::strip_defaults(values))
 }
 
 /// The values of a file laid over the defaults of some fields.
@@ -481,6 +490,8 @@ pub(crate) fn laid_over(description: &Description, text: &str) -> Value {
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
     if let given @ Value::Object(_) = yaml::compose(text).root.value() {
         lay_over(&mut merged, given);
+        Shape::of(description.schema()).normalize(&mut merged);
+        globals::apply(description, &mut merged);
     }
     if let Some(values) = merged.as_object_mut() {
         values.retain(|key, _| !OF_PARENTS.contains(&key.as_str()));
@@ -660,7 +671,7 @@ replica: 1
         brokers.image.tag: found 5.4 without quotes, which Helm reads as the number 5.4; allowed: a tag with an optional @sha256: digest; write it in quotes: "5.4"
         brokers.configuration.namesrvAddr: found namesrvAddr; allowed: keys that the chart does not manage; remove the key and set nameServers.source instead
         brokers.configuration.brokerName: found {}, a mapping; allowed: a single-line string
-        replica: found an unknown field; allowed: imageRegistry, imagePullSecrets, clusterDomain, commonLabels, commonAnnotations, networkPolicy, nameServers, brokers, controllers, proxy, console, outside, accessControl, tls, metrics, selfHealing, hook; remove the field
+        replica: found an unknown field; allowed: imageRegistry, imagePullSecrets, clusterDomain, commonLabels, commonAnnotations, networkPolicy, nameServers, brokers, controllers, proxy, console, outside, accessControl, tls, metrics, selfHealing, hook, nameOverride, fullnameOverride, podSecurityContext, containerSecurityContext, extraManifests, serviceAccount, platform; remove the field
         "#);
     }
 
@@ -680,13 +691,13 @@ replica: 1
         let text = "\
 nameServers: {source: Addresses, addresses: [names]}
 brokers:
-  resources: {limits: {cpu: 0.5}}
+  resources: {limits: {cpu: 500M}}
   configuration: {file-reserved-time: 48}
 commonLabels: {a/b/c: d}
 ";
         insta::assert_snapshot!(found(text).join("\n"), @r#"
         nameServers.addresses[0]: found "names"; allowed: host:port with a port from 1 to 65535
-        brokers.resources.limits.cpu: found 0.5, a fraction of a core; allowed: cores such as 2, millicores such as 500m, or empty; did you mean 500m?
+        brokers.resources.limits.cpu: found "500M"; allowed: cores such as 0.5, millicores such as 500m, or empty; did you mean 500m?
         brokers.configuration.file-reserved-time: found the key `file-reserved-time`; allowed: keys of the form: letters, digits, underscores and dots, beginning with a letter; rename the key
         commonLabels.a/b/c: found the key `a/b/c`; allowed: keys of the form: a name of at most 63 letters, digits, dashes, underscores and dots, with an optional DNS prefix and slash; rename the key
         "#);
@@ -840,9 +851,12 @@ provisioner: {replicas: 0, runAsUser: 0}
     }
 
     #[test]
-    fn null_removes_a_field_as_in_helm() {
-        assert_eq!(found("commonLabels: {team: null}\n").len(), 1);
-        insta::assert_snapshot!(found("brokers: {groups: null}\n").join("\n"), @"brokers.groups: found no value; allowed: 1 to 32; omit the field to keep its default; null removes the default");
+    fn null_is_accepted_except_as_a_list_entry() {
+        assert_eq!(
+            found("{commonLabels: {team: null}, brokers: {groups: null}}").len(),
+            0
+        );
+        assert_eq!(found("imagePullSecrets: [null]").len(), 1);
     }
 
     #[test]

@@ -3,6 +3,7 @@
 use jsonschema::ValidationError;
 use jsonschema::error::{TypeKind, ValidationErrorKind};
 use midships_model::description::OF_PARENTS;
+use midships_model::fields::quantity::{BYTES_OR_ZERO_PATTERN, BYTES_PATTERN, CPU_PATTERN};
 use midships_model::rules::{Finding, Place, Suggestion};
 use serde_json::Value;
 
@@ -57,7 +58,7 @@ pub const CHECKS: &[(&str, &str)] = &[
     ),
     (
         "yaml-null",
-        "a field without a value, which removes its default",
+        "a list entry, or a required field of one, without a value",
     ),
     ("yaml-duplicate-key", "a duplicate key in a mapping"),
     ("yaml-key", "a key that is not a name"),
@@ -68,8 +69,7 @@ pub const CHECKS: &[(&str, &str)] = &[
     ("yaml-encoding", "text that is not UTF-8"),
 ];
 
-const BYTES_PATTERN: &str = "(Mi|Gi|Ti)$";
-const CPU_PATTERN: &str = "m?)?$";
+const SIZE_PATTERNS: [&str; 2] = [BYTES_PATTERN, BYTES_OR_ZERO_PATTERN];
 
 /// A document and the schema that refuses parts of it.
 pub(super) struct Refusals<'a> {
@@ -81,6 +81,7 @@ impl Refusals<'_> {
     /// What one error of the schema says about the values at some steps.
     pub(super) fn of(&self, steps: &[String], error: &ValidationError<'_>) -> Vec<Finding> {
         let here = schema_at(self.schema, steps);
+        let steps = &self.steps_as_written(steps);
         let path = dotted(steps);
         let instance = error.instance();
         let finding = match error.kind() {
@@ -187,6 +188,15 @@ impl Refusals<'_> {
                 }
             }
         }
+    }
+
+    /// Undoes the move of a resource name to `other`, so that a finding points at the user's text.
+    fn steps_as_written(&self, steps: &[String]) -> Vec<String> {
+        let mut written = steps.to_vec();
+        if matches!(steps, [.., group, _] if group == "other") && self.found(steps).is_none() {
+            written.remove(steps.len() - 2);
+        }
+        written
     }
 
     fn found(&self, steps: &[String]) -> Option<Found<'_>> {
@@ -322,6 +332,11 @@ impl Refusals<'_> {
         let name = error.instance().as_str().unwrap_or_default();
         let around = self.found(steps);
         let entry = around.and_then(|found| found.node.entry(name));
+        let known = here["propertyNames"]["enum"]
+            .as_array()
+            .into_iter()
+            .flatten();
+        let known: Vec<&str> = known.filter_map(Value::as_str).collect();
         Finding {
             path: join(&dotted(steps), name),
             rule: "wrong-key".to_owned(),
@@ -335,9 +350,13 @@ impl Refusals<'_> {
                 ValidationErrorKind::MaxLength { limit } => {
                     format!("keys of at most {limit} characters")
                 }
+                ValidationErrorKind::Enum { .. } => known.join(", "),
                 _ => "other keys".to_owned(),
             },
-            hint: "rename the key".to_owned(),
+            hint: nearest(name, &known).map_or_else(
+                || "rename the key".to_owned(),
+                |near| format!("did you mean `{near}`?"),
+            ),
             place: entry.map(|entry| entry.place),
             ..Finding::default()
         }
@@ -392,19 +411,11 @@ impl Refusals<'_> {
         let suggest = |text: String| Some(Suggestion { place, text });
         let pattern = here["pattern"].as_str().unwrap_or_default();
         match instance {
-            Value::Number(_) if pattern.ends_with(BYTES_PATTERN) => {
+            Value::Number(_) if SIZE_PATTERNS.contains(&pattern) => {
                 let number = &scalar.text;
                 rule = "missing-unit";
                 finding.found = format!("{number} without a unit");
                 finding.hint = format!("add a unit: {number}Mi or {number}Gi");
-            }
-            Value::Number(_) if pattern.ends_with(CPU_PATTERN) => {
-                rule = "wrong-unit";
-                finding.found = format!("{}, a fraction of a core", scalar.text);
-                if let Some(meant) = unit::cpu(&scalar.text) {
-                    finding.hint = format!("did you mean {meant}?");
-                    finding.suggestion = suggest(meant);
-                }
             }
             Value::Number(_) | Value::Bool(_) if scalar.is_plain && takes(here, "string") => {
                 let is_boolean = instance.is_boolean();
@@ -479,9 +490,9 @@ impl Refusals<'_> {
     fn wrong_form(&self, steps: &[String], here: &Value, instance: &Value) -> Finding {
         let text = instance.as_str().unwrap_or_default();
         let pattern = here["pattern"].as_str().unwrap_or_default();
-        let (is_amount, meant) = if pattern.ends_with(BYTES_PATTERN) {
+        let (is_amount, meant) = if SIZE_PATTERNS.contains(&pattern) {
             (true, unit::bytes(text))
-        } else if pattern.ends_with(CPU_PATTERN) {
+        } else if pattern == CPU_PATTERN {
             (true, unit::cpu(text))
         } else {
             (false, None)
@@ -489,7 +500,7 @@ impl Refusals<'_> {
         let meant = meant.filter(|meant| jsonschema::is_valid(here, &Value::String(meant.clone())));
         let has_digits = is_amount && text.starts_with(|first: char| first.is_ascii_digit());
         let is_number = has_digits && text.chars().all(|letter| letter.is_ascii_digit());
-        let rule = match (has_digits, is_number && pattern.ends_with(BYTES_PATTERN)) {
+        let rule = match (has_digits, is_number && SIZE_PATTERNS.contains(&pattern)) {
             (_, true) => "missing-unit",
             (true, false) => "wrong-unit",
             (false, false) => "wrong-form",
@@ -525,7 +536,7 @@ fn nothing(path: String, allowed: String, place: Option<Place>) -> Finding {
         rule: "yaml-null".to_owned(),
         found: "no value".to_owned(),
         allowed,
-        hint: "omit the field to keep its default; null removes the default".to_owned(),
+        hint: "set a value, or remove the entry".to_owned(),
         place,
         ..Finding::default()
     }

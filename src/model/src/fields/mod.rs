@@ -6,6 +6,7 @@ pub mod deployment;
 pub mod hook;
 pub mod monitoring;
 pub mod network;
+pub mod quantity;
 pub(crate) mod restarts;
 pub mod self_healing;
 
@@ -51,6 +52,10 @@ pub const IMAGE_REGISTRY_PATTERN: &str =
 
 /// The name of an object.
 pub const NAME_PATTERN: &str = r"^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$";
+
+/// Another release as `RELEASE` or `RELEASE/FULLNAME`, or nothing.
+pub const RELEASE_PATTERN: &str =
+    r"^([a-z0-9]([a-z0-9-]*[a-z0-9])?(/[a-z]([a-z0-9-]*[a-z0-9])?)?)?$";
 
 /// The name of an object, or nothing.
 pub const NAME_OR_EMPTY_PATTERN: &str = r"^([a-z0-9]([a-z0-9.-]*[a-z0-9])?)?$";
@@ -129,10 +134,7 @@ impl Cpu {
     /// Thousandths of a core; none where nothing is set.
     #[must_use]
     pub fn thousandths(&self) -> Option<u64> {
-        match self.0.strip_suffix('m') {
-            Some(thousandths) => thousandths.parse().ok(),
-            None => self.0.parse::<u64>().ok()?.checked_mul(1000),
-        }
+        quantity::thousandths(&self.0)?.try_into().ok()
     }
 }
 
@@ -143,7 +145,7 @@ impl Serialize for Cpu {
 }
 
 impl<'de> Deserialize<'de> for Cpu {
-    /// Takes text and whole numbers, as Kubernetes does: `cpu: 2` is often written without quotes.
+    /// Takes text and numbers, as Kubernetes does: `cpu: 2` is often written without quotes.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         struct TextOrNumber;
 
@@ -155,6 +157,10 @@ impl<'de> Deserialize<'de> for Cpu {
             }
 
             fn visit_u64<E: de::Error>(self, value: u64) -> Result<Cpu, E> {
+                Ok(Cpu(value.to_string()))
+            }
+
+            fn visit_f64<E: de::Error>(self, value: f64) -> Result<Cpu, E> {
                 Ok(Cpu(value.to_string()))
             }
 
@@ -178,34 +184,24 @@ impl JsonSchema for Cpu {
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
         json_schema!({
-            "type": ["string", "integer"],
-            "pattern": "^([1-9][0-9]{0,5}m?)?$",
-            "minimum": 1,
-            "maximum": 999_999
+            "type": ["string", "number"],
+            "pattern": quantity::CPU_PATTERN,
+            "minimum": 0
         })
     }
 }
 
-/// An amount of memory or disk: a whole number and one of the units `Mi`, `Gi`, `Ti`.
+/// An amount of memory or disk, as a Kubernetes quantity.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Bytes(pub String);
 
 impl Bytes {
-    /// The amount in mebibytes. None where it is not written as the schema asks.
+    /// The amount in mebibytes, rounded down. None if it is not a quantity.
     #[must_use]
     pub fn mebibytes(&self) -> Option<u64> {
-        let number = self
-            .0
-            .get(..self.0.len().checked_sub(2)?)?
-            .parse::<u64>()
-            .ok()?;
-        let factor = match self.0.get(self.0.len() - 2..)? {
-            "Mi" => 1,
-            "Gi" => 1024,
-            "Ti" => 1024 * 1024,
-            _ => return None,
-        };
-        number.checked_mul(factor)
+        (quantity::thousandths(&self.0)? / (1000 << 20))
+            .try_into()
+            .ok()
     }
 }
 
@@ -219,7 +215,7 @@ impl JsonSchema for Bytes {
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({ "type": "string", "pattern": "^[1-9][0-9]{0,5}(Mi|Gi|Ti)$" })
+        json_schema!({ "type": "string", "pattern": quantity::BYTES_PATTERN })
     }
 }
 
@@ -227,7 +223,7 @@ impl JsonSchema for Bytes {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Requests {
-    /// CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request.
+    /// CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request.
     #[schemars(title = "CPU request")]
     #[schemars(extend("x-title-zh" = "CPU 请求", "x-help-zh" = "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub cpu: Cpu,
@@ -241,7 +237,7 @@ pub struct Requests {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Limits {
-    /// Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit.
+    /// Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit.
     #[schemars(title = "CPU limit")]
     #[schemars(extend("x-title-zh" = "CPU 上限", "x-help-zh" = "容器最多使用的 CPU。留空表示不限制。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub cpu: Cpu,
@@ -514,7 +510,8 @@ mod tests {
     fn amounts_are_read() {
         assert_eq!(Bytes("2Gi".to_owned()).mebibytes(), Some(2048));
         assert_eq!(Bytes("1Ti".to_owned()).mebibytes(), Some(1024 * 1024));
-        for wrong in ["", "Mi", "2G", "2", "-1Mi", "é"] {
+        assert_eq!(Bytes("2G".to_owned()).mebibytes(), Some(1907));
+        for wrong in ["", "Mi", "2GB", "-1Mi", "é"] {
             assert_eq!(Bytes(wrong.to_owned()).mebibytes(), None, "{wrong}");
         }
         assert_eq!(Cpu("1500m".to_owned()).thousandths(), Some(1500));

@@ -38,7 +38,7 @@ pub(crate) const fn text_is_printable<V: Serialize>(examples: &'static [Example]
     }
 }
 
-fn visit(path: &str, value: &Value, violations: &mut Vec<Violation>) {
+pub(super) fn visit(path: &str, value: &Value, violations: &mut Vec<Violation>) {
     match value {
         Value::String(text) => violations.extend(violation(path, text)),
         Value::Array(items) => {

@@ -1,2 +1,4 @@
 {{/* Refuses values before anything is installed; makes no object. */}}
 {{- include "<< chart >>.refuse" . }}
+{{- include "<< chart >>.refuseRename" . }}
+{{- with .midships.refusal }}{{ fail . }}{{ end }}

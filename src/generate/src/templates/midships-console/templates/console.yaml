@@ -1,10 +1,8 @@
 {{/* The server: its configuration, an account that may do nothing, a Service, a PodDisruptionBudget and a Deployment. */}}
 <% from "shared/macros" import affinity, container_security, metadata, pod_start %>
+<% from "shared/pods" import init_containers, service_account, sidecars %>
 {{- $name := include "midships-console.fullName" . }}
-apiVersion: v1
-kind: ServiceAccount
-<< metadata("{{ $name }}") >>
-automountServiceAccountToken: false
+<< service_account("{{ $name }}") >>
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -75,6 +73,7 @@ spec:
 << affinity("console", ["midships/component: console"]) >>
       # Requests that run come to their end first.
       terminationGracePeriodSeconds: 30
+<< init_containers("console") >>
       containers:
         - name: console
           image: {{ include "midships-console.image" (dict "root" . "image" .Values.console.image) | quote }}
@@ -128,6 +127,7 @@ spec:
               mountPath: /etc/midships-tls
               readOnly: true
             {{- end }}
+<< sidecars("console") >>
       volumes:
         - name: configuration
           configMap:

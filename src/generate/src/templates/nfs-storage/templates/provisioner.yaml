@@ -1,6 +1,7 @@
 {{/* The program that makes a directory for each claim: a PodDisruptionBudget and a Deployment. Of several pods one works, which the
      lock tells. */}}
 <% from "shared/macros" import metadata, container_security, pod_start, affinity %>
+<% from "shared/pods" import init_containers, sidecars %>
 {{- $name := include "nfs-storage.fullName" . }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -41,8 +42,9 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-<< pod_start("provisioner", "provisioner", "{{ int .Values.provisioner.runAsUser }}", "{{ int .Values.provisioner.runAsGroup }}", token="true") >>
+<< pod_start("provisioner", "provisioner", "int .Values.provisioner.runAsUser", "int .Values.provisioner.runAsGroup", token="true", keeps_ids="(or (ne (int .Values.provisioner.runAsUser) 65534) (ne (int .Values.provisioner.runAsGroup) 65534))") >>
 << affinity("provisioner", ["midships/component: provisioner"]) >>
+<< init_containers("provisioner") >>
       containers:
         - name: provisioner
           image: {{ include "nfs-storage.image" (dict "root" . "image" .Values.provisioner.image) | quote }}
@@ -61,6 +63,7 @@ spec:
             # The provisioner knows no other place.
             - name: export
               mountPath: /persistentvolumes
+<< sidecars("provisioner") >>
       volumes:
         - name: export
           persistentVolumeClaim:

@@ -1,5 +1,6 @@
 {{/* The provisioner's account, and exactly what it may do. */}}
 <% from "shared/macros" import metadata %>
+<% from "shared/pods" import service_account %>
 <% macro binding(kind, name) %>
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -12,10 +13,7 @@ subjects:
 <%- endmacro %>
 {{- $name := include "nfs-storage.fullName" . }}
 {{- $lock := include "nfs-storage.lockName" . }}
-apiVersion: v1
-kind: ServiceAccount
-<< metadata("{{ $name }}") >>
-automountServiceAccountToken: false
+<< service_account("{{ $name }}") >>
 ---
 # Claims, and events about them, are in any namespace; volumes and classes are in none.
 apiVersion: rbac.authorization.k8s.io/v1

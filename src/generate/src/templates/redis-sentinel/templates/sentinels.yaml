@@ -1,5 +1,7 @@
 {{/* The Sentinels: a Service for clients, one for each pod, a headless one, a PodDisruptionBudget and a StatefulSet. */}}
 <% from "shared/macros" import affinity, claims, container_security, metadata, pod_start, tls_keys %>
+<% from "shared/security" import owner_ids %>
+<% from "shared/pods" import init_containers, sidecars %>
 <% from "macros" import environment, passwords, sentinel_ports, sentinel_probe %>
 {{/* The pod of a Sentinel, as its StatefulSet has it. */}}
 {{- define "<< chart >>.sentinelTemplate" }}
@@ -24,7 +26,7 @@
         - name: owner
           image: {{ include "<< chart >>.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command: ["chown", "<< user >>:<< user >>", "/data"]
+          command: ["chown", "<< owner_ids(user) >>", "/data"]
           env:
             - name: MIDSHIPS_POD_NAME
               valueFrom:
@@ -47,6 +49,7 @@
               mountPath: /data
               subPathExpr: "{{ .Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
       {{- end }}
+<< init_containers("sentinels", own='eq .Values.sentinels.storage.mode "HostPath"') >>
 << affinity("sentinels", ["midships/component: sentinel"]) >>
       terminationGracePeriodSeconds: 30
       containers:
@@ -94,6 +97,7 @@
               mountPath: /config/tls
               readOnly: true
             {{- end }}
+<< sidecars("sentinels") >>
       volumes:
         # In memory: the password stands there too.
         - name: run

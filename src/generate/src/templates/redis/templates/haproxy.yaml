@@ -1,5 +1,6 @@
 {{/* HAProxy: its configuration, a Service, a PodDisruptionBudget and a Deployment. */}}
 <% from "shared/macros" import affinity, balanced_by, container_security, metadata, pod_start %>
+<% from "shared/pods" import init_containers, sidecars %>
 <% from "macros" import passwords %>
 <# A way through: those who come in at a port are passed on to the servers whose answer has a text in it. #>
 <% macro way(name, bound, target, text, otherwise, secure) %>
@@ -167,6 +168,7 @@ spec:
 << pod_start("haproxy", "haproxy", haproxyUser, haproxyUser) >>
 << affinity("haproxy", ["midships/component: haproxy"]) >>
       terminationGracePeriodSeconds: << haproxyStop >>
+<< init_containers("haproxy") >>
       containers:
         - name: haproxy
           image: {{ include "<< chart >>.image" (dict "root" . "image" .Values.haproxy.image) | quote }}
@@ -225,6 +227,7 @@ spec:
               mountPath: /config/tls
               readOnly: true
             {{- end }}
+<< sidecars("haproxy") >>
       volumes:
         - name: scripts
           configMap:

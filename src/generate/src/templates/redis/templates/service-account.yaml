@@ -1,7 +1,4 @@
 {{/* The account of the server: without a token, since it never calls Kubernetes. */}}
-<% from "shared/macros" import metadata %>
+<% from "shared/pods" import service_account %>
 <% set full_name = '{{ include "' ~ chart ~ '.fullName" $ }}' %>
-apiVersion: v1
-kind: ServiceAccount
-<< metadata(full_name) >>
-automountServiceAccountToken: false
+<< service_account(full_name) >>

@@ -17,8 +17,8 @@ metadata:
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     << log_policy() >>
-    {{- with .Values.hook.annotations }}
-    {{- toYaml . | nindent 4 }}
+    {{- with include "<< chart >>.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
+    {{- . | nindent 4 }}
     {{- end }}
 spec:
   activeDeadlineSeconds: 600

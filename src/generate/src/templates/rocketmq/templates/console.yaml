@@ -1,5 +1,6 @@
 {{/* The console: its configuration, a Service and a Deployment. */}}
 <% from "shared/macros" import affinity, container_security, metadata, pod_start, tls_keys %>
+<% from "shared/pods" import init_containers, sidecars %>
 {{/* What the console reads at start, over what is in its image. */}}
 {{- define "rocketmq.consoleConfiguration" }}
 server:
@@ -88,6 +89,7 @@ spec:
 << pod_start("console", "console", 3000, 3000) >>
 << affinity("console", ["midships/component: console"]) >>
       terminationGracePeriodSeconds: {{ default 30 (int .Values.console.pod.terminationGracePeriodSeconds) }}
+<< init_containers("console") >>
       containers:
         - name: console
           image: {{ include "rocketmq.image" (dict "root" . "image" .Values.console.image) | quote }}
@@ -157,6 +159,7 @@ spec:
             {{- with .Values.console.pod.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+<< sidecars("console") >>
       volumes:
         - name: data
           emptyDir:

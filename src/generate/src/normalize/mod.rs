@@ -1,0 +1,31 @@
+//! Rewrites ordinary Helm spellings into the one form that the model, the rules and the templates read.
+//!
+//! [`Shape`] drives both implementations: the one here, and `templates/shared/values`, which reads it from the chart's `fields.json`.
+
+pub(crate) mod globals;
+pub(crate) mod schema;
+mod shape;
+
+use midships_model::description::Description;
+use serde_json::{Value, json};
+
+pub(crate) use shape::Shape;
+
+/// The content of a chart's `fields.json`. For an offering, `settable` is a subset of `base`.
+pub(crate) fn chart_file(settable: &Description, base: &Description) -> Value {
+    let manifest = base.fields().into_iter();
+    let manifest = manifest.filter(|field| field.schema["x-manifest"] == true);
+    let manifest: Vec<_> = manifest
+        .map(|field| {
+            // A group that has only manifest fields is removed as a whole.
+            let root = field.path.split('.').next().unwrap_or_default();
+            let is_whole = base.schema()["properties"][root]["x-manifest"] == true;
+            json!({ "path": field.path, "default": field.default, "remove": if is_whole { root } else { field.path } })
+        })
+        .collect();
+    json!({
+        "shape": Shape::of(settable.schema()),
+        "globals": globals::targets(settable),
+        "manifest": manifest,
+    })
+}

@@ -1,0 +1,77 @@
+//! Widens a schema to the spellings that normalization accepts, because Helm validates values before any template runs.
+
+use midships_model::description::OF_PARENTS;
+use midships_model::fields::quantity::{
+    BYTES_OR_ZERO_PATTERN, MIN_PLAIN_BYTES, RESOURCE_NAME_PATTERN,
+};
+use serde_json::{Value, json};
+
+use super::shape::{Kind, is_required};
+
+/// Widens a schema in place. Fields keep a single type where possible, because Kubeapps builds its form from this schema, and Helm
+/// removes a null field that has a default before it validates.
+pub(crate) fn widen(schema: &mut Value) {
+    let kind = Kind::of(schema);
+    let is_group = matches!(kind, Some(Kind::Group | Kind::Resources));
+    let is_root = schema["$schema"].is_string();
+    let properties = schema["properties"].as_object().into_iter().flatten();
+    for name in properties.map(|(name, _)| name.clone()).collect::<Vec<_>>() {
+        let null_reaches_schema = if is_group {
+            is_root && OF_PARENTS.contains(&name.as_str())
+        } else {
+            !is_required(schema, &name)
+        };
+        let property = &mut schema["properties"][&name];
+        widen(property);
+        if null_reaches_schema {
+            allow(property, "null");
+        }
+    }
+    if schema["items"].is_object() {
+        widen(&mut schema["items"]);
+    }
+    if schema["additionalProperties"].is_object() {
+        widen(&mut schema["additionalProperties"]);
+        allow(&mut schema["additionalProperties"], "null");
+    }
+    if is_group && let Value::Object(group) = schema {
+        group.shift_remove("required");
+        group.insert("patternProperties".to_owned(), json!({ "^x-": {} }));
+    }
+    match kind {
+        Some(Kind::Resources) => {
+            let amount = schema["properties"]["other"]["additionalProperties"].clone();
+            schema["patternProperties"][RESOURCE_NAME_PATTERN] = amount;
+        }
+        Some(Kind::Bytes) if schema["enum"].is_null() => {
+            allow(schema, "integer");
+            if schema["pattern"] == BYTES_OR_ZERO_PATTERN {
+                schema["minimum"] = json!(0);
+                schema["if"] = json!({ "minimum": 1 });
+                schema["then"] = json!({ "minimum": MIN_PLAIN_BYTES });
+            } else {
+                schema["minimum"] = json!(MIN_PLAIN_BYTES);
+            }
+        }
+        Some(Kind::Secrets) => {
+            let item = &mut schema["items"];
+            item["properties"] = json!({ "name": item.clone() });
+            item["required"] = json!(["name"]);
+            item["additionalProperties"] = json!(false);
+            allow(item, "object");
+        }
+        _ => {}
+    }
+}
+
+fn allow(schema: &mut Value, kind: &str) {
+    match schema.get_mut("type") {
+        Some(Value::Array(kinds)) if kinds.contains(&json!(kind)) => return,
+        Some(Value::Array(kinds)) => kinds.push(json!(kind)),
+        Some(single) => *single = json!([single.clone(), kind]),
+        None => {}
+    }
+    if let Some(Value::Array(choices)) = schema.get_mut("enum") {
+        choices.push(Value::Null);
+    }
+}

@@ -1,0 +1,192 @@
+//! The part of a schema that normalization needs, and normalization itself.
+
+use std::collections::BTreeMap;
+use std::ops::Not;
+
+use midships_model::fields::quantity::{
+    BYTES_OR_ZERO_PATTERN, BYTES_PATTERN, CPU_PATTERN, MIN_PLAIN_BYTES, QUANTITY_PATTERN,
+    RESOURCE_NAME_PATTERN,
+};
+use serde::Serialize;
+use serde_json::{Map, Value, json};
+
+/// The spellings that a value accepts in addition to its canonical one.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) enum Kind {
+    /// A group of fields: any may be absent or null, and `x-` keys are ignored.
+    Group,
+    /// A group of requests or limits: other resource names are moved to `other`.
+    Resources,
+    /// A size, which may be a number of bytes.
+    Bytes,
+    /// Any other quantity, which may be a number.
+    Quantity,
+    /// A list of Secret names, each of which may be `{name: NAME}`.
+    Secrets,
+}
+
+impl Kind {
+    pub(super) fn of(schema: &Value) -> Option<Self> {
+        let is_field = schema["x-group"].is_string() || schema["$schema"].is_string();
+        if is_field && schema["properties"].is_object() {
+            let names = &schema["properties"]["other"]["propertyNames"]["pattern"];
+            return Some(if names == RESOURCE_NAME_PATTERN {
+                Self::Resources
+            } else {
+                Self::Group
+            });
+        }
+        match schema["pattern"].as_str() {
+            Some(BYTES_PATTERN | BYTES_OR_ZERO_PATTERN) => Some(Self::Bytes),
+            Some(CPU_PATTERN | QUANTITY_PATTERN) => Some(Self::Quantity),
+            _ => (schema["x-widget"] == "secret" && schema["items"]["type"] == "string")
+                .then_some(Self::Secrets),
+        }
+    }
+}
+
+/// How to normalize one value. Whatever the schema passes through to Kubernetes has no shape and keeps its nulls.
+#[derive(Debug, Serialize)]
+pub(crate) struct Shape {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kind: Option<Kind>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    fields: BTreeMap<String, Shape>,
+    /// The shape of each list item or map value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    each: Option<Box<Shape>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    default: Option<Value>,
+    /// What `null` means, where it clears the field instead of restoring its default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cleared: Option<Value>,
+    /// Whether older charts lack the field, so that `--reuse-values` can leave it out.
+    #[serde(skip_serializing_if = "Not::not")]
+    optional: bool,
+}
+
+impl Shape {
+    /// The shape of the values that a schema from a description accepts.
+    pub(crate) fn of(schema: &Value) -> Self {
+        let kind = Kind::of(schema);
+        let properties = schema["properties"].as_object().into_iter().flatten();
+        let fields = properties.map(|(name, property)| {
+            let mut field = Self::of(property);
+            field.optional = !is_required(schema, name);
+            field.cleared = field.cleared.filter(|_| !field.optional);
+            (name.clone(), field)
+        });
+        let each = [&schema["items"], &schema["additionalProperties"]];
+        let each = each.into_iter().find(|inner| inner.is_object());
+        let cleared = match &schema["default"] {
+            Value::Array(_) => Some(json!([])),
+            Value::Object(_) => Some(json!({})),
+            _ => (schema["pattern"] == CPU_PATTERN).then(|| json!("")),
+        };
+        Self {
+            kind,
+            fields: fields.collect(),
+            each: each.map(|inner| Box::new(Self::of(inner))),
+            default: schema.get("default").cloned(),
+            cleared: cleared.filter(|cleared| *cleared != schema["default"]),
+            optional: false,
+        }
+    }
+
+    /// Normalizes values that were merged with the defaults. Invalid input is left for the schema to report.
+    pub(crate) fn normalize(&self, value: &mut Value) {
+        self.rewrite(value, true);
+    }
+
+    /// Normalizes some of a chart's values without adding the others.
+    pub(crate) fn normalize_partial(&self, values: &mut Map<String, Value>) {
+        self.rewrite_mapping(values, false);
+    }
+
+    fn is_group(&self) -> bool {
+        matches!(self.kind, Some(Kind::Group | Kind::Resources))
+    }
+
+    fn defaults(&self) -> Option<Value> {
+        if !self.is_group() {
+            return self.default.clone();
+        }
+        let fields = self.fields.iter();
+        Some(
+            fields
+                .filter_map(|(name, field)| Some((name.clone(), field.defaults()?)))
+                .collect(),
+        )
+    }
+
+    fn rewrite(&self, value: &mut Value, is_complete: bool) {
+        match value {
+            Value::Object(members) => self.rewrite_mapping(members, is_complete),
+            Value::Array(items) => {
+                for item in items {
+                    let is_reference = item
+                        .as_object()
+                        .is_some_and(|item| item.keys().eq(["name"]));
+                    if self.kind == Some(Kind::Secrets) && is_reference {
+                        *item = item["name"].take();
+                    } else if let Some(each) = &self.each {
+                        each.rewrite(item, is_complete);
+                    }
+                }
+            }
+            Value::Number(number) => {
+                let amount = number.as_f64().unwrap_or_default();
+                let is_size = amount == 0.0 || amount >= f64::from(MIN_PLAIN_BYTES);
+                if self.kind == Some(Kind::Quantity) || (self.kind == Some(Kind::Bytes) && is_size)
+                {
+                    *value = json!(amount.to_string());
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn rewrite_mapping(&self, members: &mut Map<String, Value>, is_complete: bool) {
+        if self.is_group() {
+            members.retain(|key, _| !key.starts_with("x-"));
+            for (name, field) in &self.fields {
+                if members.get(name).map_or(is_complete, Value::is_null)
+                    && let Some(value) = field.cleared.clone().or_else(|| field.defaults())
+                {
+                    members.insert(name.clone(), value);
+                }
+            }
+        }
+        if self.kind == Some(Kind::Resources) {
+            self.collect_other_resources(members);
+        }
+        members.retain(|key, member| {
+            let Some(shape) = self.fields.get(key).or(self.each.as_deref()) else {
+                return true;
+            };
+            shape.rewrite(member, is_complete);
+            !member.is_null()
+        });
+    }
+
+    fn collect_other_resources(&self, members: &mut Map<String, Value>) {
+        let schema = json!({ "pattern": RESOURCE_NAME_PATTERN });
+        let unknown = members.keys().filter(|key| !self.fields.contains_key(*key));
+        let names: Vec<_> = unknown
+            .filter(|key| jsonschema::is_valid(&schema, &json!(key)))
+            .cloned()
+            .collect();
+        for name in names {
+            let amount = members.shift_remove(&name).unwrap_or_default();
+            if let Value::Object(other) = members.entry("other").or_insert_with(|| json!({})) {
+                other.insert(name, amount);
+            }
+        }
+    }
+}
+
+pub(super) fn is_required(schema: &Value, name: &str) -> bool {
+    let names = schema["required"].as_array();
+    names.is_some_and(|names| names.iter().any(|required| required == name))
+}

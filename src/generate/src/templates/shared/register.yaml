@@ -1,0 +1,2 @@
+{{/* Helm renders deeper paths first, so sibling subcharts register their names before any of them checks for a rename. */}}
+{{- include "<< chart >>.registerName" . }}

@@ -1,0 +1,174 @@
+//! Rendering that depends on the cluster's APIs, the installed release or a parent chart.
+
+use std::fs;
+use std::path::Path;
+
+use midships_generate::models;
+use serde_json::{Value, json};
+
+use super::ordinary_values::{all_workloads, containers, parse, pods};
+use super::{checkout, helm_on, helms, made, text};
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn every_chart_adapts_to_openshift_cri_o_and_istio() {
+    let root = checkout();
+    let apis = [
+        "--api-versions",
+        "security.openshift.io/v1,networking.istio.io/v1",
+    ];
+    for model in models() {
+        let values = all_workloads(model).to_string();
+        let rendered = made(model.chart, &helms()[0], root.path(), &values, &apis);
+        for key in [" runAsUser:", " runAsGroup:", " fsGroup:"] {
+            assert!(!rendered.contains(key), "{}: {key}", model.chart);
+        }
+        let has_clients = model
+            .description()
+            .unwrap()
+            .schema_at("networkPolicy.clients")
+            .is_some();
+        assert_eq!(rendered.contains("port: 15008"), has_clients);
+        for pod in pods(&parse(&rendered)) {
+            let is_native =
+                pod["metadata"]["annotations"]["sidecar.istio.io/nativeSidecar"] == "true";
+            assert_eq!(is_native, pod["spec"]["restartPolicy"] == "Never", "{pod}");
+            for container in containers(pod) {
+                let (registry, name) = container["image"]
+                    .as_str()
+                    .unwrap()
+                    .split_once('/')
+                    .unwrap();
+                assert!(registry.contains('.'), "{container}");
+                assert_eq!(
+                    container["imagePullPolicy"] == "Never",
+                    name.starts_with("midships/")
+                );
+            }
+        }
+    }
+}
+
+/// A checkout whose `redis` chart serves `lookup` from `global`, by name; the empty name is the list.
+fn checkout_with_cluster() -> tempfile::TempDir {
+    let root = checkout();
+    let file = root.path().join("charts/redis/templates/_platform.tpl");
+    let lookup = r#"lookup "v1" "ConfigMap" .Release.Namespace"#;
+    let source = fs::read_to_string(&file).unwrap();
+    fs::write(file, source.replace(lookup, "get .Values.global")).unwrap();
+    root
+}
+
+/// Renders an upgrade in a namespace that has these objects, or an install if there are none.
+fn deploy(
+    root: &Path,
+    chart: &str,
+    installed: &[Value],
+    mut values: Value,
+) -> Result<Vec<Value>, String> {
+    let maps: Vec<_> = installed
+        .iter()
+        .filter(|object| object["data"]["desired.json"].is_string())
+        .collect();
+    values["global"][""] = json!({ "items": maps });
+    for map in maps {
+        values["global"][map["metadata"]["name"].as_str().unwrap()] = map.clone();
+    }
+    let flag = format!("--is-upgrade={}", !installed.is_empty());
+    let output = helm_on(
+        chart,
+        &helms()[1],
+        root,
+        &["template", "orders", &flag],
+        values.to_string(),
+    );
+    if output.status.success() {
+        Ok(parse(&text(&output.stdout)))
+    } else {
+        Err(text(&output.stderr))
+    }
+}
+
+fn stateful_sets(objects: &[Value]) -> Vec<&Value> {
+    objects
+        .iter()
+        .filter(|object| object["kind"] == "StatefulSet")
+        .collect()
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn the_placeholder_is_refused_and_older_releases_keep_their_pods() {
+    let root = checkout_with_cluster();
+    let deploy = |installed: &[Value], values| deploy(root.path(), "redis", installed, values);
+    assert!(
+        deploy(&[], json!({}))
+            .unwrap_err()
+            .contains("midships publish")
+    );
+    let preloaded = json!({"hook": {"image": {"pullPolicy": "Never"}}, "platform": {"legacyDefaults": "Enabled"}});
+    let mut old = deploy(&[], preloaded).unwrap();
+    for data in old
+        .iter_mut()
+        .filter_map(|object| object.get_mut("data")?.as_object_mut())
+    {
+        data.remove("manifest.json");
+    }
+    let mut values = json!({"global": {"imageRegistry": "mirror.example", "storageClass": "fast"}});
+    let first = deploy(&old, values.clone()).unwrap();
+    let second = deploy(&first, values.clone()).unwrap();
+    assert_eq!(stateful_sets(&second), stateful_sets(&old));
+    assert!(
+        stateful_sets(&old)[0]
+            .to_string()
+            .contains(r#""image":"redis:"#)
+    );
+    values["platform"] = json!({"legacyDefaults": "Disabled"});
+    let current = deploy(&second, values).unwrap();
+    assert!(
+        stateful_sets(&current)[0]
+            .to_string()
+            .contains("mirror.example/redis:")
+    );
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn aliases_need_distinct_names_and_cannot_be_renamed() {
+    let root = checkout_with_cluster();
+    let parent = root.path().join("charts/parent");
+    fs::create_dir_all(parent.join("charts")).unwrap();
+    fs::rename(
+        root.path().join("charts/redis"),
+        parent.join("charts/redis"),
+    )
+    .unwrap();
+    let dependencies = ["cache", "queue"]
+        .map(|alias| json!({"name": "redis", "version": "*", "alias": alias, "condition": format!("{alias}.enabled")}));
+    let chart = json!({"apiVersion": "v2", "name": "parent", "version": "1.0.0", "dependencies": dependencies});
+    fs::write(parent.join("Chart.yaml"), chart.to_string()).unwrap();
+    fs::write(
+        parent.join("values.yaml"),
+        "global: {imageRegistry: a.example}\ncache: {memory: null}",
+    )
+    .unwrap();
+    for program in helms() {
+        let error =
+            text(&helm_on("parent", &program, root.path(), &["template", "orders"], "").stderr);
+        assert!(
+            error.contains("both name their objects orders-redis"),
+            "{error}"
+        );
+    }
+    let deploy = |installed: &[Value], values| deploy(root.path(), "parent", installed, values);
+    let one = deploy(&[], json!({"queue": {"enabled": false}})).unwrap();
+    let two = deploy(&one, json!({"queue": {"nameOverride": "queue"}})).unwrap();
+    let sets = stateful_sets(&two);
+    let names: Vec<_> = sets.iter().map(|set| &set["metadata"]["name"]).collect();
+    assert_eq!(names, ["orders-redis-server", "orders-queue-server"]);
+    let error = deploy(&two, json!({"queue": {"fullnameOverride": "jobs"}})).unwrap_err();
+    assert!(
+        error.contains("cannot rename orders-queue to jobs"),
+        "{error}"
+    );
+}

@@ -1,0 +1,158 @@
+//! The declarations of the manifest fields. A field without `x-mutability` inherits it from a neighbor in its group.
+
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::kubernetes::{
+    container_security_schema, containers_schema, manifests_schema, pod_security_schema,
+};
+use crate::fields::quantity::{QUANTITY_PATTERN, RESOURCE_NAME_PATTERN};
+use crate::fields::{Passed, annotations_schema};
+
+/// Fields at the root of every chart.
+#[derive(Default, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct Root {
+    /// Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice.
+    #[schemars(
+        title = "Name override",
+        regex(pattern = r"^([a-z0-9]([a-z0-9-]*[a-z0-9])?)?$"),
+        length(max = 63)
+    )]
+    #[schemars(extend("x-title-zh" = "名称覆盖", "x-help-zh" = "替换对象名称中的 Chart 名（RELEASE-NAME）。父 Chart 两次引用本 Chart 时必须设置。", "x-mutability" = "create-only"))]
+    name_override: String,
+    /// Replaces the whole prefix of object names.
+    #[schemars(
+        title = "Full name override",
+        regex(pattern = r"^([a-z]([a-z0-9-]*[a-z0-9])?)?$"),
+        length(max = 63)
+    )]
+    #[schemars(extend("x-title-zh" = "完整名称覆盖", "x-help-zh" = "替换对象名称的整个前缀。", "x-mutability" = "create-only"))]
+    fullname_override: String,
+    /// Overrides keys of the `securityContext` of every pod, including hook Jobs. `null` removes a key.
+    #[schemars(title = "Pod security context", schema_with = "pod_security_schema")]
+    #[schemars(extend("x-title-zh" = "Pod 安全上下文", "x-help-zh" = "覆盖所有 Pod（包括 Hook Job）的 securityContext 中的键。null 表示移除该键。", "x-widget" = "yaml", "x-privileged" = true))]
+    pod_security_context: Passed,
+    /// Overrides keys of the `securityContext` of every container. `null` removes a key.
+    #[schemars(
+        title = "Container security context",
+        schema_with = "container_security_schema"
+    )]
+    #[schemars(extend("x-title-zh" = "容器安全上下文", "x-help-zh" = "覆盖所有容器的 securityContext 中的键。null 表示移除该键。", "x-widget" = "yaml", "x-privileged" = true))]
+    container_security_context: Passed,
+    /// Additional Kubernetes objects. A mapping is deployed unchanged; a string is rendered as a Helm template.
+    #[schemars(title = "Extra manifests", schema_with = "manifests_schema")]
+    #[schemars(extend("x-title-zh" = "附加清单", "x-help-zh" = "附加的 Kubernetes 对象。映射按原样部署，字符串按 Helm 模板渲染。", "x-widget" = "yaml", "x-privileged" = true, "x-mutability" = "online"))]
+    extra_manifests: Vec<Value>,
+    /// The `ServiceAccount` of the workload.
+    #[schemars(title = "ServiceAccount")]
+    #[schemars(extend("x-title-zh" = "ServiceAccount", "x-help-zh" = "工作负载的 ServiceAccount。"))]
+    service_account: ServiceAccount,
+    /// Adaptations to the cluster and the deployment tool.
+    #[schemars(title = "Platform")]
+    #[schemars(extend("x-title-zh" = "平台", "x-help-zh" = "针对集群和部署工具的适配。"))]
+    platform: Platform,
+}
+
+/// Settings of the `ServiceAccount`.
+#[derive(Default, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+struct ServiceAccount {
+    /// Annotations of the `ServiceAccount`, for example for workload identity.
+    #[schemars(title = "Annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "注解", "x-help-zh" = "ServiceAccount 的注解，例如用于工作负载身份。", "x-privileged" = true, "x-mutability" = "online"))]
+    annotations: Passed,
+}
+
+/// Whether an adaptation applies.
+#[derive(Default, Deserialize, JsonSchema, Serialize)]
+enum Adaptation {
+    /// Detect when rendering.
+    #[default]
+    #[schemars(extend("x-help-zh" = "渲染时自动检测"))]
+    Auto,
+    /// Always apply.
+    #[schemars(extend("x-help-zh" = "始终启用"))]
+    Enabled,
+    /// Never apply.
+    #[schemars(extend("x-help-zh" = "始终禁用"))]
+    Disabled,
+}
+
+/// Adaptations to the cluster and the deployment tool.
+#[derive(Default, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+struct Platform {
+    /// Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API.
+    #[schemars(title = "OpenShift")]
+    #[schemars(extend("x-title-zh" = "OpenShift", "x-help-zh" = "省略默认的用户和组 ID，由集群分配。Auto 检测 security.openshift.io API。"))]
+    open_shift: Adaptation,
+    /// Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio and Linkerd.
+    #[schemars(title = "Service mesh")]
+    #[schemars(extend("x-title-zh" = "服务网格", "x-help-zh" = "为 Job 请求原生 sidecar，并在网络策略中放行网格隧道端口。Auto 检测 Istio 和 Linkerd。", "x-mutability" = "online"))]
+    service_mesh: Adaptation,
+    /// Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to `helm template` and to clusters
+    /// with Flux.
+    #[schemars(title = "Unique object names")]
+    #[schemars(extend("x-title-zh" = "对象名称唯一", "x-help-zh" = "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于 helm template 和装有 Flux 的集群。", "x-mutability" = "online"))]
+    unique_objects: Adaptation,
+    /// Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a
+    /// restart. `Auto` detects such releases, except under Argo CD.
+    #[schemars(title = "Legacy defaults")]
+    #[schemars(extend("x-title-zh" = "旧版默认值", "x-help-zh" = "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release（Argo CD 下除外）。"))]
+    legacy_defaults: Adaptation,
+}
+
+/// Fields of every `pod` group and of `hook`.
+#[derive(Default, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct Security {
+    /// Overrides keys of `podSecurityContext` for these pods.
+    #[schemars(title = "Pod security context", schema_with = "pod_security_schema")]
+    #[schemars(extend("x-title-zh" = "Pod 安全上下文", "x-help-zh" = "为这些 Pod 覆盖 podSecurityContext 中的键。", "x-widget" = "yaml", "x-privileged" = true))]
+    security_context: Passed,
+    /// Overrides keys of the top-level `containerSecurityContext` for these pods.
+    #[schemars(
+        title = "Container security context",
+        schema_with = "container_security_schema"
+    )]
+    #[schemars(extend("x-title-zh" = "容器安全上下文", "x-help-zh" = "为这些 Pod 覆盖顶层 containerSecurityContext 中的键。", "x-widget" = "yaml", "x-privileged" = true))]
+    container_security_context: Passed,
+}
+
+/// Fields of every `pod` group.
+#[derive(Default, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct PodAdditions {
+    /// Additional init containers, in Kubernetes format. They run after the chart's own.
+    #[schemars(title = "Init containers", schema_with = "containers_schema")]
+    #[schemars(extend("x-title-zh" = "Init 容器", "x-help-zh" = "附加的 Init 容器，写法同 Kubernetes，在 Chart 自带的之后运行。", "x-widget" = "yaml", "x-privileged" = true))]
+    init_containers: Vec<Value>,
+    /// Additional containers, in Kubernetes format. One without a `securityContext` gets that of the chart's containers.
+    #[schemars(title = "Sidecars", schema_with = "containers_schema")]
+    #[schemars(extend("x-title-zh" = "Sidecar 容器", "x-help-zh" = "附加的容器，写法同 Kubernetes。未设置 securityContext 时沿用 Chart 容器的设置。", "x-widget" = "yaml", "x-privileged" = true))]
+    sidecars: Vec<Value>,
+    /// Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`.
+    #[schemars(title = "Host network")]
+    #[schemars(extend("x-title-zh" = "主机网络", "x-help-zh" = "使用节点的网络。每个 Pod 需要一个节点和 privileged 安全标准，通常还需关闭 networkPolicy.enabled。", "x-privileged" = true))]
+    host_network: bool,
+}
+
+/// Fields of resource requests and limits.
+#[derive(Default, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct OtherResources {
+    /// Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`.
+    #[schemars(title = "Other resources", schema_with = "resources_schema")]
+    #[schemars(extend("x-title-zh" = "其他资源", "x-help-zh" = "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。"))]
+    other: Passed,
+}
+
+fn resources_schema(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({
+        "type": "object",
+        "propertyNames": { "pattern": RESOURCE_NAME_PATTERN },
+        "additionalProperties": { "type": ["string", "number"], "pattern": QUANTITY_PATTERN, "minimum": 0 }
+    })
+}

@@ -1,0 +1,133 @@
+//! Fields that every chart has and only its templates read: name overrides, security contexts, sidecars and the like.
+//!
+//! They are added to each chart's description and marked `x-manifest`. The values structs and `desired.json` omit them, so they change
+//! neither plan fingerprints nor the input of an older hook image.
+
+mod fields;
+mod kubernetes;
+
+use schemars::JsonSchema;
+use schemars::generate::SchemaSettings;
+use serde::Serialize;
+use serde_json::{Map, Value, json};
+
+use self::fields::{OtherResources, PodAdditions, Root, Security};
+use crate::fields::quantity::BYTES_OR_ZERO_PATTERN;
+
+/// A string that can render to a manifest: it has a `kind` or a template action.
+pub const MANIFEST_PATTERN: &str = r#"kind"?:|\{\{"#;
+
+/// Fields to add to a group.
+struct Extension {
+    schema: fn() -> Value,
+    defaults: Map<String, Value>,
+    /// The existing field whose change has the same effect.
+    neighbor: &'static str,
+}
+
+impl Extension {
+    fn of<T: Default + JsonSchema + Serialize>(neighbor: &'static str) -> Self {
+        Self {
+            schema: || {
+                let settings =
+                    SchemaSettings::draft07().with(|settings| settings.inline_subschemas = true);
+                settings
+                    .into_generator()
+                    .into_root_schema_for::<T>()
+                    .to_value()
+            },
+            defaults: json!(T::default()).as_object().cloned().unwrap_or_default(),
+            neighbor,
+        }
+    }
+
+    /// The extensions of the group with this name, which is empty for the root.
+    fn of_group(name: &str, group: &Map<String, Value>) -> Vec<Self> {
+        let mut extensions = match name {
+            "" => vec![Self::of::<Root>("imagePullSecrets")],
+            "hook" => vec![Self::of::<Security>("tolerations")],
+            "pod" => vec![
+                Self::of::<Security>("tolerations"),
+                Self::of::<PodAdditions>("tolerations"),
+            ],
+            "requests" | "limits" => vec![Self::of::<OtherResources>("cpu")],
+            _ => Vec::new(),
+        };
+        extensions.retain(|extension| group.contains_key(extension.neighbor));
+        extensions
+    }
+}
+
+/// Adds the manifest fields to the schema and defaults of a group and its subgroups.
+pub(crate) fn extend(name: &str, schema: &mut Value, defaults: &mut Value) {
+    let (Some(Value::Object(properties)), Value::Object(defaults)) =
+        (schema.get_mut("properties"), defaults)
+    else {
+        return;
+    };
+    for (key, property) in properties.iter_mut() {
+        if let Some(default) = defaults.get_mut(key) {
+            extend(key, property, default);
+        }
+        if (name, key.as_str()) == ("requests", "memory") {
+            property["pattern"] = json!(BYTES_OR_ZERO_PATTERN);
+        }
+    }
+    for extension in Extension::of_group(name, properties) {
+        let mut schema = (extension.schema)();
+        inherit(&mut schema, &properties[extension.neighbor]);
+        for (key, default) in extension.defaults {
+            properties.insert(key.clone(), schema["properties"][&key].take());
+            defaults.insert(key, default);
+        }
+    }
+}
+
+fn inherit(schema: &mut Value, neighbor: &Value) {
+    schema["x-manifest"] = json!(true);
+    if let Some(Value::Object(properties)) = schema.get_mut("properties") {
+        for property in properties.values_mut() {
+            inherit(property, neighbor);
+        }
+        return;
+    }
+    schema["x-level"] = json!("expert");
+    if schema["x-mutability"].is_null() {
+        for key in ["x-mutability", "x-restarts"] {
+            if let Some(value) = neighbor.get(key) {
+                schema[key] = value.clone();
+            }
+        }
+    }
+}
+
+/// Complete values without the manifest fields, as a chart's values struct reads them.
+#[must_use]
+pub fn strip(values: &Value) -> Value {
+    let mut values = values.clone();
+    remove("", &mut values, |_, _| true);
+    values
+}
+
+/// Complete values without the manifest fields that have their default.
+#[must_use]
+pub fn strip_defaults(mut values: Value) -> Value {
+    remove("", &mut values, |value, default| value == default);
+    values
+}
+
+fn remove(name: &str, values: &mut Value, matches: fn(&Value, &Value) -> bool) {
+    let Value::Object(group) = values else {
+        return;
+    };
+    for Extension { defaults, .. } in Extension::of_group(name, group) {
+        group.retain(|key, value| {
+            !defaults
+                .get(key)
+                .is_some_and(|default| matches(value, default))
+        });
+    }
+    for (key, value) in group {
+        remove(key, value, matches);
+    }
+}

@@ -1,0 +1,56 @@
+//! Sidecars and init containers need unique names. Otherwise Kubernetes may reject the pod only after the old one has been deleted.
+
+use serde_json::Value;
+
+use super::Finding;
+use crate::condition::at;
+use crate::description::Description;
+
+/// What the rule allows.
+pub const ALLOWED: &str = "each name once, and none that the chart's own containers use";
+/// How to fix a violation.
+pub const HINT: &str = "rename the container";
+
+/// Each `pod` group, with the names of the containers that a chart can put in such a pod.
+#[must_use]
+pub fn reserved_names(description: &Description) -> Vec<(&str, Vec<&str>)> {
+    let fields = description.fields().into_iter();
+    let pods = fields.filter_map(|field| field.path.strip_suffix(".sidecars"));
+    pods.map(|pod| {
+        let mut names = match pod.trim_end_matches(".pod") {
+            "server" => vec!["server", "metrics", "metrics-password"],
+            "nameServers" => vec!["name-server"],
+            section => vec![section.trim_end_matches('s')],
+        };
+        names.extend(["owner", "program"]);
+        (pod, names)
+    })
+    .collect()
+}
+
+pub(crate) fn check(values: &Value, description: &Description) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for (pod, mut taken) in reserved_names(description) {
+        let Some(group) = at(values, pod).filter(|_| description.condition(pod).holds(values))
+        else {
+            continue;
+        };
+        for list in ["initContainers", "sidecars"] {
+            for (index, container) in group[list].as_array().into_iter().flatten().enumerate() {
+                let name = container["name"].as_str().unwrap_or_default();
+                if taken.contains(&name) {
+                    findings.push(Finding {
+                        path: format!("{pod}.{list}[{index}].name"),
+                        rule: "repeated-entry".to_owned(),
+                        found: name.to_owned(),
+                        allowed: ALLOWED.to_owned(),
+                        hint: HINT.to_owned(),
+                        ..Finding::default()
+                    });
+                }
+                taken.push(name);
+            }
+        }
+    }
+    findings
+}
