@@ -1,5 +1,5 @@
 <% from "shared/macros" import hook_job, require %>
-<% from "macros" import passing_account %>
+<% from "shared/hooks" import passing_account %>
 <% from "shared/hooks" import object %>
 {{/* The hook Jobs that refuse pods which must keep apart and have too few nodes for it, before anything is made or changed. Each has as
      many pods as it stands in for, with the same choice of nodes. */}}

@@ -1,6 +1,6 @@
 <% from "shared/macros" import hook_job %>
 <% from "shared/hooks" import object %>
-<% from "macros" import passing_account %>
+<% from "shared/hooks" import passing_account %>
 {{/* The hook Job that makes the password, unless it is there: who renders the chart again and again would have another one each time.
      It and what it needs are gone when it has succeeded; the Secret stays, as volumes do. */}}
 {{- if eq .Values.authentication.source "Generated" }}
