@@ -15,6 +15,7 @@ OFFERINGS = ROOT / "docs/offerings"
 # What has to be given for a chart or an offering that requires it.
 REQUIRED: dict[str, dict] = {
     "nfs-storage": {"nfs": {"server": "nfs.example", "path": "/exports"}},
+    "redis-restore": {"target": "shop-redis", "source": {"s3": {"bucket": "backups", "secretName": "keys"}}},
     "rocketmq-topic-transfer": {"topic": "orders", "source": {"release": "old"}, "target": {"release": "new"}},
     "team-brokers": {"brokers": {"clusterName": "orders"}},
 }

@@ -11,7 +11,7 @@ use midships_model::fields::{
 };
 use midships_model::manifest::MANIFEST_PATTERN;
 use midships_model::{
-    midships_console, nfs_storage, redis, redis_sentinel, rocketmq_topic_transfer,
+    backup, midships_console, nfs_storage, redis, redis_sentinel, rocketmq_topic_transfer,
 };
 use serde_json::{Value, json};
 
@@ -230,6 +230,14 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         SCHEDULE_PATTERN => {
             "a cron schedule such as \"*/5 * * * *\" (minute 0-59, hour 0-23, day 1-31, month 1-12, weekday 0-6) or a macro such as @hourly"
         }
+        pattern if pattern.ends_with(SCHEDULE_PATTERN) => {
+            "a cron schedule such as \"0 2 * * *\", a macro such as @daily, or empty"
+        }
+        backup::ID_PATTERN => "latest, or a backup ID such as 20260131T020000Z-3fa9c1",
+        backup::RECIPIENT_PATTERN => "an age public key, which starts with age1",
+        backup::RELEASE_PATTERN => "NAMESPACE/FULLNAME such as shop/orders-redis, or empty",
+        backup::location::ENDPOINT_PATTERN => "a URL such as https://s3.example:9000, or empty",
+        backup::location::PATH_PATTERN => "a relative path such as backups/daily",
         IMAGE_REGISTRY_PATTERN => "a registry such as registry.example:5000/mirror, or empty",
         KEY_OR_EMPTY_PATTERN => "a name with an optional DNS prefix and slash, or empty",
         HOST_OR_EMPTY_PATTERN => "a host name or IP address, or empty",

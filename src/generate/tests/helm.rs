@@ -42,6 +42,7 @@ fn helms() -> Vec<String> {
 /// What has to be given for a chart at least.
 fn least(model: &Model) -> &'static str {
     let values = match model.chart {
+        "redis-restore" => "{target: shop-redis, source: {s3: {bucket: b, secretName: keys}}}",
         "nfs-storage" => "{nfs: {server: nfs.example, path: /exports}}",
         "rocketmq-topic-transfer" => {
             "{topic: orders, source: {release: old}, target: {release: new}}"

@@ -261,6 +261,10 @@ pub fn words(mutability: &str) -> (&'static str, &'static str) {
             "Changing this adds or removes Sentinels (change_sentinels) without a failover.",
             "更改会增加或移除 Sentinel（change_sentinels），不触发故障转移。",
         ),
+        "restore_backup" => (
+            "Changing this starts another restore, which replaces data if `overwrite` allows it.",
+            "更改会再次执行恢复；若 overwrite 允许，将覆盖已有数据。",
+        ),
         "transfer_topic" => (
             "Changing this plans a new transfer. An unfinished transfer is first completed or \
              rolled back.",

@@ -3,6 +3,7 @@
 //! A field is written once, in a struct of this crate: its name, type, bounds, default, title and help. The generator
 //! derives everything else from it, and the hook program reads a release's values into the same structs.
 
+pub mod backup;
 pub mod change;
 pub mod condition;
 pub mod description;
@@ -15,6 +16,7 @@ pub mod nfs_storage;
 pub mod rabbitmq;
 pub mod redis;
 pub mod redis_cluster;
+pub mod redis_restore;
 pub mod redis_sentinel;
 pub mod risk;
 pub mod rocketmq;

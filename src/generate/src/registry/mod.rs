@@ -5,6 +5,7 @@ mod midships_console;
 mod nfs_storage;
 mod redis;
 mod redis_cluster;
+mod redis_restore;
 mod redis_sentinel;
 mod rocketmq;
 mod rocketmq_topic_transfer;
@@ -78,13 +79,14 @@ pub(crate) struct Facts {
 }
 
 /// Every chart of this project.
-pub(crate) const CHARTS: [&Entry; 7] = [
+pub(crate) const CHARTS: [&Entry; 8] = [
     &rocketmq::ENTRY,
     &nfs_storage::ENTRY,
     &rocketmq_topic_transfer::ENTRY,
     &redis::ENTRY,
     &redis_sentinel::ENTRY,
     &redis_cluster::ENTRY,
+    &redis_restore::ENTRY,
     &midships_console::ENTRY,
 ];
 
@@ -124,6 +126,7 @@ pub(crate) const SHARED: &[Source] = &[
     ),
     ("shared/pods", include_str!("../templates/shared/pods")),
     ("shared/macros", include_str!("../templates/shared/macros")),
+    ("shared/backup", include_str!("../templates/shared/backup")),
     ("shared/hooks", include_str!("../templates/shared/hooks")),
     (
         "shared/desired",

@@ -45,6 +45,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/NOTES.txt",
         "templates/_names.tpl",
         "templates/_rules.tpl",
+        "templates/backup.yaml",
         "templates/configuration.yaml",
         "templates/haproxy.yaml",
         "templates/hooks.yaml",

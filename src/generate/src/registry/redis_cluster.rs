@@ -45,6 +45,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/start.sh",
         "templates/_names.tpl",
         "templates/_rules.tpl",
+        "templates/backup.yaml",
         "templates/configuration.yaml",
         "templates/hooks.yaml",
         "templates/metrics.yaml",

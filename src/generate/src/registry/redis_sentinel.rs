@@ -55,6 +55,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/start.sh",
         "templates/_names.tpl",
         "templates/_rules.tpl",
+        "templates/backup.yaml",
         "templates/configuration.yaml",
         "templates/haproxy.yaml",
         "templates/hooks.yaml",

@@ -2,6 +2,7 @@
 //! its own.
 
 pub mod authentication;
+pub mod backup;
 pub mod haproxy;
 pub(crate) mod image_rules;
 pub mod metrics;
@@ -24,6 +25,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use self::authentication::Authentication;
+use self::backup::RedisBackup;
 use self::haproxy::Haproxy;
 use self::image_rules::image_matches_version;
 use self::metrics::Metrics;
@@ -34,6 +36,7 @@ use self::servers::{Groups, Servers};
 use self::tls::Tls;
 use self::tuning::Tuning;
 use self::version::Version;
+use crate::backup::Restore;
 use crate::fields::hook::{Hook, OutputLogs};
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::NetworkPolicy;
@@ -130,6 +133,14 @@ pub struct Values {
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
     pub self_healing: SelfHealing,
+    /// Backups to S3-compatible storage or a PVC.
+    #[serde(default)]
+    #[schemars(title = "Backup", extend("x-title-zh" = "备份", "x-help-zh" = "备份到兼容 S3 的存储或 PVC。"))]
+    pub backup: RedisBackup,
+    /// Fill a new, empty release from a backup or from RDB files.
+    #[serde(default)]
+    #[schemars(title = "Restore", extend("x-title-zh" = "恢复", "x-help-zh" = "用备份或 RDB 文件填充新的空 Release。"))]
+    pub restore: Restore,
     /// Helm hook Jobs that run operations before and after an upgrade.
     #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
     #[schemars(transform = restarts::nothing)]
@@ -304,6 +315,8 @@ impl Default for Values {
             haproxy: Haproxy::default(),
             metrics: Metrics::default(),
             self_healing: SelfHealing::default(),
+            backup: RedisBackup::default(),
+            restore: Restore::default(),
             hook: hook(),
         }
     }

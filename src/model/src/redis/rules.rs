@@ -5,9 +5,11 @@
 
 use super::persistence::PersistenceMode;
 use super::{CHART, Values, rules_of_servers};
+use crate::backup::rules as backup_rules;
 use crate::fields::StorageMode;
 use crate::fields::network::{FIRST_NODE_PORT, ServiceType};
 use crate::model::full_name;
+use crate::redis::backup::drill_can_decrypt;
 use crate::rules::Rule;
 use crate::rules::schedule;
 use crate::rules::shared::{
@@ -318,6 +320,14 @@ Release.Name|{{ $name }} with {{ len $name }} characters
         ),
     ]),
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
+    backup_rules::ranges_ascend(|subject| {
+        let backup = &subject.values.backup;
+        backup_rules::descending_ranges(&backup.common.schedule, Some(&backup.drill.schedule))
+    }),
+    drill_can_decrypt(|subject| {
+        let backup = &subject.values.backup;
+        backup.drill.missing_identity(&backup.common)
+    }),
 ];
 
 #[cfg(test)]

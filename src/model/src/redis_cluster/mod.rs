@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use self::outside::Outside;
 use self::shards::Shards;
+use crate::backup::Restore;
 use crate::fields::hook::Hook;
 use crate::fields::network::NetworkPolicy;
 use crate::fields::restarts;
@@ -22,6 +23,7 @@ use crate::fields::{
 };
 use crate::model::ChartValues;
 use crate::redis::authentication::Authentication;
+use crate::redis::backup::ClusterBackup;
 use crate::redis::image_rules::image_matches_version;
 use crate::redis::metrics::Metrics;
 use crate::redis::persistence::Persistence;
@@ -115,6 +117,14 @@ pub struct Values {
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
     pub self_healing: SelfHealing,
+    /// Backups to S3-compatible storage or a PVC.
+    #[serde(default)]
+    #[schemars(title = "Backup", extend("x-title-zh" = "备份", "x-help-zh" = "备份到兼容 S3 的存储或 PVC。"))]
+    pub backup: ClusterBackup,
+    /// Fill a new, empty release from a backup or from RDB files.
+    #[serde(default)]
+    #[schemars(title = "Restore", extend("x-title-zh" = "恢复", "x-help-zh" = "用备份或 RDB 文件填充新的空 Release。"))]
+    pub restore: Restore,
     /// Helm hook Jobs that run operations before and after an upgrade.
     #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
     #[schemars(transform = restarts::nothing)]
@@ -230,6 +240,8 @@ impl Default for Values {
             outside: Outside::default(),
             metrics: Metrics::default(),
             self_healing: SelfHealing::default(),
+            backup: ClusterBackup::default(),
+            restore: Restore::default(),
             hook: hook(),
         }
     }

@@ -6,9 +6,11 @@
 use super::outside::last_above;
 use super::shards::MOST_SHARDS;
 use super::{CHART, DATABASES, Values};
+use crate::backup::rules as backup_rules;
 use crate::fields::network::LAST_NODE_PORT;
 use crate::fields::{AntiAffinity, StorageMode};
 use crate::model::full_name;
+use crate::redis::backup::{drill_can_decrypt, write_pause_is_possible};
 use crate::redis::rules_of_servers;
 use crate::rules::Rule;
 use crate::rules::schedule;
@@ -379,6 +381,19 @@ Release.Name|{{ $name }} with {{ len $name }} characters
         ),
     ]),
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
+    backup_rules::ranges_ascend(|subject| {
+        let backup = &subject.values.backup;
+        backup_rules::descending_ranges(&backup.common.schedule, Some(&backup.drill.schedule))
+    }),
+    drill_can_decrypt(|subject| {
+        let backup = &subject.values.backup;
+        backup.drill.missing_identity(&backup.common)
+    }),
+    write_pause_is_possible(|subject| {
+        let values = subject.values;
+        let (shards, job) = (values.shards.count, &values.hook.resources);
+        values.backup.impossible_pause(values.version, shards, job)
+    }),
 ];
 
 #[cfg(test)]

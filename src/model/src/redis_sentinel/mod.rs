@@ -17,6 +17,7 @@ use self::haproxy::HaproxyService;
 use self::outside::Outside;
 use self::sentinels::Sentinels;
 use self::servers::SentinelServers;
+use crate::backup::Restore;
 use crate::fields::hook::Hook;
 use crate::fields::network::NetworkPolicy;
 use crate::fields::restarts;
@@ -26,6 +27,7 @@ use crate::fields::{
 };
 use crate::model::ChartValues;
 use crate::redis::authentication::Authentication;
+use crate::redis::backup::RedisBackup;
 use crate::redis::haproxy::Haproxy;
 use crate::redis::image_rules::image_matches_version;
 use crate::redis::metrics::Metrics;
@@ -133,6 +135,14 @@ pub struct Values {
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
     pub self_healing: SelfHealing,
+    /// Backups to S3-compatible storage or a PVC.
+    #[serde(default)]
+    #[schemars(title = "Backup", extend("x-title-zh" = "备份", "x-help-zh" = "备份到兼容 S3 的存储或 PVC。"))]
+    pub backup: RedisBackup,
+    /// Fill a new, empty release from a backup or from RDB files.
+    #[serde(default)]
+    #[schemars(title = "Restore", extend("x-title-zh" = "恢复", "x-help-zh" = "用备份或 RDB 文件填充新的空 Release。"))]
+    pub restore: Restore,
     /// Helm hook Jobs that run operations before and after an upgrade.
     #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
     #[schemars(transform = restarts::nothing)]
@@ -228,6 +238,8 @@ impl Default for Values {
             haproxy: Haproxy::default(),
             metrics: Metrics::default(),
             self_healing: SelfHealing::default(),
+            backup: RedisBackup::default(),
+            restore: Restore::default(),
             hook: hook(),
         }
     }

@@ -6,9 +6,11 @@
 use super::haproxy::HaproxyService;
 use super::outside::NODE_PORTS;
 use super::{CHART, Values};
+use crate::backup::rules as backup_rules;
 use crate::fields::network::{FIRST_NODE_PORT, ServiceType};
 use crate::fields::{AntiAffinity, StorageMode};
 use crate::model::full_name;
+use crate::redis::backup::drill_can_decrypt;
 use crate::redis::haproxy::Haproxy;
 use crate::redis::rules_of_servers;
 use crate::rules::schedule;
@@ -476,6 +478,14 @@ haproxy.service.<< section >>|{{ $port }}
         ),
     ]),
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
+    backup_rules::ranges_ascend(|subject| {
+        let backup = &subject.values.backup;
+        backup_rules::descending_ranges(&backup.common.schedule, Some(&backup.drill.schedule))
+    }),
+    drill_can_decrypt(|subject| {
+        let backup = &subject.values.backup;
+        backup.drill.missing_identity(&backup.common)
+    }),
 ];
 
 #[cfg(test)]

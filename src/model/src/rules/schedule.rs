@@ -4,14 +4,10 @@ use super::shared::{accepted, one_if, refused};
 use super::{Rule, Subject, Violation};
 use crate::fields::self_healing::SelfHealing;
 
-/// Kubernetes rejects a CronJob with a descending range. The check is made of [`descending_range`].
-pub(crate) const fn ranges_ascend<V>(check: fn(&Subject<V>) -> Vec<Violation>) -> Rule<V> {
-    Rule {
-        id: "schedule-ranges-ascend",
-        allowed: "cron ranges from a lower to a higher value",
-        hint: "split a range that wraps around, such as 22-2, into 22-23,0-2",
-        check,
-        template: r#"{{- $schedule := (.Values.selfHealing).schedule | default "" }}
+/// The Helm equivalent of [`descending`], for a template expression and its path.
+macro_rules! descending_template {
+    ($value:literal, $path:literal) => {
+        concat!("{{- $schedule := ", $value, r#" | default "" }}
 {{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
 {{- $descends := false }}
 {{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
@@ -19,8 +15,20 @@ pub(crate) const fn ranges_ascend<V>(check: fn(&Subject<V>) -> Vec<Violation>) -
 {{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
 {{- end }}
 {{- if $descends }}
-selfHealing.schedule|{{ $schedule }}
-{{- end }}"#,
+"#, $path, "|{{ $schedule }}
+{{- end }}")
+    };
+}
+pub(crate) use descending_template;
+
+/// Kubernetes rejects a CronJob with a descending range. The check is made of [`descending_range`].
+pub(crate) const fn ranges_ascend<V>(check: fn(&Subject<V>) -> Vec<Violation>) -> Rule<V> {
+    Rule {
+        id: "schedule-ranges-ascend",
+        allowed: "cron ranges from a lower to a higher value",
+        hint: "split a range that wraps around, such as 22-2, into 22-23,0-2",
+        check,
+        template: descending_template!("(.Values.selfHealing).schedule", "selfHealing.schedule"),
         sections: &[""],
         examples: const {
             &[
@@ -42,6 +50,11 @@ selfHealing.schedule|{{ $schedule }}
 
 /// A violation if the schedule has a range that ends before it starts.
 pub(crate) fn descending_range(self_healing: &SelfHealing) -> Vec<Violation> {
+    descending("selfHealing.schedule", &self_healing.schedule)
+}
+
+/// The same for the schedule at any path.
+pub(crate) fn descending(path: &str, schedule: &str) -> Vec<Violation> {
     let number = |word: &str| {
         let position = |names: &str| {
             names
@@ -52,13 +65,12 @@ pub(crate) fn descending_range(self_healing: &SelfHealing) -> Vec<Violation> {
             .or_else(|| Some(position("jan feb mar apr may jun jul aug sep oct nov dec")? + 1))
             .or_else(|| word.parse().ok())
     };
-    let schedule = &self_healing.schedule;
     let mut ranges = schedule
         .split([' ', ',', '/'])
         .filter_map(|item| item.split_once('-'));
     one_if(
         ranges.any(|(start, end)| number(start) > number(end)),
-        "selfHealing.schedule",
+        path,
         schedule,
     )
 }

@@ -1,0 +1,183 @@
+//! The values of the operation chart `redis-restore`, which restores a backup into a running Redis release.
+
+pub mod rules;
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::backup::location::PATH_PATTERN;
+use crate::backup::{ID_PATTERN, Location, RELEASE_PATTERN, Restore};
+use crate::fields::hook::Hook;
+use crate::fields::{
+    IMAGE_REGISTRY_PATTERN, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, annotations_schema, labels_schema,
+};
+use crate::model::ChartValues;
+use crate::redis::authentication::{PASSWORD_KEY, SECRET_KEY_PATTERN};
+use crate::risk::{Assessment, RiskKind};
+use crate::rules::Rule;
+
+/// The chart's name.
+pub const CHART: &str = "redis-restore";
+
+/// What a restore may do to existing data.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+pub enum Overwrite {
+    /// Refuse a target that has keys.
+    #[default]
+    #[schemars(extend("x-help-zh" = "目标中已有键时拒绝恢复"))]
+    Never,
+    /// Replace keys and functions that are in the backup, and keep the others.
+    #[schemars(extend("x-help-zh" = "替换备份中包含的键和函数，保留其余内容"))]
+    MatchingKeys,
+    /// Delete all keys and functions first.
+    #[schemars(extend("x-help-zh" = "先删除所有键和函数"))]
+    Everything,
+}
+
+/// The target's password.
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+pub struct Authentication {
+    /// The target's `authentication.secretName`. Leave empty if its password is generated or it has none.
+    #[schemars(title = "Password Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-title-zh" = "密码 Secret", "x-help-zh" = "目标的 authentication.secretName。目标的密码为自动生成或没有密码时留空。"))]
+    #[schemars(extend("x-widget" = "secret", "x-level" = "basic", "x-mutability" = "online"))]
+    pub secret_name: String,
+    /// Key of the password in the Secret.
+    #[schemars(title = "Password key", regex(pattern = SECRET_KEY_PATTERN), length(max = 244))]
+    #[schemars(extend("x-title-zh" = "密码键名", "x-help-zh" = "Secret 中存有密码的键。"))]
+    #[schemars(extend("x-level" = "advanced", "x-mutability" = "online"))]
+    pub secret_key: String,
+}
+
+impl Default for Authentication {
+    fn default() -> Self {
+        Self {
+            secret_name: String::new(),
+            secret_key: PASSWORD_KEY.to_owned(),
+        }
+    }
+}
+
+/// The target's CA.
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+pub struct Tls {
+    /// The target's `tls.secretName`. Leave empty if it does not use TLS.
+    #[schemars(title = "TLS Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-title-zh" = "TLS Secret", "x-help-zh" = "目标的 tls.secretName。目标不使用 TLS 时留空。"))]
+    #[schemars(extend("x-widget" = "secret", "x-level" = "basic", "x-mutability" = "online"))]
+    pub secret_name: String,
+}
+
+/// Values of the `redis-restore` chart.
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Values {
+    /// Full name of a `redis`, `redis-sentinel` or `redis-cluster` release in this namespace, such as `orders-redis-cluster`.
+    #[schemars(title = "Target", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 63))]
+    #[schemars(extend("x-title-zh" = "目标", "x-help-zh" = "本命名空间中 redis、redis-sentinel 或 redis-cluster Release 的全名，如 orders-redis-cluster。"))]
+    #[schemars(extend("x-required" = true, "x-level" = "basic", "x-mutability" = "restore_backup"))]
+    pub target: String,
+    /// Storage that holds the backup.
+    #[schemars(title = "Source")]
+    #[schemars(extend("x-title-zh" = "来源", "x-help-zh" = "存放备份的存储。"))]
+    pub source: Location,
+    /// Release that was backed up, as `NAMESPACE/FULLNAME`, such as `shop/orders-redis`. Leave empty for the target.
+    #[schemars(title = "Backed-up release", regex(pattern = RELEASE_PATTERN), length(max = 127))]
+    #[schemars(extend("x-title-zh" = "被备份的 Release", "x-help-zh" = "被备份的 Release，格式为 NAMESPACE/FULLNAME，如 shop/orders-redis。留空表示目标本身。"))]
+    #[schemars(extend("x-level" = "basic", "x-mutability" = "restore_backup"))]
+    pub release: String,
+    /// ID from `midships-hook backup list`, or `latest`.
+    #[schemars(title = "Backup ID", regex(pattern = ID_PATTERN))]
+    #[schemars(extend("x-title-zh" = "备份 ID", "x-help-zh" = "midships-hook backup list 列出的 ID，或 latest。"))]
+    #[schemars(extend("x-level" = "basic", "x-mutability" = "restore_backup"))]
+    pub backup: String,
+    /// Files to restore instead of a backup, relative to the source's prefix, such as `dump.rdb` for Redis. They may be compressed with
+    /// gzip or zstd and encrypted with age.
+    #[schemars(title = "Plain files", inner(regex(pattern = PATH_PATTERN), length(min = 1, max = 255)), length(max = 256), extend("uniqueItems" = true))]
+    #[schemars(extend("x-title-zh" = "普通文件", "x-help-zh" = "不使用备份而恢复这些文件，路径相对于来源的前缀，如 Redis 的 dump.rdb。可经 gzip 或 zstd 压缩及 age 加密。"))]
+    #[schemars(extend("x-level" = "advanced", "x-mutability" = "restore_backup"))]
+    pub files: Vec<String>,
+    /// Secret whose key `identity` holds the age private key. Required for an encrypted backup.
+    #[schemars(title = "Private key Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-title-zh" = "私钥 Secret", "x-help-zh" = "键 identity 中存有 age 私钥的 Secret。恢复加密的备份时必填。"))]
+    #[schemars(extend("x-widget" = "secret", "x-level" = "advanced", "x-mutability" = "online"))]
+    pub identity_secret_name: String,
+    /// What happens to data in the target. Overwritten data is lost, and neither `helm rollback` nor `helm uninstall` brings it back.
+    #[schemars(title = "Overwrite existing data")]
+    #[schemars(extend("x-title-zh" = "覆盖已有数据", "x-help-zh" = "如何处理目标中的数据。被覆盖的数据将丢失，helm rollback 和 helm uninstall 都无法找回。"))]
+    #[schemars(extend("x-level" = "basic", "x-mutability" = "online"))]
+    pub overwrite: Overwrite,
+    /// Password of the target.
+    #[schemars(title = "Authentication")]
+    #[schemars(extend("x-title-zh" = "身份验证", "x-help-zh" = "目标的密码。"))]
+    pub authentication: Authentication,
+    /// Certificates of the target.
+    #[schemars(title = "TLS")]
+    #[schemars(extend("x-title-zh" = "TLS", "x-help-zh" = "目标的证书。"))]
+    pub tls: Tls,
+    /// Registry prepended to each image repository. Leave empty to use the repositories unchanged.
+    #[schemars(
+        title = "Image registry",
+        regex(pattern = IMAGE_REGISTRY_PATTERN),
+        length(max = 255)
+    )]
+    #[schemars(extend("x-title-zh" = "镜像仓库地址", "x-help-zh" = "添加在每个镜像仓库名之前的 Registry 地址。留空则不添加。", "x-level" = "basic", "x-mutability" = "online"))]
+    pub image_registry: String,
+    /// Names of the Secrets used to pull images (`imagePullSecrets`).
+    #[schemars(title = "Image pull Secrets", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "镜像拉取 Secret", "x-help-zh" = "拉取镜像所用 Secret 的名称（imagePullSecrets）。", "x-level" = "advanced", "x-mutability" = "online"))]
+    pub image_pull_secrets: Vec<String>,
+    /// Additional labels for all objects except pods.
+    #[schemars(title = "Common labels", schema_with = "labels_schema")]
+    #[schemars(extend("x-title-zh" = "通用标签", "x-help-zh" = "所有对象（不含 Pod）的附加标签。", "x-level" = "advanced", "x-mutability" = "online"))]
+    pub common_labels: BTreeMap<String, String>,
+    /// Annotations for all objects except pods.
+    #[schemars(title = "Common annotations", schema_with = "annotations_schema")]
+    #[schemars(extend("x-title-zh" = "通用注解", "x-help-zh" = "所有对象（不含 Pod）的注解。", "x-level" = "advanced", "x-mutability" = "online"))]
+    pub common_annotations: BTreeMap<String, String>,
+    /// Helm hook Job that runs the restore.
+    #[schemars(title = "Hook Job", transform = crate::fields::restarts::nothing)]
+    #[schemars(extend("x-title-zh" = "Hook Job", "x-help-zh" = "执行恢复的 Helm Hook Job。"))]
+    pub hook: Hook,
+}
+
+impl Default for Values {
+    fn default() -> Self {
+        Self {
+            target: String::new(),
+            source: Location::default(),
+            release: String::new(),
+            backup: Restore::default().backup,
+            files: Vec::new(),
+            identity_secret_name: String::new(),
+            overwrite: Overwrite::Never,
+            authentication: Authentication::default(),
+            tls: Tls::default(),
+            image_registry: String::new(),
+            image_pull_secrets: Vec::new(),
+            common_labels: BTreeMap::new(),
+            common_annotations: BTreeMap::new(),
+            hook: crate::redis::hook(),
+        }
+    }
+}
+
+impl ChartValues for Values {
+    const CHART: &'static str = CHART;
+    const RULES: &'static [Rule<Self>] = rules::RULES;
+
+    fn assess(&self, new: &Self, assessment: &mut Assessment) {
+        if new.overwrite != Overwrite::Never {
+            let text = (
+                "The restore overwrites data in the target.",
+                "恢复会覆盖目标中的数据。",
+            );
+            let paths = ["target", "release", "backup", "files", "overwrite"];
+            assessment.warn(RiskKind::DataLoss, &paths, text);
+        }
+    }
+}
