@@ -1,80 +1,145 @@
 //! The versions of Redis and Valkey that the charts run, and what each implies.
 //!
-//! What is said here of snapshots was seen with servers of each version, each of which was given what every other one had written.
+//! To add a minor version, add a row to the `versions!` table. Features follow from the product and the version number.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+use crate::rules::{Finding, Severity};
 
 /// The first format of snapshots that only Valkey reads. Those from [`FIRST_OF_REDIS`] up to it are read by Redis alone.
 const FIRST_OF_VALKEY: u32 = 80;
 /// The first format of snapshots that Valkey does not read.
 const FIRST_OF_REDIS: u32 = 12;
 
-/// A version of Redis or Valkey.
-#[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
-pub enum Version {
-    /// Redis 5.0.6, without ACL or TLS support.
-    #[serde(rename = "Redis 5.0.6")]
-    #[schemars(extend("x-help-zh" = "Redis 5.0.6，不支持 ACL 和 TLS"))]
-    Redis5_0,
-    /// Redis 6.0.
-    #[serde(rename = "Redis 6.0")]
-    #[schemars(extend("x-help-zh" = "Redis 6.0"))]
-    Redis6_0,
-    /// Redis 6.2.
-    #[serde(rename = "Redis 6.2")]
-    #[schemars(extend("x-help-zh" = "Redis 6.2"))]
-    Redis6_2,
-    /// Redis 7.0.
-    #[serde(rename = "Redis 7.0")]
-    #[schemars(extend("x-help-zh" = "Redis 7.0"))]
-    Redis7_0,
-    /// Redis 8.0.
-    #[serde(rename = "Redis 8.0")]
-    #[schemars(extend("x-help-zh" = "Redis 8.0"))]
-    Redis8_0,
-    /// Valkey 8.1.
-    #[serde(rename = "Valkey 8.1")]
-    #[schemars(extend("x-help-zh" = "Valkey 8.1"))]
-    Valkey8_1,
-    /// Valkey 9.1.
-    #[serde(rename = "Valkey 9.1")]
-    #[schemars(extend("x-help-zh" = "Valkey 9.1"))]
-    Valkey9_1,
+/// One row of the version table.
+struct Row {
+    name: &'static str,
+    number: (u32, u32),
+    rdb_version: u32,
+    is_maintained: bool,
+}
+
+/// Declares [`Version`] from rows of variant, name, number, RDB version and maintenance status.
+macro_rules! versions {
+    ($($variant:ident, $name:tt, $number:expr, $rdb:literal, $status:ident;)*) => {
+        /// A version of Redis or Valkey.
+        #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+        #[schemars(extend("x-recommended" = Version::RECOMMENDED))]
+        pub enum Version {$(
+            #[doc = $name]
+            #[serde(rename = $name)]
+            #[schemars(description = Version::$variant.help().0, extend("x-help-zh" = Version::$variant.help().1))]
+            $variant,
+        )*}
+
+        impl Version {
+            /// Every version: those of Redis, then those of Valkey, each from the oldest one.
+            pub const ALL: [Self; [$($name),*].len()] = [$(Self::$variant),*];
+
+            const fn row(self) -> Row {
+                match self {$(
+                    Self::$variant => Row { name: $name, number: $number, rdb_version: $rdb, is_maintained: $status },
+                )*}
+            }
+        }
+    };
+}
+
+/// The official image still receives security fixes.
+const MAINTAINED: bool = true;
+const END_OF_LIFE: bool = false;
+
+versions! {
+    Redis5_0,  "Redis 5.0.6", (5, 0),  9,  END_OF_LIFE;
+    Redis6_0,  "Redis 6.0",   (6, 0),  9,  END_OF_LIFE;
+    Redis6_2,  "Redis 6.2",   (6, 2),  9,  MAINTAINED;
+    Redis7_0,  "Redis 7.0",   (7, 0),  10, END_OF_LIFE;
+    Redis7_2,  "Redis 7.2",   (7, 2),  11, MAINTAINED;
+    Redis7_4,  "Redis 7.4",   (7, 4),  12, MAINTAINED;
+    Redis8_0,  "Redis 8.0",   (8, 0),  12, END_OF_LIFE;
+    Redis8_2,  "Redis 8.2",   (8, 2),  12, MAINTAINED;
+    Redis8_4,  "Redis 8.4",   (8, 4),  12, MAINTAINED;
+    Redis8_6,  "Redis 8.6",   (8, 6),  13, MAINTAINED;
+    Redis8_8,  "Redis 8.8",   (8, 8),  14, MAINTAINED;
+    Redis8_10, "Redis 8.10",  (8, 10), 15, MAINTAINED;
+    Valkey8_1, "Valkey 8.1",  (8, 1),  11, MAINTAINED;
+    Valkey9_1, "Valkey 9.1",  (9, 1),  80, MAINTAINED;
 }
 
 impl Version {
-    /// Every version: those of Redis, then those of Valkey, each from the oldest one.
-    pub const ALL: [Self; 7] = [
-        Self::Redis5_0,
-        Self::Redis6_0,
-        Self::Redis6_2,
-        Self::Redis7_0,
-        Self::Redis8_0,
-        Self::Valkey8_1,
-        Self::Valkey9_1,
-    ];
+    /// The version that forms preselect. The chart default stays older, because changing it would upgrade existing data irreversibly.
+    pub const RECOMMENDED: Self = Self::Redis8_8;
 
     /// The product and the version, as values name them.
     #[must_use]
     pub const fn name(self) -> &'static str {
-        match self {
-            Self::Redis5_0 => "Redis 5.0.6",
-            Self::Redis6_0 => "Redis 6.0",
-            Self::Redis6_2 => "Redis 6.2",
-            Self::Redis7_0 => "Redis 7.0",
-            Self::Redis8_0 => "Redis 8.0",
-            Self::Valkey8_1 => "Valkey 8.1",
-            Self::Valkey9_1 => "Valkey 9.1",
-        }
+        self.row().name
+    }
+
+    /// The major and minor version.
+    #[must_use]
+    pub const fn number(self) -> (u32, u32) {
+        self.row().number
+    }
+
+    /// Whether the product is Valkey.
+    #[must_use]
+    pub const fn is_valkey(self) -> bool {
+        matches!(self.name().as_bytes(), [b'V', ..])
+    }
+
+    /// Whether the official image still receives security fixes.
+    #[must_use]
+    pub const fn is_maintained(self) -> bool {
+        self.row().is_maintained
+    }
+
+    /// Whether the official image includes the JSON, Search, time series and Bloom modules.
+    #[must_use]
+    pub const fn has_bundled_modules(self) -> bool {
+        !self.is_valkey() && self.number().0 >= 8
+    }
+
+    /// The warning for a version that gets no security fixes. It never refuses a release, because the chart default is such a version.
+    #[must_use]
+    pub fn end_of_life_warning(self) -> Option<Finding> {
+        (!self.is_maintained()).then(|| Finding {
+            path: "version".to_owned(),
+            rule: "version-is-maintained".to_owned(),
+            found: format!("{}, which gets no security fixes", self.name()),
+            allowed: "a maintained version".to_owned(),
+            hint: format!(
+                "set version to {}, for example; back up first, because older versions cannot \
+                 read upgraded data",
+                Self::RECOMMENDED.name()
+            ),
+            severity: Severity::Warning,
+            ..Finding::default()
+        })
+    }
+
+    /// The help text in English and Chinese.
+    fn help(self) -> (String, String) {
+        let (english, chinese) = match (self.is_maintained(), self.has_users()) {
+            (true, _) => ("", ""),
+            (false, true) => (", without security fixes", "，已无安全修复"),
+            (false, false) => (
+                ", without security fixes, ACL or TLS",
+                "，已无安全修复，不支持 ACL 和 TLS",
+            ),
+        };
+        let name = self.name();
+        (format!("{name}{english}."), format!("{name}{chinese}"))
     }
 
     /// The repository of the official image.
     #[must_use]
     pub const fn repository(self) -> &'static str {
-        match self {
-            Self::Valkey8_1 | Self::Valkey9_1 => "valkey/valkey",
-            _ => "library/redis",
+        if self.is_valkey() {
+            "valkey/valkey"
+        } else {
+            "library/redis"
         }
     }
 
@@ -150,13 +215,7 @@ impl Version {
     /// The format in which the server writes snapshots.
     #[must_use]
     pub const fn snapshot_format(self) -> u32 {
-        match self {
-            Self::Redis5_0 | Self::Redis6_0 | Self::Redis6_2 => 9,
-            Self::Redis7_0 => 10,
-            Self::Valkey8_1 => 11,
-            Self::Redis8_0 => 12,
-            Self::Valkey9_1 => 80,
-        }
+        self.row().rdb_version
     }
 
     /// Whether the server reads snapshots that another one wrote.
@@ -183,23 +242,39 @@ mod tests {
     fn values_name_versions_as_the_table_does() {
         for version in Version::ALL {
             assert_eq!(serde_json::to_value(version).unwrap(), version.name());
+            let (major, minor) = version.number();
+            assert!(format!("{}.", version.tag()).starts_with(&format!("{major}.{minor}.")));
         }
         assert_eq!(Version::Redis5_0.tag(), "5.0.6");
         assert_eq!(Version::Valkey9_1.repository(), "valkey/valkey");
     }
 
-    /// As seen: a row for each reader, a column for each writer, in the order of [`Version::ALL`].
+    /// As seen: a row for each reader, a column for each writer, in the order of `tried`.
     #[test]
     fn snapshots_are_read_by_those_that_were_seen_to_read_them() {
+        use Version::*;
+        let tried = [
+            Redis5_0, Redis6_0, Redis6_2, Redis7_0, Redis8_0, Valkey8_1, Valkey9_1,
+        ];
         let seen = [
             "yyy----", "yyy----", "yyy----", "yyyy---", "yyyyyy-", "yyyy-y-", "yyyy-yy",
         ];
-        for (reader, row) in Version::ALL.into_iter().zip(seen) {
-            for (writer, mark) in Version::ALL.into_iter().zip(row.chars()) {
+        for (reader, row) in tried.into_iter().zip(seen) {
+            for (writer, mark) in tried.into_iter().zip(row.chars()) {
                 let reads = reader.reads_snapshots_of(writer);
                 assert_eq!(reads, mark == 'y', "{reader:?} reads {writer:?}");
             }
         }
+    }
+
+    #[test]
+    fn valkey_reads_redis_up_to_7_2_and_redis_8_cannot_be_downgraded() {
+        use Version::{Redis7_2, Redis7_4, Redis8_6, Redis8_8, Valkey9_1};
+        assert!(Valkey9_1.reads_snapshots_of(Redis7_2));
+        assert!(!Valkey9_1.reads_snapshots_of(Redis7_4));
+        assert!(Redis8_8.reads_snapshots_of(Redis7_4));
+        assert!(!Redis8_6.reads_snapshots_of(Redis8_8));
+        assert!(Version::RECOMMENDED.is_maintained());
     }
 
     #[test]
