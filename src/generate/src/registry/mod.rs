@@ -3,6 +3,7 @@
 
 mod midships_console;
 mod nfs_storage;
+mod rabbitmq;
 mod redis;
 mod redis_cluster;
 mod redis_restore;
@@ -79,7 +80,7 @@ pub(crate) struct Facts {
 }
 
 /// Every chart of this project.
-pub(crate) const CHARTS: [&Entry; 8] = [
+pub(crate) const CHARTS: [&Entry; 9] = [
     &rocketmq::ENTRY,
     &nfs_storage::ENTRY,
     &rocketmq_topic_transfer::ENTRY,
@@ -87,6 +88,7 @@ pub(crate) const CHARTS: [&Entry; 8] = [
     &redis_sentinel::ENTRY,
     &redis_cluster::ENTRY,
     &redis_restore::ENTRY,
+    &rabbitmq::ENTRY,
     &midships_console::ENTRY,
 ];
 
@@ -322,6 +324,6 @@ mod tests {
             assert_eq!(sources.len(), SHARED.len() + entry.sources.len());
             assert!(entry.files().any(|name| name == "Chart.yaml"));
         }
-        assert!(named("rabbitmq").is_none());
+        assert!(named("kafka").is_none());
     }
 }

@@ -681,7 +681,7 @@ replica: 1
         assert_eq!(found("a: [\n").len(), 1);
         assert_eq!(found("brokers: {groups: 1, groups: 2}\n").len(), 1);
         assert!(matches!(
-            validate("rabbitmq", "", None),
+            validate("kafka", "", None),
             Err(ValidateError::NoChart { .. })
         ));
     }

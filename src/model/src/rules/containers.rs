@@ -18,6 +18,7 @@ pub fn reserved_names(description: &Description) -> Vec<(&str, Vec<&str>)> {
     let pods = fields.filter_map(|field| field.path.strip_suffix(".sidecars"));
     pods.map(|pod| {
         let mut names = match pod.trim_end_matches(".pod") {
+            "server" if description.schema_at("agent").is_some() => vec!["rabbitmq", "agent"],
             "server" => vec!["server", "metrics", "metrics-password"],
             "nameServers" => vec!["name-server"],
             section => vec![section.trim_end_matches('s')],

@@ -1,0 +1,125 @@
+//! The `rabbitmq` chart.
+
+use midships_model::fields::Image;
+use midships_model::model::Model;
+use midships_model::rabbitmq::version::Version;
+use midships_model::rabbitmq::{self, Values, arguments, configuration, plugins};
+use midships_model::redis::authentication::PASSWORD_KEY;
+use midships_model::redis::{DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, OPERATION_SECONDS};
+use serde_json::{Value, json};
+
+use super::{Entry, Facts, reference, requested, secret_of_tls, sources, version};
+
+/// The repository of the official image.
+const REPOSITORY: &str = "library/rabbitmq";
+/// The UID and GID of the server in that image.
+const USER: u32 = 999;
+
+pub(super) const ENTRY: Entry = Entry {
+    model: Model::of::<Values>(),
+    title: "RabbitMQ",
+    about: "RabbitMQ cluster with safe scale-in, checked version upgrades and declared topology.",
+    keywords: &["rabbitmq", "amqp", "messaging", "queue", "middleware"],
+    icon: include_str!("../templates/rabbitmq/icon.svg"),
+    sources: sources!(
+        "rabbitmq":
+        "about.md",
+        "Chart.yaml",
+        "scripts/drain.sh",
+        "scripts/environment.sh",
+        "scripts/start.sh",
+        "templates/NOTES.txt",
+        "templates/_names.tpl",
+        "templates/_rules.tpl",
+        "templates/check.yaml",
+        "templates/configuration.yaml",
+        "templates/hooks.yaml",
+        "templates/ingress.yaml",
+        "templates/metrics.yaml",
+        "templates/network-policy.yaml",
+        "templates/operations.yaml",
+        "templates/secrets.yaml",
+        "templates/server.yaml",
+        "templates/services.yaml",
+    ),
+    read_by_the_hook: &[
+        "featureFlags.enableStable",
+        "featureFlags.khepri",
+        "queues.rebalance",
+        "queues.replicas",
+        "recovery.confirmation",
+        "topology.bindings",
+        "topology.exchanges",
+        "topology.permissions",
+        "topology.policies",
+        "topology.queues",
+        "topology.vhosts",
+    ],
+    facts,
+};
+
+fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
+    let values: Values = serde_json::from_value(values.clone())?;
+    let image = server_image(&values);
+    let (requested_cpu, requested_memory) = requested(&[
+        (values.replicas, &values.server.resources),
+        (values.replicas, &values.agent.resources),
+        (1, &values.hook.resources),
+    ]);
+    let mnesia_versions: Vec<Version> = Version::ALL
+        .into_iter()
+        .filter(|version| version.supports_mnesia())
+        .collect();
+    Ok(Facts {
+        product: "RabbitMQ",
+        app_version: version(&image).to_owned(),
+        what_notes_say: "client endpoints and how to get the password",
+        what_test_does: Some("checks every node, then publishes and consumes a message"),
+        who_asks: "Resource requests of all nodes and one hook Job",
+        requested_cpu,
+        requested_memory,
+        // The Jobs always have credentials, projected from several Secrets.
+        credentials: json!({ "secret": "true", "projected": true }),
+        own: json!({
+            "serverImage": reference(&values.image_registry, &image),
+            "hookImage": reference(&values.image_registry, &values.hook.image),
+            "repository": REPOSITORY,
+            "user": USER,
+            "mnesiaVersions": mnesia_versions,
+            "maxReplicas": rabbitmq::MAX_REPLICAS,
+            "reservedKeys": alternation(configuration::RESERVED),
+            "knownKeys": alternation(configuration::SECTIONS),
+            "bundledPlugins": alternation(plugins::BUNDLED),
+            "reservedVariables": rabbitmq::RESERVED_VARIABLES.join(" "),
+            "integerArguments": arguments::INTEGER_KEYS.join(" "),
+            "passwordKey": PASSWORD_KEY,
+            "tls": secret_of_tls(),
+            "protocols": plugins::PROTOCOLS,
+            "amqpPort": rabbitmq::AMQP_PORT,
+            "amqpTlsPort": rabbitmq::AMQP_TLS_PORT,
+            "managementPort": rabbitmq::MANAGEMENT_PORT,
+            "managementTlsPort": rabbitmq::MANAGEMENT_TLS_PORT,
+            "agentPort": rabbitmq::AGENT_PORT,
+            "metricsPort": rabbitmq::METRICS_PORT,
+            "stopSeconds": rabbitmq::STOP_SECONDS,
+            "operationSeconds": OPERATION_SECONDS,
+            "leastDeadline": LEAST_DEADLINE_SECONDS,
+            "deadlineMargin": DEADLINE_MARGIN_SECONDS,
+        }),
+    })
+}
+
+/// A regular expression that matches any of the space-separated names.
+fn alternation(names: &str) -> String {
+    names.replace('.', "[.]").replace(' ', "|")
+}
+
+fn server_image(values: &Values) -> Image {
+    let image = &values.server.image;
+    let or = |set: &str, default: &str| if set.is_empty() { default } else { set }.to_owned();
+    Image {
+        repository: or(&image.repository, REPOSITORY),
+        tag: or(&image.tag, values.version.name()),
+        pull_policy: image.pull_policy,
+    }
+}

@@ -1,0 +1,98 @@
+{{/* Names, sizes, ports and credentials that several templates share. */}}
+
+<% include "shared/names" %>
+{{- define "rabbitmq.serverImage" -}}
+{{- $image := .Values.server.image }}
+{{- include "rabbitmq.image" (dict "root" . "image" (dict "repository" (default "<< repository >>" $image.repository) "tag" (default .Values.version $image.tag))) }}
+{{- end }}
+
+{{- define "rabbitmq.serverSelector" -}}
+midships/cluster: {{ include "rabbitmq.fullName" . }}
+midships/component: server
+{{- end }}
+
+{{/* The DNS domain of the pods. It is part of the node names, so it can never change. */}}
+{{- define "rabbitmq.nodeDomain" -}}
+{{ include "rabbitmq.fullName" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "rabbitmq.watermarkMebibytes" -}}
+{{- div (mul (include "rabbitmq.mebibytes" .Values.server.resources.limits.memory) .Values.tuning.memoryPercent) 100 }}
+{{- end }}
+
+{{- define "rabbitmq.stopSeconds" -}}
+{{- int .Values.server.pod.terminationGracePeriodSeconds | default << stopSeconds >> }}
+{{- end }}
+
+{{/* The estimated duration of the longest operation, a rolling restart. */}}
+{{- define "rabbitmq.estimateSeconds" -}}
+{{- add << operationSeconds >> (mul .Values.replicas (add (include "rabbitmq.stopSeconds" .) .Values.server.pod.startupSeconds)) }}
+{{- end }}
+
+{{- define "rabbitmq.deadlineSeconds" -}}
+{{- int .Values.hook.deadlineSeconds | default (max << leastDeadline >> (add (include "rabbitmq.estimateSeconds" .) << deadlineMargin >>)) }}
+{{- end }}
+
+<% macro ports(plain_name, plain, tls_name, tls) %>
+{{- if not .Values.tls.enforced }}
+<< plain_name >>: << plain >>
+{{- end }}
+{{- if .Values.tls.secretName }}
+<< tls_name >>: << tls >>
+{{- end }}
+<%- endmacro %>
+{{/* The ports of the enabled messaging protocols, by name. */}}
+{{- define "rabbitmq.messagingPorts" -}}
+<< ports("amqp", amqpPort, "amqps", amqpTlsPort) >>
+<% for protocol in protocols %>
+{{- if contains "_<< protocol.name >>" (join " " .Values.plugins) }}
+<% set port_name = protocol.name | replace("_", "-") %>
+<< ports(port_name, protocol.port, port_name ~ "-tls", protocol.tlsPort) >>
+{{- end }}
+<% endfor %>
+{{- end }}
+
+{{/* The same, with the management ports. */}}
+{{- define "rabbitmq.clientPorts" -}}
+{{- include "rabbitmq.messagingPorts" . }}
+<< ports("management", managementPort, "management-tls", managementTlsPort) >>
+{{- end }}
+
+{{/* The Secret name and key of each credential that the agent reads, by file name. */}}
+{{- define "rabbitmq.credentials" -}}
+{{- $name := include "rabbitmq.fullName" . }}
+hook-password: [{{ $name }}-hook, << passwordKey >>]
+<% for file, group in [("password", "authentication"), ("cookie", "cookie")] %>
+{{- if eq .Values.<< group >>.source "Secret" }}
+<< file >>: {{ list .Values.<< group >>.secretName .Values.<< group >>.secretKey | toJson }}
+{{- else }}
+<< file >>: [{{ $name }}-<< file >>, << passwordKey >>]
+{{- end }}
+<% endfor %>
+{{- end }}
+
+{{/* A projected volume. Takes a dict of such files and whether they are optional. */}}
+{{- define "rabbitmq.projectedSecrets" -}}
+projected:
+  sources:
+    {{- range $path, $secret := .files }}
+    - secret:
+        name: {{ first $secret | quote }}
+        optional: {{ $.optional }}
+        items:
+          - key: {{ last $secret | quote }}
+            path: {{ $path }}
+    {{- end }}
+{{- end }}
+
+{{/* Hook Jobs also read the Secrets of the declared topology. */}}
+{{- define "rabbitmq.hookCredentials" -}}
+{{- $files := include "rabbitmq.credentials" . | fromYaml }}
+{{- range $index, $_ := .Values.topology.users }}
+{{- $_ := set $files (print "user-" $index) (list .secretName (default "<< passwordKey >>" .secretKey)) }}
+{{- end }}
+{{- range $index, $_ := .Values.topology.federationUpstreams }}
+{{- $_ := set $files (print "upstream-" $index) (list .secretName (default "uri" .secretKey)) }}
+{{- end }}
+{{- include "rabbitmq.projectedSecrets" (dict "files" $files "optional" true) }}
+{{- end }}

@@ -1,0 +1,60 @@
+{{/* The hook Jobs that run operations before and after an install, upgrade or rollback, with their RBAC objects. */}}
+<% from "shared/macros" import hook_job %>
+<% from "shared/hooks" import bound, common_rules, object, on_demand, removals %>
+<# Every pod that a release can have. The values alone do not name the pods that a scale-in removes. #>
+<% macro pods(prefix="") %>
+      {{- range until << maxReplicas >> }}
+      - << prefix >>{{ $name }}-server-{{ . }}
+      {{- end }}
+<%- endmacro %>
+{{- $name := include "rabbitmq.fullName" . }}
+{{- $templates := dict "server" (include "rabbitmq.serverTemplateDigest" .) }}
+<< removals() >>
+<% for phase, events in [("before", "pre-install,pre-upgrade,pre-rollback"), ("after", "post-install,post-upgrade,post-rollback")] %>
+<# The objects of the pre-upgrade Job must be hooks too, because it runs before Helm applies the release. #>
+<% set needs = events if phase == "before" else "" %>
+{{- define "rabbitmq.<< phase >>Job" -}}
+<< hook_job(phase, "run, --phase, " ~ phase ~ ", --desired, /etc/midships/desired.json", '{{ include "rabbitmq.fullName" . }}-' ~ phase, has_private_key=(phase == "before")) >>
+{{- end }}
+---
+apiVersion: v1
+kind: ServiceAccount
+<< object(phase, needs, 1) >>
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+<< object(phase, needs, 2) >>
+rules:
+<< common_rules(phase) >>
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    resourceNames:
+<< pods() >>
+    verbs: [create]
+  # For the CLI commands that have no HTTP equivalent. A WebSocket exec needs get, and from Kubernetes 1.35 also create.
+  - apiGroups: [""]
+    resources: [pods/exec]
+    resourceNames:
+<< pods() >>
+    verbs: [get, create]
+<% if phase == "before" %>
+  # Volume expansion patches PVCs and recreates the StatefulSet. Only PVCs that were never bound are deleted.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+<< pods("data-") >>
+    verbs: [patch, delete]
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames: ["{{ $name }}-server"]
+    verbs: [delete]
+<% endif %>
+<< bound(phase, needs) >>
+---
+apiVersion: batch/v1
+kind: Job
+<< object(phase, events, 5, policy="before-hook-creation,hook-succeeded", job=true) >>
+{{ include "rabbitmq.<< phase >>Job" . }}
+<% endfor %>
+<< on_demand("after", "Reconciles the release with its values; scheduled runs only repair it", heals=true) >>

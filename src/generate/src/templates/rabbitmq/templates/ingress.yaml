@@ -1,0 +1,30 @@
+{{/* The Ingress of the management UI. */}}
+<% from "shared/macros" import metadata %>
+{{- if .Values.ingress.enabled }}
+{{- $name := include "rabbitmq.fullName" . }}
+{{- $backend := ternary (dict "nginx.ingress.kubernetes.io/backend-protocol" "HTTPS") (dict) .Values.tls.enforced }}
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+<< metadata("{{ $name }}", "server", passed="merge (dict) $.Values.ingress.annotations $backend $.Values.commonAnnotations") >>
+spec:
+  {{- with .Values.ingress.className }}
+  ingressClassName: {{ . | quote }}
+  {{- end }}
+  {{- with .Values.ingress.tlsSecretName }}
+  tls:
+    - hosts:
+        - {{ lower $.Values.ingress.host | quote }}
+      secretName: {{ . | quote }}
+  {{- end }}
+  rules:
+    - host: {{ lower .Values.ingress.host | quote }}
+      http:
+        paths:
+          - path: /
+            pathType: Prefix
+            backend:
+              service:
+                name: {{ $name }}
+                port:
+                  name: {{ ternary "management-tls" "management" .Values.tls.enforced }}
+{{- end }}

@@ -1,0 +1,24 @@
+{{/* The hook Job that creates the missing generated Secrets. Random values in a template would change with every GitOps render. */}}
+<% from "shared/macros" import container_security, hook_job %>
+<% from "shared/hooks" import object, passing_account %>
+<% set events = "pre-install,pre-upgrade,pre-rollback" %>
+<% set options = "--namespace, {{ $.Release.Namespace | quote }}, --cluster, {{ $name }}" %>
+{{- $name := include "rabbitmq.fullName" . }}
+<< passing_account("make-password", events, -5, "secrets", "create") >>
+---
+apiVersion: batch/v1
+kind: Job
+<< object("make-password", events, -2, policy="before-hook-creation,hook-succeeded", job=true) >>
+<< hook_job("", "make-password, {{ $name }}-hook, " ~ options, "{{ $name }}-make-password") >>
+        {{- range $secret, $source := dict "password" .Values.authentication.source "cookie" .Values.cookie.source }}
+        {{- if eq $source "Generated" }}
+        - name: {{ $secret }}
+          image: {{ include "rabbitmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+          imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
+          args: [make-password, {{ $name }}-{{ $secret }}, << options >>]
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources:
+            {{- include "rabbitmq.resources" $.Values.hook.resources | nindent 12 }}
+<< container_security(10) >>
+        {{- end }}
+        {{- end }}
