@@ -52,6 +52,8 @@ SAMPLES: dict[str, list[object]] = {
     "brokers.groups": [1, 2],
     "controllers.count": [3],
     "memory.policy": ["noeviction", "allkeys-lru"],
+    "plugins": [[], ["rabbitmq_stream", "rabbitmq_web_mqtt"]],
+    "topology.users": [[], [{"name": "shop", "secretName": "shop"}]],
     "servers.replicas": [2],
     "servers.minReplicas": [0, 1],
     "sentinels.count": [3],
@@ -72,6 +74,7 @@ TOGETHER: dict[str, list[dict]] = {
         {"source": "Addresses", "addresses": ["names-0.example:9876", "names-1.example:9876"]},
     ],
     "authentication": [{"source": "Generated"}, {"source": "Secret", "secretName": "password"}, {"source": "None"}],
+    "cookie": [{"source": "Generated"}, {"source": "Secret", "secretName": "cookie"}],
     "persistence": [
         {"mode": "None", "storage": {"mode": "EmptyDir"}},
         {"mode": "None"},

@@ -11,6 +11,7 @@ mod existing_releases;
 mod hook_jobs;
 mod ordinary_values;
 mod platforms;
+mod rabbitmq_chart;
 mod trees;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -1351,6 +1352,7 @@ fn what_is_hidden_has_no_effect() {
             "brokers: {storage: {mode: HostPath, hostPath: /srv/b}}\nnameServers: {storage: {mode: HostPath, hostPath: /srv/n}}",
         ),
         ("nfs-storage", "nfs: {server: a, path: /b}"),
+        ("rabbitmq", "outside: {type: LoadBalancer}"),
         ("redis", "persistence: {mode: Snapshots}"),
         (
             "redis",

@@ -2,7 +2,13 @@
 
 use super::{checkout, helms, made};
 
-const CLUSTERS: [&str; 4] = ["redis", "redis-sentinel", "redis-cluster", "rocketmq"];
+const CLUSTERS: [&str; 5] = [
+    "rabbitmq",
+    "redis",
+    "redis-sentinel",
+    "redis-cluster",
+    "rocketmq",
+];
 
 fn of_kind<'a>(rendered: &'a str, kind: &str) -> Vec<&'a str> {
     let line = format!("\nkind: {kind}\n");
