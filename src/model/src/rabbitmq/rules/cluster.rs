@@ -177,22 +177,30 @@ server.image.tag|{{ .Values.server.image.tag }} with version {{ .Values.version 
 
 pub(super) const CLIENT_VERIFICATION_NEEDS_TLS: Rule<Values> = Rule {
     id: "client-verification-needs-tls",
-    allowed: "false while tls.secretName is empty",
-    hint: "set tls.secretName, or set tls.verifyClients to false",
+    allowed: "false without tls.secretName, and with the Web MQTT or Web STOMP plugin",
+    hint: "set tls.secretName and remove those plugins, which would accept clients without a \
+        certificate, or set tls.verifyClients to false",
     check: |subject| {
         let tls = &subject.values.tls;
-        let wrong = tls.verify_clients && tls.secret_name.is_empty();
+        let plugins = subject.values.plugins.join(" ");
+        let has_web_socket = plugins.contains("_web_mqtt") || plugins.contains("_web_stomp");
+        let wrong = tls.verify_clients && (tls.secret_name.is_empty() || has_web_socket);
         because(
             one_if(wrong, "tls.verifyClients", true),
             &["tls.secretName"],
         )
     },
-    template: r"{{- if and .Values.tls.verifyClients (empty .Values.tls.secretName) }}
+    template: r#"{{- $hasWebSocket := regexMatch "_web_(mqtt|stomp)" (join " " .Values.plugins) }}
+{{- if and .Values.tls.verifyClients (or (empty .Values.tls.secretName) $hasWebSocket) }}
 tls.verifyClients|true
-{{- end }}",
+{{- end }}"#,
     sections: &[""],
     examples: &[
         accepted(r#"{"tls":{"secretName":"tls","verifyClients":true}}"#),
+        refused(
+            r#"{"tls":{"secretName":"a","verifyClients":true},"plugins":["rabbitmq_web_mqtt"]}"#,
+            &["tls.verifyClients"],
+        ),
         refused(r#"{"tls":{"verifyClients":true}}"#, &["tls.verifyClients"]),
     ],
 };

@@ -86,7 +86,7 @@ projected:
 {{- end }}
 
 {{/* Hook Jobs also read the Secrets of the declared topology. */}}
-{{- define "rabbitmq.hookCredentials" -}}
+{{- define "rabbitmq.hookSecrets" -}}
 {{- $files := include "rabbitmq.credentials" . | fromYaml }}
 {{- range $index, $_ := .Values.topology.users }}
 {{- $_ := set $files (print "user-" $index) (list .secretName (default "<< passwordKey >>" .secretKey)) }}
@@ -94,5 +94,9 @@ projected:
 {{- range $index, $_ := .Values.topology.federationUpstreams }}
 {{- $_ := set $files (print "upstream-" $index) (list .secretName (default "uri" .secretKey)) }}
 {{- end }}
-{{- include "rabbitmq.projectedSecrets" (dict "files" $files "optional" true) }}
+{{- toJson $files }}
+{{- end }}
+
+{{- define "rabbitmq.hookCredentials" -}}
+{{- include "rabbitmq.projectedSecrets" (dict "files" (include "rabbitmq.hookSecrets" . | fromJson) "optional" true) }}
 {{- end }}

@@ -1,14 +1,9 @@
 {{/* The ConfigMaps of the server and of the agent. */}}
 <% from "shared/macros" import metadata %>
-<% macro certificates(prefix, verifies=true) %>
+<% macro certificates(prefix) %>
 << prefix >>.cacertfile: /etc/rabbitmq-tls/<< tls.authorities >>
 << prefix >>.certfile: /etc/rabbitmq-tls/<< tls.certificate >>
 << prefix >>.keyfile: /etc/rabbitmq-tls/<< tls.privateKey >>
-<%- if verifies %>
-
-<< prefix >>.verify: {{ ternary "verify_peer" "verify_none" .Values.tls.verifyClients }}
-<< prefix >>.fail_if_no_peer_cert: {{ .Values.tls.verifyClients }}
-<%- endif %>
 <%- endmacro %>
 {{/* The chart's rabbitmq.conf settings, as YAML. tuning.configuration can override those that are not reserved. */}}
 {{- define "rabbitmq.settings" -}}
@@ -36,8 +31,10 @@ listeners.tcp: none
 {{- if .Values.tls.secretName }}
 listeners.ssl.default: << amqpTlsPort >>
 << certificates("ssl_options") >>
+ssl_options.verify: {{ ternary "verify_peer" "verify_none" .Values.tls.verifyClients }}
+ssl_options.fail_if_no_peer_cert: {{ .Values.tls.verifyClients }}
 management.ssl.port: << managementTlsPort >>
-<< certificates("management.ssl", verifies=false) >>
+<< certificates("management.ssl") >>
 {{- end }}
 <% for protocol in protocols %>
 <% set is_web = protocol.name[:4] == "web_" %>

@@ -32,6 +32,24 @@ spec:
 << clients() >>
       ports:
 << ports("clientPorts") >>
+    {{- if .Values.tls.enforced }}
+    # Of the allowed clients, only the console keeps the plaintext management port.
+    - from:
+        {{- range default (list (dict)) .Values.networkPolicy.clients }}
+        - podSelector:
+            matchLabels:
+              {{- default (dict) .pods | toYaml | nindent 14 }}
+            matchExpressions:
+              - {key: app.kubernetes.io/name, operator: In, values: [midships-console]}
+          {{- if or .namespaces (not .pods) }}
+          namespaceSelector:
+            matchLabels:
+              {{- default (dict) .namespaces | toYaml | nindent 14 }}
+          {{- end }}
+        {{- end }}
+      ports:
+        - port: << managementPort >>
+    {{- end }}
     {{- if ne .Values.outside.type "ClusterIP" }}
     # The source addresses of external clients are not known in advance.
     - ports:
