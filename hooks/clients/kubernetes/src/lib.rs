@@ -7,6 +7,7 @@ pub mod client;
 pub mod diagnosis;
 pub mod error;
 pub mod event;
+pub mod exec;
 pub mod growth;
 pub mod inventory;
 pub mod job;

@@ -52,7 +52,7 @@ impl Client {
         query: &[(&str, &str)],
     ) -> Result<T, Error> {
         let response = send(self.request(Method::GET, address, path)?.query(query)).await?;
-        Ok(serde_json::from_slice(&response.bytes().await?)?)
+        Ok(serde_json::from_slice(&read(response).await?)?)
     }
 
     /// Posts JSON to `/api/PATH`. An empty response is returned as null.
@@ -61,7 +61,7 @@ impl Client {
     /// When the request fails.
     pub async fn post(&self, address: &str, path: &[&str], body: &Value) -> Result<Value, Error> {
         let response = send(self.request(Method::POST, address, path)?.json(body)).await?;
-        let bytes = response.bytes().await?;
+        let bytes = read(response).await?;
         Ok(if bytes.is_empty() {
             Value::Null
         } else {
@@ -133,13 +133,31 @@ fn url(address: &str, path: &[&str]) -> Result<Url, Error> {
     Ok(url)
 }
 
+/// Reads a body of bounded size. A shared console calls pods that it cannot trust.
+async fn read(mut response: Response) -> Result<Vec<u8>, Error> {
+    const LIMIT_MEBIBYTES: usize = 32;
+    let mut body = Vec::new();
+    while let Some(chunk) = response.chunk().await? {
+        if body.len() + chunk.len() > LIMIT_MEBIBYTES << 20 {
+            return Err(Error::Invalid {
+                why: format!("the response exceeds {LIMIT_MEBIBYTES} MiB"),
+            });
+        }
+        body.extend_from_slice(&chunk);
+    }
+    Ok(body)
+}
+
 pub(crate) async fn send(request: RequestBuilder) -> Result<Response, Error> {
     let response = request.send().await?;
     let status = response.status();
     if status.is_success() {
         return Ok(response);
     }
-    Err(Error::rejected(status, &response.text().await?))
+    Err(Error::rejected(
+        status,
+        &String::from_utf8_lossy(&read(response).await?),
+    ))
 }
 
 /// Sends a request that has nothing to do if its object is gone.
