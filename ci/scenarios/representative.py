@@ -37,6 +37,8 @@ SAMPLES: dict[str, list[object]] = {
     "imageRegistry": ["", "registry.example:5000"],
     "imagePullSecrets": [[], ["pull"]],
     "networkPolicy.clients": [[], [{"pods": {"app": "shop"}}, {"namespaces": {"team": "orders"}}]],
+    "platform": [{}, {"serviceMesh": "Enabled", "uniqueObjects": "Disabled", "legacyDefaults": "Enabled"}],
+    "pod.hostNetwork": [False],  # The restricted Pod Security Standard forbids it.
     "pod.labels": [{}, {"app": "shop"}],
     "pod.annotations": [{}, {"note": "1"}],
     "pod.env": [[], [{"name": "TZ", "value": "UTC"}]],

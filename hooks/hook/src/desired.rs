@@ -277,7 +277,9 @@ where
     };
     let subject = Subject {
         values: &desired.values,
-        release: Some(&release),
+        // The chart has checked an overridden name, and the release name then does not matter.
+        release: (midships_model::model::full_name(V::CHART, &release.name) == desired.full_name)
+            .then_some(&release),
     };
     let description = Model::of::<V>()
         .description()

@@ -522,6 +522,25 @@ mod tests {
     }
 
     #[test]
+    fn the_console_image_does_not_replace_the_rocketmq_dashboard() {
+        let images = [OwnImage {
+            field: CONSOLE_IMAGE,
+            repository: "registry.test/console".to_owned(),
+            tag: "9".to_owned(),
+        }];
+        for (chart, expected) in [("rocketmq", false), ("midships-console", true)] {
+            let description = registry::named(chart)
+                .unwrap()
+                .description(&images)
+                .unwrap();
+            assert_eq!(
+                description.defaults()["console"]["image"]["tag"] == "9",
+                expected
+            );
+        }
+    }
+
+    #[test]
     fn a_published_hook_image_becomes_the_default() {
         let hook = OwnImage {
             field: HOOK_IMAGE,

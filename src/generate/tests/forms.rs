@@ -64,7 +64,9 @@ impl Judge<'_> {
             let required: Vec<&str> = required.map(|field| field.path).collect();
             let shown: Vec<&str> = shown.iter().map(|field| field.path).collect();
             let findings = (self.validate)(&given.to_string());
-            let is_between_fields = |rule: &str| rules.contains(rule);
+            let is_between_fields = |rule: &str| {
+                rules.contains(rule) || rule == midships_model::rules::containers::RULE
+            };
             let accepted = findings
                 .iter()
                 .all(|finding| is_between_fields(&finding.rule));

@@ -327,9 +327,8 @@ fn named_templates_of_two_offerings_in_one_parent_do_not_meet() {
         let outputs = examples::named(name).outputs().unwrap();
         write_files(&charts.join("parent"), name, &outputs).unwrap();
     }
-    let values = "{order-queue: {size: medium}, shared-name-servers: {nameServers: {count: 4}}}";
+    let values = "{order-queue: {size: medium}, shared-name-servers: {nameOverride: shared, nameServers: {count: 4}}}";
     for program in helms() {
-        // Both make a release's objects under the same names, so that one of them is looked at a time.
         let of = |chart: &str| {
             let output = helm_on("parent", &program, root, &["template", "orders"], values);
             let rendered = text(&output.stdout);
@@ -397,7 +396,7 @@ fn the_chart_refuses_what_the_schema_refuses() {
             "/nameServers/addresses",
         ),
         ("rocketmq", "brokers: {group: 2}", "group"),
-        ("rocketmq", "brokers: null", "brokers"),
+        ("rocketmq", "brokers: 3", "brokers"),
         ("nfs-storage", "", "/nfs/server"),
         ("nfs-storage", "nfs: {server: a}", "/nfs/path"),
         ("nfs-storage", "nfs: {server: a, path: b}", "/nfs/path"),
@@ -642,6 +641,9 @@ struct Hook {
     name: (String, String),
 }
 
+/// Renders the post-delete hooks, as Helm does when it has a cluster.
+const WITH_CLEANUP_HOOKS: &str = "platform: {uniqueObjects: Disabled}";
+
 /// What a rendering makes, in its order: hooks, and the kinds and names of what is none.
 fn objects(rendered: &str) -> (Vec<Hook>, Vec<(String, String)>) {
     let line = |document: &str, start: &str| {
@@ -679,7 +681,7 @@ fn objects(rendered: &str) -> (Vec<Hook>, Vec<(String, String)>) {
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn what_a_running_job_needs_is_not_removed_and_nothing_stays_after_an_uninstall() {
     let root = checkout();
-    let (hooks, templates) = objects(&render(&helms()[0], root.path(), ""));
+    let (hooks, templates) = objects(&render(&helms()[0], root.path(), WITH_CLEANUP_HOOKS));
     let name = |kind: &str, suffix: &str| (kind.to_owned(), format!("orders-rocketmq-{suffix}"));
     let hook = |events: &[&str], weight, policy: &str, name| Hook {
         events: events.iter().map(|event| (*event).to_owned()).collect(),
@@ -714,7 +716,7 @@ fn what_a_running_job_needs_is_not_removed_and_nothing_stays_after_an_uninstall(
 fn who_plays_helms_hooks_in_another_order_finds_every_object_once() {
     let root = checkout();
     for program in helms() {
-        let (hooks, templates) = objects(&render(&program, root.path(), ""));
+        let (hooks, templates) = objects(&render(&program, root.path(), WITH_CLEANUP_HOOKS));
         let once: BTreeSet<_> = templates.iter().collect();
         assert_eq!(once.len(), templates.len(), "{templates:#?}");
         // Argo CD does not apply the kind Lease unless it is told to.
@@ -760,6 +762,7 @@ const WORDS: [(&str, &str, &[&str]); 4] = [
         "rocketmq",
         "
 imagePullSecrets: ['0123']
+platform: {legacyDefaults: Enabled}
 nameServers:
   image: {repository: '12', tag: '34'}
   storage: {className: '1e5'}
@@ -783,6 +786,7 @@ hook: {image: {repository: '78', tag: '09'}}
         "
 imageRegistry: ''
 imagePullSecrets: ['0123']
+platform: {legacyDefaults: Enabled}
 nfs: {server: '1e9', path: /exports, mountOptions: ['true']}
 storageClass: {name: '1e5'}
 provisioner:
@@ -800,6 +804,7 @@ provisioner:
         "redis",
         "
 imagePullSecrets: ['0123']
+platform: {legacyDefaults: Enabled}
 server:
   image: {repository: '12', tag: '34'}
   pod:
@@ -1320,6 +1325,7 @@ fn effect(rendered: &str) -> String {
     let lines = rendered.lines().filter(|line| {
         let line = line.trim_start();
         !line.starts_with("desired.json")
+            && !line.starts_with("manifest.json")
             && !line.starts_with("{\"format\"")
             && !line.contains("checksum/")
     });

@@ -211,9 +211,45 @@ impl Resized<'_> {
     }
 }
 
+/// Whether a smaller size is accepted, leaving the PVCs as they are. Under Argo CD and Flux a rollback is a Git revert, which has no
+/// lower revision, so the applied `ConfigMap` records that such a tool manages the release.
+#[must_use]
+pub fn allows_smaller_size(wanted: Option<u64>, applied: Option<&ConfigMap>) -> bool {
+    let gitops = applied.and_then(|map| map.data.get("gitops"));
+    gitops.is_some_and(|flag| flag == "true") || is_rollback(wanted, applied)
+}
+
 /// Whether a revision is an earlier one than that which stands, of which a `ConfigMap` tells.
 #[must_use]
 pub fn is_rollback(wanted: Option<u64>, stands: Option<&ConfigMap>) -> bool {
     let stands = stands.and_then(|map| map.data.get("revision")?.parse::<u64>().ok());
     matches!((wanted, stands), (Some(wanted), Some(stands)) if wanted < stands)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_smaller_size_needs_a_rollback_or_gitops() {
+        for (revision, gitops, expected) in [
+            (3, "false", false),
+            (1, "false", true),
+            (2, "true", true),
+            (3, "true", true),
+        ] {
+            let data = [("revision", "2"), ("gitops", gitops)];
+            let applied = ConfigMap {
+                name: String::new(),
+                version: String::new(),
+                data: data
+                    .map(|(key, value)| (key.to_owned(), value.to_owned()))
+                    .into(),
+            };
+            assert_eq!(
+                allows_smaller_size(Some(revision), Some(&applied)),
+                expected
+            );
+        }
+    }
 }

@@ -119,7 +119,7 @@ impl Operation for GrowVolumes {
             Err(unanswered) => return absent(&told(&[unanswered])),
         };
         let stands = view.config_map(&self.desired.after_config_map());
-        let is_rollback = growth::is_rollback(self.desired.revision, stands.ok().flatten());
+        let is_rollback = growth::allows_smaller_size(self.desired.revision, stands.ok().flatten());
         let (mut grown, mut rooms) = (Vec::new(), Vec::new());
         // An unbound PVC cannot be expanded. `recreate_stateful_sets` replaces a StatefulSet that has only such PVCs.
         let mut claims = claims.to_vec();

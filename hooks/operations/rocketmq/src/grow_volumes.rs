@@ -4,7 +4,7 @@
 //! size and has it before its StatefulSet is deleted with its pods left running; Helm makes it anew with the new size, and
 //! it takes the pods over. No pod restarts. Nothing is ever made smaller: a rollback keeps the volumes as they are.
 
-use midships_client_kubernetes::growth::Resized;
+use midships_client_kubernetes::growth::{Resized, allows_smaller_size};
 use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_engine::step::{Limits, Operation, Planning, Seen};
 use midships_model::fields::Bytes;
@@ -117,7 +117,8 @@ impl Operation for GrowVolumes {
             Ok(claims) => claims,
             Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
         };
-        let rollback = health::is_rollback(&self.desired, view);
+        let applied = view.config_map(&self.desired.after_config_map());
+        let rollback = allows_smaller_size(self.desired.revision, applied.ok().flatten());
         let mut grown = Vec::new();
         let mut rooms = Vec::new();
         for one in resized {

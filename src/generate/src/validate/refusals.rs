@@ -4,7 +4,7 @@ use jsonschema::ValidationError;
 use jsonschema::error::{TypeKind, ValidationErrorKind};
 use midships_model::description::OF_PARENTS;
 use midships_model::fields::quantity::{BYTES_OR_ZERO_PATTERN, BYTES_PATTERN, CPU_PATTERN};
-use midships_model::rules::{Finding, Place, Suggestion};
+use midships_model::rules::{Finding, Place, Suggestion, containers};
 use serde_json::Value;
 
 use super::nearest::{is_alike, nearest};
@@ -30,6 +30,10 @@ pub const CHECKS: &[(&str, &str)] = &[
         "a string or list that is too long or too short",
     ),
     ("out-of-range", "a number out of range"),
+    (
+        containers::RULE,
+        "a sidecar or init container whose name is taken",
+    ),
     ("repeated-entry", "a duplicate list entry"),
     (
         "no-effect",

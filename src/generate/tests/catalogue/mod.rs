@@ -68,7 +68,7 @@ impl Mistake {
     }
 }
 
-const AMOUNT: &str = "Mi, Gi or Ti";
+const AMOUNT: &str = "a quantity such as 512Mi";
 
 /// The mistakes, kind by kind.
 pub const MISTAKES: &[(&str, &[Mistake])] = &[
@@ -116,6 +116,17 @@ const IDLE: &[Mistake] = &[
         ),
     )
     .taken_by_helm(ADVISORY),
+    mistake(
+        "sidecar-name-taken",
+        "A sidecar with the name of the main container",
+        b"brokers:\n  pod:\n    sidecars: [{name: broker, image: shipper}]\n",
+        (
+            "container-names-are-distinct",
+            "brokers.pod.sidecars[0].name",
+            3,
+            "each name once",
+        ),
+    ),
     mistake(
         "directory-without-host-path",
         "A directory of the node, but another place for data",
@@ -345,9 +356,9 @@ const UNITS: &[Mistake] = &[
         ("missing-unit", "brokers.storage.size", 3, AMOUNT),
     ),
     mistake(
-        "decimal-unit",
-        "A unit of a thousand",
-        b"brokers:\n  resources:\n    limits:\n      memory: 2G\n",
+        "millibytes",
+        "m for Mi",
+        b"brokers:\n  resources:\n    limits:\n      memory: 2048m\n",
         ("wrong-unit", "brokers.resources.limits.memory", 4, AMOUNT),
     ),
     mistake(
@@ -375,14 +386,14 @@ const UNITS: &[Mistake] = &[
     ),
     mistake(
         "fraction-with-unit",
-        "A fraction with a unit",
-        b"brokers:\n  resources:\n    limits:\n      memory: 2.5Gi\n",
+        "A fraction with GB for Gi",
+        b"brokers:\n  resources:\n    limits:\n      memory: 2.5GB\n",
         ("wrong-unit", "brokers.resources.limits.memory", 4, AMOUNT),
     ),
     mistake(
-        "fraction-of-a-core",
-        "A fraction of a core",
-        b"brokers:\n  resources:\n    limits:\n      cpu: 0.5\n",
+        "megacores",
+        "M for millicores",
+        b"brokers:\n  resources:\n    limits:\n      cpu: 500M\n",
         (
             "wrong-unit",
             "brokers.resources.limits.cpu",
@@ -619,15 +630,9 @@ const YAML: &[Mistake] = &[
     ),
     mistake(
         "null",
-        "A field that is set to nothing",
-        b"brokers:\n  groups: null\n",
-        ("yaml-null", "brokers.groups", 2, "1 to 32"),
-    ),
-    mistake(
-        "empty-group",
-        "A group with nothing in it",
-        b"brokers:\n  # groups: 3\nnameServers:\n  count: 3\n",
-        ("yaml-null", "brokers", 1, "a mapping"),
+        "A list entry without a value",
+        b"imagePullSecrets:\n  - null\n",
+        ("yaml-null", "imagePullSecrets[0]", 2, "lower-case letters"),
     ),
     mistake(
         "key-twice",

@@ -66,6 +66,8 @@ fn render(chart: &str, program: &str, root: &Path, values: &str) -> Vec<Value> {
     );
     let objects = parse(&made(chart, program, root, values, &[]));
     let expected = manifest::strip(&merged(chart, values).unwrap());
+    let restored = manifest::restore(expected.clone(), &stored(&objects, "manifest.json"));
+    assert_eq!(restored["server"], merged(chart, values).unwrap()["server"]);
     assert_eq!(
         stored(&objects, "desired.json")["values"],
         expected,

@@ -172,3 +172,41 @@ fn aliases_need_distinct_names_and_cannot_be_renamed() {
         "{error}"
     );
 }
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn an_offline_render_keeps_the_image_name_of_volatile_data() {
+    let values = "persistence: {mode: None, storage: {mode: EmptyDir}}";
+    assert!(
+        made("redis", &helms()[0], checkout().path(), values, &[]).contains(r#"image: "redis:"#)
+    );
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn the_console_passes_a_restricted_policy_only_with_a_password() {
+    let root = checkout();
+    for (source, policies) in [("Generated", 2), ("None", 0)] {
+        let values = json!({"networkPolicy": {"clients": [{"pods": {"a": "b"}}]}, "authentication": {"source": source}});
+        let rendered = made(
+            "redis-sentinel",
+            &helms()[0],
+            root.path(),
+            &values.to_string(),
+            &[],
+        );
+        assert_eq!(rendered.matches("name: midships-console").count(), policies);
+    }
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn brokers_find_name_servers_with_an_overridden_name() {
+    let values = "nameServers: {source: Release, release: {name: orders/shared}}";
+    let rendered = made("rocketmq", &helms()[0], checkout().path(), values, &[]);
+    assert!(rendered.contains(";shared-name-server-1.shared-name-server.shop.svc"));
+    assert_eq!(
+        midships_model::rocketmq::names::full_name("orders/shared"),
+        "shared"
+    );
+}

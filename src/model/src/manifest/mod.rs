@@ -116,6 +116,25 @@ pub fn strip_defaults(mut values: Value) -> Value {
     values
 }
 
+/// Adds the manifest fields from a release's `manifest.json` to the values from its `desired.json`.
+#[must_use]
+pub fn restore(mut values: Value, stored: &Value) -> Value {
+    for (path, value) in stored["values"].as_object().into_iter().flatten() {
+        let place = path.split('.').try_fold(&mut values, |group, key| {
+            Some(
+                group
+                    .as_object_mut()?
+                    .entry(key)
+                    .or_insert_with(|| json!({})),
+            )
+        });
+        if let Some(place) = place {
+            place.clone_from(value);
+        }
+    }
+    values
+}
+
 fn remove(name: &str, values: &mut Value, matches: fn(&Value, &Value) -> bool) {
     let Value::Object(group) = values else {
         return;

@@ -124,13 +124,13 @@ pub enum NameServerSource {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct OtherRelease {
-    /// Name of the release that runs the name servers.
+    /// Name of the release that runs the name servers, as `RELEASE/FULLNAME` if its names are overridden.
     #[schemars(
         title = "Release name",
-        regex(pattern = r"^([a-z]([a-z0-9-]*[a-z0-9])?)?$"),
-        length(max = 53)
+        regex(pattern = crate::fields::RELEASE_PATTERN),
+        length(max = 117)
     )]
-    #[schemars(extend("x-required" = true, "x-title-zh" = "Release 名称", "x-help-zh" = "运行 NameServer 的 Release 的名称。", "x-level" = "advanced", "x-mutability" = "change_name_servers"))]
+    #[schemars(extend("x-required" = true, "x-title-zh" = "Release 名称", "x-help-zh" = "运行 NameServer 的 Release 的名称；名称被覆盖时写作 RELEASE/FULLNAME。", "x-level" = "advanced", "x-mutability" = "change_name_servers"))]
     pub name: String,
     /// Namespace of that release. Leave empty for the current namespace.
     #[schemars(

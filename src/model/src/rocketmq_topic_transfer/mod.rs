@@ -23,7 +23,7 @@ pub const CHART: &str = "rocketmq-topic-transfer";
 /// product's own.
 pub const TOPIC_PATTERN: &str = "^[A-Za-z0-9_-]*$";
 /// The name of a release, or none.
-pub const RELEASE_PATTERN: &str = "^([a-z]([a-z0-9-]*[a-z0-9])?)?$";
+pub const RELEASE_PATTERN: &str = crate::fields::RELEASE_PATTERN;
 /// The name of a namespace, or none.
 pub const NAMESPACE_PATTERN: &str = "^([a-z0-9]([a-z0-9-]*[a-z0-9])?)?$";
 /// The name of a cluster or of a group of brokers, or none.
@@ -41,9 +41,9 @@ pub const DEADLINE_MARGIN_SECONDS: u32 = 600;
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Side {
-    /// Release of the `rocketmq` chart. Leave empty to select brokers by `cluster`.
-    #[schemars(title = "Release name", regex(pattern = RELEASE_PATTERN), length(max = 53))]
-    #[schemars(extend("x-title-zh" = "Release 名称", "x-help-zh" = "chart rocketmq 的一个 Release。留空表示由 cluster 指定。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
+    /// Release of the `rocketmq` chart, as `RELEASE/FULLNAME` if its names are overridden. Leave empty to select brokers by `cluster`.
+    #[schemars(title = "Release name", regex(pattern = RELEASE_PATTERN), length(max = 117))]
+    #[schemars(extend("x-title-zh" = "Release 名称", "x-help-zh" = "chart rocketmq 的一个 Release；名称被覆盖时写作 RELEASE/FULLNAME。留空表示由 cluster 指定。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
     pub release: String,
     /// Namespace of that release. Leave empty for the current namespace.
     #[schemars(title = "Namespace", regex(pattern = NAMESPACE_PATTERN), length(max = 63))]

@@ -6,6 +6,8 @@ use super::Finding;
 use crate::condition::at;
 use crate::description::Description;
 
+/// The rule's id.
+pub const RULE: &str = "container-names-are-distinct";
 /// What the rule allows.
 pub const ALLOWED: &str = "each name once, and none that the chart's own containers use";
 /// How to fix a violation.
@@ -20,6 +22,7 @@ pub fn reserved_names(description: &Description) -> Vec<(&str, Vec<&str>)> {
         let mut names = match pod.trim_end_matches(".pod") {
             "server" if description.schema_at("agent").is_some() => vec!["rabbitmq", "agent"],
             "server" => vec!["server", "metrics", "metrics-password"],
+            "brokers" => vec!["broker", "address"],
             "nameServers" => vec!["name-server"],
             section => vec![section.trim_end_matches('s')],
         };
@@ -42,7 +45,7 @@ pub(crate) fn check(values: &Value, description: &Description) -> Vec<Finding> {
                 if taken.contains(&name) {
                     findings.push(Finding {
                         path: format!("{pod}.{list}[{index}].name"),
-                        rule: "repeated-entry".to_owned(),
+                        rule: RULE.to_owned(),
                         found: name.to_owned(),
                         allowed: ALLOWED.to_owned(),
                         hint: HINT.to_owned(),

@@ -8,6 +8,15 @@
 <% endif %>
         - port: << tlsPort >>
 <%- endmacro %>
+<# More peers after `clients()`. Any pod can claim this label, so it is admitted only where a password is required. #>
+<% macro consoles() %>
+        {{- if and .Values.networkPolicy.clients (include "<< chart >>.passwordSecret" .) }}
+        - namespaceSelector: {}
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/name: midships-console
+        {{- end }}
+<%- endmacro %>
 <% set full_name = '{{ include "' ~ chart ~ '.fullName" $ }}' %>
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
@@ -29,6 +38,7 @@ spec:
         - port: << port >>
         - port: << tlsPort >>
 << clients() >>
+<< consoles() >>
       ports:
         - port: << port >>
         - port: << tlsPort >>
@@ -64,6 +74,7 @@ spec:
         - port: << sentinelPort >>
         - port: << sentinelTlsPort >>
 << clients() >>
+<< consoles() >>
       ports:
         - port: << sentinelPort >>
         - port: << sentinelTlsPort >>

@@ -113,7 +113,7 @@
 {{- $count := int .Values.nameServers.count }}
 {{- if eq .Values.nameServers.source "Release" }}
 {{- $other := .Values.nameServers.release }}
-{{- $service = printf "%s-name-server" (ternary $other.name (printf "%s-<< chart >>" $other.name) (contains "<< chart >>" $other.name)) }}
+{{- $service = printf "%s-name-server" (ternary (base $other.name) (printf "%s-<< chart >>" $other.name) (regexMatch "/|<< chart >>" $other.name)) }}
 {{- $namespace = default .Release.Namespace $other.namespace }}
 {{- $count = int $other.count }}
 {{- end }}
