@@ -5,17 +5,15 @@ use std::path::Path;
 
 use midships_generate::{Model, Release, merged, models, validate, without_effect, write_files};
 use midships_model::manifest;
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{NAMESPACE, checkout, examples, helm_on, helms, least, made, text, trees};
 
 /// Parses rendered manifests. A duplicate key fails the test.
 pub fn parse(rendered: &str) -> Vec<Value> {
-    let documents = serde_yaml::Deserializer::from_str(rendered);
-    let objects =
-        documents.map(|document| json!(serde_yaml::Value::deserialize(document).unwrap()));
-    objects.filter(Value::is_object).collect()
+    let mut objects: Vec<Value> = serde_yaml::from_str_multiple(rendered).unwrap();
+    objects.retain(Value::is_object);
+    objects
 }
 
 /// The pods and pod templates among the objects.

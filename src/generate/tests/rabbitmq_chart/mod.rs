@@ -2,7 +2,6 @@
 
 use midships_generate::merged;
 use midships_model::rabbitmq::{Desired, Values};
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{checkout, helms, made};
@@ -12,12 +11,7 @@ struct Manifests(Vec<Value>);
 impl Manifests {
     fn of(values: &str) -> Self {
         let text = made("rabbitmq", &helms()[1], checkout().path(), values, &[]);
-        let documents = serde_yaml::Deserializer::from_str(&text);
-        Self(
-            documents
-                .map(|document| Value::deserialize(document).unwrap())
-                .collect(),
-        )
+        Self(super::ordinary_values::parse(&text))
     }
 
     fn get(&self, kind: &str, suffix: &str) -> &Value {
