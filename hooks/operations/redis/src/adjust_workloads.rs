@@ -3,18 +3,17 @@
 //! An upgrade after a failed one is computed against the last deployed revision. Helm therefore keeps the StatefulSets that only the failed
 //! revision created, and Helm 3 keeps the fields that only it added, such as a wrong `nodeSelector`.
 
-use midships_client_kubernetes::DataVolume;
 use midships_client_kubernetes::inventory::Inventory;
 use midships_client_kubernetes::pinning::{Policy, Relocation};
 use midships_engine::step::{Limits, Operation, Planning, Unanswered, Verdict};
-use midships_model::fields::{Bytes, Storage, StorageMode};
+use midships_operations_workloads::reset::Reset;
 
 use crate::desired::Desired;
 use crate::steps::{Observation, RedisStep, told};
 use crate::survey::{Run, absent, nothing};
 use crate::view::{View, ask_stateful_sets};
 use crate::vocabulary::Query;
-use crate::workloads::{Adjustment, blank_claims};
+use crate::workloads::Adjustment;
 
 /// Which of the three operations it is.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -90,61 +89,21 @@ impl AdjustWorkloads {
                 &requirements.sentinel_storage,
             )
         });
-        let is_failing = inventory
-            .workloads
-            .iter()
-            .any(|workload| workload.pods().any(|pod| inventory.is_failing(&pod)));
-        let (mut orphaned, mut unbound) = (Vec::new(), Vec::new());
+        let mut reset = Reset::default();
         for (name, component, storage) in servers.chain(sentinels) {
-            let Some(storage) = storage else {
-                continue;
-            };
-            let Some(workload) = inventory.workload(&name) else {
-                // An interrupted run, or a removed shard, may have left PVCs of the wrong StorageClass.
-                unbound.push(name);
-                continue;
-            };
-            let set = &workload.set;
-            if !is_same_storage(&set.data, storage) {
-                // With data in the volumes, the StatefulSet stays so that Kubernetes rejects the change.
-                if matches!(set.data, DataVolume::Claim { .. })
-                    && blank_claims(&name, inventory).is_some()
-                {
-                    unbound.push(name);
-                }
-                continue;
-            }
-            // For a missing pod, the StatefulSet has the only record of its HostPath node.
-            let loses_pin = storage.mode == StorageMode::HostPath
-                && workload.pods().any(|pod| inventory.member(&pod).is_none());
-            if is_failing
-                && !loses_pin
-                && set.template.as_ref() != requirements.templates.get(component)
-            {
-                orphaned.push(name);
+            if let Some(storage) = storage {
+                reset.consider(
+                    inventory,
+                    name,
+                    storage,
+                    requirements.templates.get(component),
+                );
             }
         }
-        Adjustment::Recreate { orphaned, unbound }
-    }
-}
-
-fn is_same_storage(data: &DataVolume, storage: &Storage) -> bool {
-    match (data, storage.mode) {
-        (
-            DataVolume::Claim {
-                size,
-                class,
-                access_modes,
-            },
-            StorageMode::StorageClass,
-        ) => {
-            Bytes(size.clone()).mebibytes() == storage.size.mebibytes()
-                && class.as_deref().unwrap_or_default() == storage.class_name
-                && serde_json::json!(access_modes) == serde_json::json!([storage.access_mode])
+        Adjustment::Recreate {
+            orphaned: reset.orphaned,
+            unbound: reset.unbound,
         }
-        (DataVolume::HostPath { path }, StorageMode::HostPath) => *path == storage.host_path,
-        (DataVolume::EmptyDir, StorageMode::EmptyDir) => true,
-        _ => false,
     }
 }
 

@@ -4,10 +4,10 @@
 //! it before its StatefulSet is deleted with its pods left running; Helm makes it anew with the new size, and it takes the pods over.
 //! No pod restarts. Nothing is ever made smaller: a rollback keeps the volumes as they are.
 
+use midships_client_kubernetes::StatefulSet;
 use midships_client_kubernetes::growth::{self, Resized};
-use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_engine::step::{Limits, Operation, Phase, Planning};
-use midships_model::fields::Bytes;
+use midships_operations_workloads::volumes;
 
 use crate::desired::Desired;
 use crate::steps::{Observation, RedisStep, told};
@@ -38,16 +38,7 @@ impl GrowVolumes {
     fn resized<'a>(&self, sets: &'a [StatefulSet]) -> Vec<Resized<'a>> {
         let resized = sets.iter().filter_map(|set| {
             let (after, field) = self.wanted(&set.name)?;
-            let DataVolume::Claim { size, .. } = &set.data else {
-                return None;
-            };
-            let before = Bytes(size.clone()).mebibytes()?;
-            (before != after).then_some(Resized {
-                set,
-                before,
-                after,
-                field,
-            })
+            volumes::resized(set, after, field)
         });
         resized.collect()
     }
@@ -110,7 +101,7 @@ impl Operation for GrowVolumes {
             Ok(sets) => sets,
             Err(unanswered) => return absent(&told(&[unanswered])),
         };
-        let resized = self.resized(sets);
+        let mut resized = self.resized(sets);
         if resized.is_empty() {
             return nothing("volume sizes are unchanged");
         }
@@ -120,33 +111,20 @@ impl Operation for GrowVolumes {
         };
         let stands = view.config_map(&self.desired.after_config_map());
         let is_rollback = growth::allows_smaller_size(self.desired.revision, stands.ok().flatten());
-        let (mut grown, mut rooms) = (Vec::new(), Vec::new());
-        // An unbound PVC cannot be expanded. `recreate_stateful_sets` replaces a StatefulSet that has only such PVCs.
-        let mut claims = claims.to_vec();
-        claims.retain(|claim| claim.capacity.is_some());
-        for one in resized {
-            let prefix = format!("data-{}-", one.set.name);
-            if !claims.iter().any(|claim| claim.name.starts_with(&prefix)) {
-                continue;
-            }
-            if let Some(problem) = one.refusal(is_rollback) {
-                return Planning::Refused(problem);
-            }
-            grown.append(&mut one.growing(&claims));
-            rooms.push(RedisStep::RoomMade {
+        resized.retain(|one| volumes::has_bound_claim(one.set, claims));
+        volumes::plan(
+            &resized,
+            claims,
+            is_rollback,
+            |claims| RedisStep::ClaimsGrown {
+                cluster: cluster.clone(),
+                claims,
+            },
+            |one| RedisStep::RoomMade {
                 cluster: cluster.clone(),
                 stateful_set: one.set.name.clone(),
                 mebibytes: one.after,
-            });
-        }
-        let mut steps = Vec::new();
-        if !grown.is_empty() {
-            steps.push(RedisStep::ClaimsGrown {
-                cluster: cluster.clone(),
-                claims: grown,
-            });
-        }
-        steps.append(&mut rooms);
-        Planning::Steps(steps)
+            },
+        )
     }
 }

@@ -3,6 +3,7 @@
 use midships_client_kubernetes::{Pod, StatefulSet};
 use midships_client_redis::{Failover, Health, Request};
 use midships_engine::step::{Memory, Unanswered, Verdict};
+use midships_operations_workloads::restart;
 use serde::{Deserialize, Serialize};
 
 use crate::definitions;
@@ -54,25 +55,19 @@ pub(crate) fn stage<'a>(renewal: &Renewal, seen: &'a Observation) -> Result<Stag
     let view = View::new(seen);
     let name = &renewal.server.pod;
     let pods = view.pods(&renewal.cluster)?;
-    let Some(pod) = pods.iter().find(|pod| pod.name == *name) else {
-        let why = format!("pod {name} is being created");
-        return Ok(Stage::Waiting(waiting(why, None)));
-    };
-    if pod.terminating {
-        return Ok(Stage::Waiting(waiting(pod.described(), None)));
-    }
     let sets = view.stateful_sets(&renewal.cluster)?;
-    if is_outdated(&renewal.server, &renewal.stateful_set, sets, pods)? {
-        return Ok(if seen.memory.contains_key(OUTDATED) {
-            Stage::Outdated { pod, pods }
-        } else {
-            Stage::Waiting(once_more(format!("pod {name} is on an outdated revision")))
-        });
-    }
-    if !pod.ready {
-        return Ok(Stage::Waiting(waiting(pod.described(), None)));
-    }
-    Ok(Stage::Newest)
+    Ok(
+        match restart::stage(name, &renewal.stateful_set, pods, sets)? {
+            restart::Stage::Outdated(pod) if seen.memory.contains_key(OUTDATED) => {
+                Stage::Outdated { pod, pods }
+            }
+            restart::Stage::Outdated(_) => {
+                Stage::Waiting(once_more(format!("pod {name} is on an outdated revision")))
+            }
+            restart::Stage::Replacing(why) => Stage::Waiting(waiting(why, None)),
+            restart::Stage::Ready => Stage::Newest,
+        },
+    )
 }
 
 /// Whether the pod of a server is of an older template than its StatefulSet has. One that is being made is made of the newest.

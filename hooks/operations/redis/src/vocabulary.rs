@@ -78,3 +78,15 @@ impl Command {
         }
     }
 }
+
+impl From<Room> for Command {
+    fn from(room: Room) -> Self {
+        Self::MakeRoom(room)
+    }
+}
+
+impl From<Change> for Command {
+    fn from(change: Change) -> Self {
+        Self::Change(Box::new(change))
+    }
+}

@@ -1,9 +1,8 @@
 //! Volumes grow, and StatefulSets make room for new ones that ask for as much.
 
-use midships_client_kubernetes::Pod;
-use midships_client_kubernetes::growth::{self, GrownClaim};
-use midships_client_kubernetes::inventory::Change;
-use midships_engine::step::{Progress, Unanswered, Verdict};
+use midships_client_kubernetes::growth::GrownClaim;
+use midships_engine::step::{Unanswered, Verdict};
+use midships_operations_workloads::{verdict, volumes};
 
 use crate::steps::{Observation, told, waiting};
 use crate::view::{View, ask_claims, ask_pods, ask_stateful_sets};
@@ -15,40 +14,12 @@ pub(crate) fn grown(cluster: &str, claims: &[GrownClaim], seen: &Observation) ->
         Ok(found) => found,
         Err(unanswered) => return waiting(told(&[unanswered]), None),
     };
-    // A file system is expanded only while a pod mounts it, and that pod may need the new values to start.
-    let is_deferred = |wanted: &GrownClaim| {
-        let pod = wanted.name.strip_prefix("data-").unwrap_or_default();
+    let is_down = |pod: &str| {
         View::new(seen)
             .pods(cluster)
-            .is_ok_and(|pods| is_down(pod, pods))
-            && found
-                .iter()
-                .any(|claim| claim.name == wanted.name && wanted.is_asked(claim))
+            .is_ok_and(|pods| volumes::is_down(pod, pods))
     };
-    let mut claims = claims.to_vec();
-    claims.retain(|wanted| !is_deferred(wanted));
-    let growth = match growth::growth(&claims, found) {
-        Ok(growth) => growth,
-        Err(problem) => return Verdict::Fail(problem),
-    };
-    let total = claims.len();
-    if !growth.told.is_empty() {
-        return Verdict::Act {
-            why: format!("expanding {} of {total} PVCs", growth.told.len()),
-            commands: growth.told.into_iter().map(Command::GrowClaim).collect(),
-        };
-    }
-    if growth.under_way.is_empty() {
-        return Verdict::Done;
-    }
-    let count = |number: usize| u64::try_from(number).unwrap_or(u64::MAX);
-    let progress = Progress {
-        done: count(total - growth.under_way.len()),
-        total: count(total),
-        unit: "volumes".to_owned(),
-    };
-    let why = format!("PVCs are expanding: {}", growth.under_way.join("; "));
-    waiting(why, Some(progress))
+    verdict::map(volumes::expand(claims, found, is_down), Command::GrowClaim)
 }
 
 /// What has to be known of a StatefulSet that makes room, of its pods and of its claims.
@@ -71,10 +42,6 @@ pub(crate) fn room(
         .unwrap_or_else(|unanswered| waiting(told(&[unanswered]), None))
 }
 
-fn is_down(name: &str, pods: &[Pod]) -> bool {
-    !pods.iter().any(|pod| pod.name == name && pod.ready)
-}
-
 fn made_room(
     cluster: &str,
     stateful_set: &str,
@@ -86,29 +53,12 @@ fn made_room(
     let Some(set) = sets.iter().find(|set| set.name == stateful_set) else {
         return Ok(Verdict::Done);
     };
-    if set.deleting {
-        let why = format!("StatefulSet {stateful_set} is being deleted");
-        return Ok(waiting(why, None));
-    }
     let (pods, claims) = (view.pods(cluster)?, view.claims(cluster)?);
-    Ok(match growth::clear_room(set, mebibytes, pods, claims) {
-        Ok(room) => Verdict::Act {
-            commands: vec![Command::MakeRoom(room)],
-            why: format!(
-                "deleting StatefulSet {stateful_set}, orphaning its pods, so that Helm can apply the new volume size"
-            ),
-        },
-        Err(why)
-            if (0..set.replicas)
-                .any(|ordinal| is_down(&format!("{stateful_set}-{ordinal}"), pods)) =>
-        {
-            Verdict::Act {
-                commands: vec![Command::Change(Box::new(Change::OrphanPods(set.clone())))],
-                why: format!(
-                    "recreating StatefulSet {stateful_set} without waiting, because a pod may need the new values: {why}"
-                ),
-            }
-        }
-        Err(why) => waiting(why, None),
-    })
+    Ok(volumes::orphan(
+        set,
+        mebibytes,
+        pods,
+        claims,
+        volumes::has_pod_down(set, pods),
+    ))
 }

@@ -1,8 +1,9 @@
 //! Changes to StatefulSets and PVCs that Helm cannot make itself.
 
-use midships_client_kubernetes::inventory::{Change, Inventory};
+use midships_client_kubernetes::inventory::Change;
 use midships_client_kubernetes::pinning::{self, Policy};
-use midships_engine::step::{Memory, Unanswered, Verdict};
+use midships_engine::step::{Unanswered, Verdict};
+use midships_operations_workloads::{reset, verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::departure::{self, Departure};
@@ -60,7 +61,7 @@ impl Adjustment {
                 .map(|policy| pinning::next(policy, inventory))
                 .find(|verdict| !matches!(verdict, Verdict::Done))
                 .unwrap_or(Verdict::Done),
-            Self::Recreate { orphaned, unbound } => recreate(orphaned, unbound, inventory),
+            Self::Recreate { orphaned, unbound } => reset::assess(orphaned, unbound, inventory),
             Self::RemoveLeftovers {
                 standing,
                 leftovers,
@@ -73,102 +74,12 @@ impl Adjustment {
                     .filter(|shard| is_safe && leftovers.contains(&shard.number));
                 let sets = shards
                     .filter_map(|shard| inventory.workload(shard.servers.first()?.stateful_set()));
-                acting(
-                    sets.map(|workload| Change::DeleteSet(workload.set.clone()))
-                        .collect(),
+                verdict::act(
+                    sets.map(|workload| Change::DeleteSet(workload.set.clone())),
                     "deleting empty shards that a failed revision left behind",
                 )
             }
         };
-        Ok(match verdict {
-            Verdict::Act { commands, why } => Verdict::Act {
-                commands: commands
-                    .into_iter()
-                    .map(Box::new)
-                    .map(Command::Change)
-                    .collect(),
-                why,
-            },
-            Verdict::Wait {
-                why,
-                progress,
-                memory,
-            } => Verdict::Wait {
-                why,
-                progress,
-                memory,
-            },
-            Verdict::Fail(problem) => Verdict::Fail(problem),
-            Verdict::Done => Verdict::Done,
-        })
-    }
-}
-
-/// The deletions of a StatefulSet's PVCs, or `None` if one of them may have data.
-pub(crate) fn blank_claims(set: &str, inventory: &Inventory) -> Option<Vec<Change>> {
-    let is_scheduled = |pod: String| {
-        inventory
-            .member(&pod)
-            .is_some_and(|member| member.pod.node.is_some())
-    };
-    if inventory
-        .workload(set)
-        .is_some_and(|workload| workload.pods().any(is_scheduled))
-    {
-        return None;
-    }
-    let prefix = format!("data-{set}-");
-    let volumes = inventory
-        .volumes
-        .iter()
-        .filter(|volume| volume.claim.name.starts_with(&prefix));
-    volumes
-        .map(|volume| {
-            volume
-                .is_blank
-                .then(|| Change::DeleteClaim(volume.claim.clone()))
-        })
-        .collect()
-}
-
-fn recreate(orphaned: &[String], unbound: &[String], inventory: &Inventory) -> Verdict<Change> {
-    let set = |name: &String| Some(inventory.workload(name)?.set.clone());
-    if let Some(set) = orphaned
-        .iter()
-        .chain(unbound)
-        .filter_map(set)
-        .find(|set| set.deleting)
-    {
-        return Verdict::Wait {
-            why: format!("StatefulSet {} is being deleted", set.name),
-            progress: None,
-            memory: Memory::new(),
-        };
-    }
-    let mut changes: Vec<Change> = orphaned
-        .iter()
-        .filter_map(set)
-        .map(Change::OrphanPods)
-        .collect();
-    for name in unbound {
-        if let Some(claims) = blank_claims(name, inventory) {
-            // The StatefulSet goes first, or it would create its PVCs again.
-            changes.extend(set(name).map_or(claims, |set| vec![Change::DeleteSet(set)]));
-        }
-    }
-    acting(
-        changes,
-        "deleting StatefulSets and unbound PVCs for Helm to recreate; running pods and bound PVCs are kept",
-    )
-}
-
-fn acting(commands: Vec<Change>, why: &str) -> Verdict<Change> {
-    if commands.is_empty() {
-        Verdict::Done
-    } else {
-        Verdict::Act {
-            commands,
-            why: why.to_owned(),
-        }
+        Ok(verdict::map(verdict, Command::from))
     }
 }

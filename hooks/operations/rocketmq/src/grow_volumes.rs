@@ -4,10 +4,10 @@
 //! size and has it before its StatefulSet is deleted with its pods left running; Helm makes it anew with the new size, and
 //! it takes the pods over. No pod restarts. Nothing is ever made smaller: a rollback keeps the volumes as they are.
 
+use midships_client_kubernetes::StatefulSet;
 use midships_client_kubernetes::growth::{Resized, allows_smaller_size};
-use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_engine::step::{Limits, Operation, Planning, Seen};
-use midships_model::fields::Bytes;
+use midships_operations_workloads::volumes;
 
 use crate::desired::{Desired, Phase};
 use crate::fixed::DataPlace;
@@ -45,16 +45,7 @@ impl GrowVolumes {
                 // Helm makes no StatefulSet anew that leaves: its pods would be left behind.
                 return None;
             };
-            let DataVolume::Claim { size, .. } = &set.data else {
-                return None;
-            };
-            let (before, after) = (Bytes(size.clone()).mebibytes()?, place.mebibytes?);
-            (before != after).then_some(Resized {
-                set,
-                before,
-                after,
-                field,
-            })
+            volumes::resized(set, place.mebibytes?, field)
         });
         resized.collect()
     }
@@ -119,33 +110,19 @@ impl Operation for GrowVolumes {
         };
         let applied = view.config_map(&self.desired.after_config_map());
         let rollback = allows_smaller_size(self.desired.revision, applied.ok().flatten());
-        let mut grown = Vec::new();
-        let mut rooms = Vec::new();
-        for one in resized {
-            if let Some(problem) = one.refusal(rollback) {
-                return Planning::Refused(problem);
-            }
-            grown.append(&mut one.growing(claims));
-            rooms.push(RocketmqStep::RoomMade {
+        volumes::plan(
+            &resized,
+            claims,
+            rollback,
+            |claims| RocketmqStep::ClaimsGrown {
+                cluster: cluster.clone(),
+                claims,
+            },
+            |one| RocketmqStep::RoomMade {
                 cluster: cluster.clone(),
                 stateful_set: one.set.name.clone(),
                 mebibytes: one.after,
-            });
-        }
-        // Kubernetes cannot expand an unbound PVC.
-        grown.retain(|wanted| {
-            claims
-                .iter()
-                .any(|claim| claim.name == wanted.name && claim.capacity.is_some())
-        });
-        let mut steps = Vec::new();
-        if !grown.is_empty() {
-            steps.push(RocketmqStep::ClaimsGrown {
-                cluster: cluster.clone(),
-                claims: grown,
-            });
-        }
-        steps.append(&mut rooms);
-        Planning::Steps(steps)
+            },
+        )
     }
 }

@@ -80,3 +80,9 @@ impl From<Change> for Command {
         Self::Change(Box::new(change))
     }
 }
+
+impl From<Room> for Command {
+    fn from(room: Room) -> Self {
+        Self::MakeRoom(room)
+    }
+}

@@ -4,6 +4,7 @@ use midships_client_kubernetes::inventory::{Inventory, Workload};
 use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_engine::step::Moment;
 use midships_model::fields::{Bytes, StorageMode};
+use midships_operations_workloads::reset;
 
 use super::{Planned, steps_or};
 use crate::desired::Desired;
@@ -83,21 +84,16 @@ pub(crate) fn binding(desired: &Desired, sets: &[StatefulSet], view: View<'_>) -
 /// field that only the failed revision added, such as a node selector.
 fn needs_clean_template(desired: &Desired, inventory: &Inventory, workload: &Workload) -> bool {
     let set = &workload.set;
-    let has_failing_pod = |other: &Workload| other.pods().any(|pod| inventory.is_failing(&pod));
-    let is_pinned = matches!(set.data, DataVolume::HostPath { .. });
-    if is_pinned && workload.pods().any(|pod| inventory.member(&pod).is_none()) {
-        // The new StatefulSet would create that pod before it is pinned again.
-        false
-    } else if set.name == desired.controller_set() {
-        !is_pinned && has_failing_pod(workload)
+    if set.name == desired.controller_set() {
+        !matches!(set.data, DataVolume::HostPath { .. })
+            && reset::has_failing_pod(inventory, workload)
     } else {
         let wanted = if set.name == desired.name_server_set() {
             &desired.name_server_template
         } else {
             &desired.broker_template
         };
-        // The failing pod may belong to any component: it stops the upgrade before the other components try their templates.
-        set.template != *wanted && inventory.workloads.iter().any(has_failing_pod)
+        reset::needs_clean_template(inventory, workload, wanted.as_ref())
     }
 }
 

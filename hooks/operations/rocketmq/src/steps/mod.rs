@@ -21,13 +21,13 @@ mod volumes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_client_kubernetes as kubernetes;
 use midships_client_kubernetes::growth::GrownClaim;
 use midships_client_kubernetes::pinning::Policy;
 use midships_client_rocketmq::Request;
 use midships_engine::step::{
     Direction, Limits, Memory, Moment, Problem, Progress, Seen, Step, Unanswered, Verdict,
 };
+pub(crate) use midships_operations_workloads::restart::is_outdated as set_is_newer;
 use serde::{Deserialize, Serialize};
 
 pub use crate::losses::Safeguards;
@@ -709,26 +709,6 @@ fn tell(broker: &Broker, request: Request) -> Command {
         address: broker.address.clone(),
         request,
     }
-}
-
-/// Whether the template of a pod's StatefulSet is another one than the pod was made of.
-///
-/// # Errors
-/// While it cannot be told.
-pub(crate) fn set_is_newer(
-    pod: &kubernetes::Pod,
-    stateful_set: &str,
-    sets: &[kubernetes::StatefulSet],
-) -> Result<bool, Unanswered> {
-    let unknown = |why: &str| Unanswered {
-        object: format!("StatefulSet {stateful_set}"),
-        why: why.to_owned(),
-    };
-    let set = sets
-        .iter()
-        .find(|set| set.name == stateful_set)
-        .ok_or_else(|| unknown("does not exist"))?;
-    set.is_newer_than(pod).map_err(unknown)
 }
 
 fn set(address: &str, setting: &str, value: &str) -> Command {

@@ -3,10 +3,11 @@
 use midships_client_kubernetes::DataVolume;
 use midships_client_kubernetes::pinning::Policy;
 use midships_engine::step::{Memory, Unanswered, Verdict};
+use midships_operations_workloads::restart::{self, Stage};
 
 use super::{
-    NameServerRenewal, Observation, evicting, is_believed, key_values, placement, set_is_newer,
-    since, wait, wait_again,
+    NameServerRenewal, Observation, evicting, is_believed, key_values, placement, since, wait,
+    wait_again,
 };
 use crate::guard;
 use crate::view::{View, ask_inventory, ask_name_server, ask_pods, ask_stateful_sets};
@@ -54,13 +55,13 @@ fn renewed(
         }
     }
     let pods = view.pods(cluster)?;
-    let Some(pod) = pods.iter().find(|pod| pod.name == renewal.pod) else {
-        return Ok(wait(format!("pod {} is being created", renewal.pod)));
-    };
-    if pod.terminating {
-        return Ok(wait(view.describe_pod(cluster, &pod.name)));
-    }
-    if set_is_newer(pod, &renewal.stateful_set, view.stateful_sets(cluster)?)? {
+    let stage = restart::stage(
+        &renewal.pod,
+        &renewal.stateful_set,
+        pods,
+        view.stateful_sets(cluster)?,
+    )?;
+    if let Stage::Outdated(pod) = stage {
         let why = format!("name server {} is on an outdated revision", pod.name);
         // The others may have lost with their own pods what would go with this one.
         if renewal.ephemeral && pod.ready {
@@ -81,8 +82,8 @@ fn renewed(
         }
         return Ok(evicting(guard::clear_name_server(renewal, pod, seen), why));
     }
-    if !pod.ready {
-        return Ok(wait(view.describe_pod(cluster, &pod.name)));
+    if stage != Stage::Ready {
+        return Ok(wait(view.describe_pod(cluster, &renewal.pod)));
     }
     let info = view.cluster_info(&renewal.address)?;
     let known = view.topics(&renewal.address)?;

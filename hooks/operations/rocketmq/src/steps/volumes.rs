@@ -1,10 +1,11 @@
 //! Volumes grow, and StatefulSets make room for new ones that ask for as much.
 
-use midships_client_kubernetes::growth::{self, GrownClaim};
-use midships_client_kubernetes::inventory::{Change, Inventory};
+use midships_client_kubernetes::growth::GrownClaim;
+use midships_client_kubernetes::inventory::Inventory;
 use midships_engine::step::{Unanswered, Verdict};
+use midships_operations_workloads::{verdict, volumes};
 
-use super::{Observation, of_many, wait};
+use super::{Observation, wait};
 use crate::health;
 use crate::view::{View, ask_claims};
 use crate::vocabulary::{Command, Query};
@@ -19,19 +20,9 @@ pub(super) fn assess_grown(
         Ok(claims) => claims,
         Err(unanswered) => return wait(unanswered.why),
     };
-    let growth = match growth::growth(grown, claims) {
-        Ok(growth) => growth,
-        Err(problem) => return Verdict::Fail(problem),
-    };
-    let commands = growth.told.into_iter().map(Command::GrowClaim).collect();
-    let total = (grown.len(), "volumes");
-    let waits = "expanding volumes: ";
-    of_many(
-        commands,
-        "need to be expanded",
-        &growth.under_way,
-        waits,
-        total,
+    verdict::map(
+        volumes::expand(grown, claims, |_| false),
+        Command::GrowClaim,
     )
 }
 
@@ -66,27 +57,17 @@ fn made_room(
     let Some(set) = sets.iter().find(|set| set.name == stateful_set) else {
         return Ok(Verdict::Done);
     };
-    if set.deleting {
-        return Ok(wait(format!("StatefulSet {stateful_set} is being deleted")));
-    }
     let (pods, claims) = (view.pods(cluster)?, view.claims(cluster)?);
-    Ok(match growth::clear_room(set, mebibytes, pods, claims) {
-        Ok(room) => Verdict::Act {
-            commands: vec![Command::MakeRoom(room)],
-            why: format!("StatefulSet {stateful_set} must be recreated with the new volume size"),
-        },
-        Err(why)
-            if view
-                .inventory(cluster)
-                .is_ok_and(|found| only_lacks_failing_pods(found, stateful_set, mebibytes)) =>
-        {
-            Verdict::Act {
-                commands: vec![Change::OrphanPods(set.clone()).into()],
-                why: format!("recreating StatefulSet {stateful_set} without waiting for: {why}"),
-            }
-        }
-        Err(why) => wait(why),
-    })
+    let needs_new_values = view
+        .inventory(cluster)
+        .is_ok_and(|found| only_lacks_failing_pods(found, stateful_set, mebibytes));
+    Ok(volumes::orphan(
+        set,
+        mebibytes,
+        pods,
+        claims,
+        needs_new_values,
+    ))
 }
 
 /// Whether every bound PVC is large enough and every pod is either ready or failing. Only the new values can fix a failing pod.

@@ -1,0 +1,185 @@
+//! What the agent in each pod stores, reports and accepts.
+//!
+//! Agents and hooks of different chart versions meet during an upgrade, so unknown fields are ignored and missing ones have defaults.
+
+use midships_client_rabbitmq::Node;
+use serde::{Deserialize, Serialize};
+
+/// What a data volume holds.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Role {
+    /// No data.
+    #[default]
+    Blank,
+    /// The first node of a new cluster that a majority has not joined yet.
+    Founding,
+    /// A node whose join has not been verified yet.
+    Joining,
+    /// A verified member.
+    Member,
+    /// Data that no longer belongs to the cluster. It is moved aside before the node starts again.
+    Removed,
+}
+
+/// A temporary state that a hook has ordered. Only `Normal` receives clients.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Mode {
+    /// Regular operation.
+    #[default]
+    Normal,
+    /// A scale-in is removing the node.
+    Leaving,
+    /// The node starts without its peers for a forced recovery.
+    Recovering,
+}
+
+/// The agent's state, stored on the data volume.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Record {
+    /// A random identifier of the volume.
+    pub volume: String,
+    /// What the volume holds.
+    pub role: Role,
+    /// The ordered state.
+    pub mode: Mode,
+    /// The node name under which the data was written.
+    pub node: String,
+    /// Identifies the cluster by the volume that founded it.
+    pub cluster: String,
+    /// The last known members. For a joining node, the nodes to join.
+    pub members: Vec<String>,
+    /// The RabbitMQ version that last ran on the data.
+    pub version: String,
+    /// During a scale-in, the first ordinal that may not join.
+    pub join_limit: Option<u32>,
+    /// Whether the server has to stop once.
+    pub restart: bool,
+    /// The digest of the cookie to adopt at that stop.
+    pub next_cookie: Option<String>,
+}
+
+/// What a running server reports about itself.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Server {
+    /// Its RabbitMQ version.
+    pub version: String,
+    /// The cluster members that it knows.
+    pub members: Vec<Node>,
+}
+
+impl Server {
+    /// Whether it lists `node` as a member.
+    #[must_use]
+    pub fn lists(&self, node: &str) -> bool {
+        self.members.iter().any(|member| member.name == node)
+    }
+
+    /// Whether it sees `node` running.
+    #[must_use]
+    pub fn sees(&self, node: &str) -> bool {
+        self.members
+            .iter()
+            .any(|member| member.name == node && member.running)
+    }
+
+    /// Whether it sees a majority of the members running.
+    #[must_use]
+    pub fn has_majority(&self) -> bool {
+        2 * self.members.iter().filter(|member| member.running).count() > self.members.len()
+    }
+}
+
+/// The state of a pod, as its agent reports it to other agents and to hooks.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Report {
+    /// The pod's ordinal.
+    pub ordinal: u32,
+    /// The stored state.
+    pub record: Record,
+    /// The server's view, if it responds.
+    pub server: Option<Server>,
+    /// Whether the server rejects the internal user.
+    pub is_locked_out: bool,
+    /// Whether the agent currently lets the server run.
+    pub is_started: bool,
+    /// The digest of the cookie on the volume.
+    pub cookie: String,
+    /// The digest of the cookie in the mounted Secret.
+    pub secret_cookie: String,
+    /// What the agent is doing or waiting for.
+    pub status: String,
+}
+
+impl Report {
+    /// Whether the volume holds data of a cluster, or is about to.
+    #[must_use]
+    pub fn has_data(&self) -> bool {
+        !matches!(self.record.role, Role::Blank | Role::Removed)
+    }
+
+    /// The server's view, if this node is an established part of its cluster.
+    #[must_use]
+    pub fn established(&self) -> Option<&Server> {
+        let Record {
+            role,
+            mode,
+            restart,
+            ..
+        } = self.record;
+        let is_established =
+            matches!(role, Role::Founding | Role::Member) && mode != Mode::Recovering && !restart;
+        self.server.as_ref().filter(|_| is_established)
+    }
+}
+
+/// A hook's instruction to an agent. Repeating one is harmless.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Order {
+    /// Sets or clears [`Record::join_limit`].
+    LimitJoins(Option<u32>),
+    /// Enters a mode, restarting the server if necessary.
+    Enter(Mode),
+    /// Restarts the server with the mounted cookie, which must have this digest.
+    AdoptCookie(String),
+    /// Stops the server and gives up the data on the volume with this identifier.
+    Abandon(String),
+}
+
+impl Record {
+    /// Applies an order. `cookie` is the digest of the cookie on the volume.
+    pub fn obey(&mut self, order: &Order, cookie: &str) {
+        match order {
+            Order::LimitJoins(limit) => self.join_limit = *limit,
+            Order::Enter(mode) if self.mode != *mode => {
+                self.mode = *mode;
+                // A node that stays after all may already have been stopped with `stop_app`.
+                self.restart |= *mode != Mode::Leaving;
+            }
+            Order::AdoptCookie(digest) if digest != cookie => {
+                self.next_cookie = Some(digest.clone());
+                self.restart = true;
+            }
+            Order::Abandon(volume) if *volume == self.volume => self.role = Role::Removed,
+            Order::Enter(_) | Order::AdoptCookie(_) | Order::Abandon(_) => {}
+        }
+    }
+
+    /// Stores a member's view, which hooks need when the server no longer starts.
+    pub fn remember(&mut self, server: &Server) {
+        if matches!(self.role, Role::Founding | Role::Member) {
+            self.version.clone_from(&server.version);
+            self.members = server
+                .members
+                .iter()
+                .map(|member| member.name.clone())
+                .collect();
+            self.members.sort();
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! The commands that the management API does not offer. They run through `pods/exec`, and names are only ever passed as arguments.
+
+/// Where the agent writes the definition of the internal user when the server rejects it.
+pub const ACCESS_FILE: &str = "/run/midships/access.json";
+
+/// A command for the CLI tools in a server container.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Cli {
+    /// Stops RabbitMQ but not its Erlang VM, which the last remaining node needs to keep its majority.
+    StopApp,
+    /// Removes a stopped node from the cluster, deleting its classic queues.
+    Forget(String),
+    /// Adds a stream replica: virtual host, stream and node.
+    AddStreamReplica(String, String, String),
+    /// Removes a stream replica: virtual host, stream and node.
+    RemoveStreamReplica(String, String, String),
+    /// Prints the replicas of a stream as JSON: virtual host and stream.
+    StreamStatus(String, String),
+    /// Imports [`ACCESS_FILE`].
+    RestoreAccess,
+    /// Makes this node the only member of the Khepri metadata store.
+    ForceMetadata,
+    /// Makes this node the only member of the stream coordinator.
+    ForceStreamCoordinator,
+    /// Makes this node the only member of a quorum queue: virtual host and queue.
+    ForceQueue(String, String),
+    /// Makes this node the only member of every quorum queue that has a replica on it.
+    ForceLocalQueues,
+}
+
+impl Cli {
+    /// The program and its arguments.
+    #[must_use]
+    pub fn arguments(&self) -> Vec<String> {
+        const FORCE_GROUP: &str = "[ra_server_proc:force_shrink_members_to_current_member({S, node()}) \
+             || S <- [binary_to_atom(_1)], is_pid(whereis(S))].";
+        const FORCE_QUEUE: &str =
+            "rabbit_quorum_queue:force_shrink_member_to_current_member(_1, _2).";
+        const FORCE_LOCAL: &str = "[catch rabbit_quorum_queue:force_shrink_member_to_current_member(V, N) \
+             || Q <- rabbit_amqqueue:list_local_quorum_queues(), \
+             {resource, V, queue, N} <- [amqqueue:get_name(Q)]].";
+        let words = |head: &[&str], names: &[&str]| {
+            [head, &["--"], names]
+                .concat()
+                .into_iter()
+                .map(str::to_owned)
+                .collect()
+        };
+        let control = |command, names: &[&str]| words(&["rabbitmqctl", command], names);
+        let streams = |command, vhost: &str, names: &[&str]| {
+            words(
+                &[
+                    "rabbitmq-streams",
+                    command,
+                    "--formatter=json",
+                    &format!("--vhost={vhost}"),
+                ],
+                names,
+            )
+        };
+        match self {
+            Self::StopApp => control("stop_app", &[]),
+            Self::Forget(node) => control("forget_cluster_node", &[node]),
+            Self::AddStreamReplica(vhost, stream, node) => {
+                streams("add_replica", vhost, &[stream, node])
+            }
+            Self::RemoveStreamReplica(vhost, stream, node) => {
+                streams("delete_replica", vhost, &[stream, node])
+            }
+            Self::StreamStatus(vhost, stream) => streams("stream_status", vhost, &[stream]),
+            Self::RestoreAccess => control("import_definitions", &[ACCESS_FILE]),
+            Self::ForceMetadata => control("eval", &[FORCE_GROUP, "rabbitmq_metadata"]),
+            Self::ForceStreamCoordinator => {
+                control("eval", &[FORCE_GROUP, "rabbit_stream_coordinator"])
+            }
+            Self::ForceQueue(vhost, queue) => control("eval", &[FORCE_QUEUE, vhost, queue]),
+            Self::ForceLocalQueues => control("eval", &[FORCE_LOCAL]),
+        }
+    }
+}

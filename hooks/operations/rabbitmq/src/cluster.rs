@@ -1,0 +1,295 @@
+//! Typed access to one observation.
+//!
+//! A step or planner is a single function over a [`Cluster`]. Reading something that has not been queried yet returns
+//! [`Pending::Queries`], which the engine runs before it calls the function again.
+
+use std::collections::BTreeMap;
+
+use midships_client_kubernetes::inventory::Inventory;
+use midships_client_kubernetes::{Claim, ConfigMap, Pod, StatefulSet};
+use midships_client_rabbitmq::definitions::Definitions;
+use midships_client_rabbitmq::{FeatureFlag, Queue};
+use midships_engine::step::{Problem, Seen, Unanswered};
+use midships_model::rabbitmq::MAX_REPLICAS;
+
+use crate::agent::{Mode, Report, Server};
+use crate::{Activity, Answer, Names, Query, Read, StreamReplica, health};
+
+pub(crate) type Observation = Seen<Query, Answer>;
+
+/// Why there is no result yet.
+#[derive(Debug)]
+pub(crate) enum Pending {
+    Queries(Vec<Query>),
+    Wait(String),
+    Refused(Problem),
+}
+
+pub(crate) type Result<T> = std::result::Result<T, Pending>;
+
+impl From<Unanswered> for Pending {
+    fn from(Unanswered { object, why }: Unanswered) -> Self {
+        Self::Wait(format!("{object}: {why}"))
+    }
+}
+
+pub(crate) fn refuse<T>(
+    object: &str,
+    why: impl Into<String>,
+    remedy: impl Into<String>,
+) -> Result<T> {
+    Err(Pending::Refused(Problem {
+        object: object.to_owned(),
+        why: why.into(),
+        remedy: remedy.into(),
+    }))
+}
+
+fn slow() -> Pending {
+    Pending::Wait("a node is slow to respond".to_owned())
+}
+
+fn answer(seen: &Observation, query: Query) -> Result<&Answer> {
+    match seen.answer(&query) {
+        None => Err(Pending::Queries(vec![query])),
+        Some(Ok(Answer::Slow)) => Err(slow()),
+        Some(Ok(answer)) => Ok(answer),
+        Some(Err(unanswered)) => Err(unanswered.clone().into()),
+    }
+}
+
+/// Requests several queries in one round.
+pub(crate) fn prefetch(seen: &Observation, queries: impl IntoIterator<Item = Query>) -> Result<()> {
+    let missing = seen.unasked(queries);
+    if missing.is_empty() {
+        Ok(())
+    } else {
+        Err(Pending::Queries(missing))
+    }
+}
+
+macro_rules! read {
+    ($seen:expr, $query:expr, $variant:ident) => {
+        match answer($seen, $query)? {
+            Answer::$variant(value) => value,
+            _ => {
+                return Err(Pending::Wait(
+                    "a response has the wrong type; this is a bug".to_owned(),
+                ))
+            }
+        }
+    };
+}
+
+/// The Kubernetes objects and agents of a release.
+pub(crate) struct Cluster<'a> {
+    pub(crate) seen: &'a Observation,
+    pub(crate) names: &'a Names,
+    /// The desired number of nodes.
+    pub(crate) replicas: u32,
+    pub(crate) activity: Activity,
+    pub(crate) inventory: &'a Inventory,
+    /// The agents that responded.
+    pub(crate) reports: BTreeMap<u32, &'a Report>,
+}
+
+impl<'a> Cluster<'a> {
+    pub(crate) fn observe(seen: &'a Observation, names: &'a Names, replicas: u32) -> Result<Self> {
+        let activity = *read!(seen, Query::Activity, Activity);
+        if activity.is_busy {
+            return Err(Pending::Wait(
+                "the last command is still running".to_owned(),
+            ));
+        }
+        let inventory = read!(seen, Query::Inventory, Inventory);
+        let existing =
+            (0..MAX_REPLICAS).filter(|ordinal| inventory.member(&names.pod(*ordinal)).is_some());
+        prefetch(
+            seen,
+            existing.map(|ordinal| Query::Pod(ordinal, Read::Report)),
+        )?;
+        let mut reports = BTreeMap::new();
+        for entry in &seen.answers {
+            match entry {
+                (Query::Pod(_, Read::Report), Ok(Answer::Slow)) => return Err(slow()),
+                (_, Ok(Answer::Report(report))) => {
+                    reports.insert(report.ordinal, &**report);
+                }
+                _ => {}
+            }
+        }
+        Ok(Self {
+            seen,
+            names,
+            replicas,
+            activity,
+            inventory,
+            reports,
+        })
+    }
+
+    pub(crate) fn set(&self) -> Option<&'a StatefulSet> {
+        Some(&self.inventory.workload(&self.names.stateful_set)?.set)
+    }
+
+    pub(crate) fn pod(&self, ordinal: u32) -> Option<&'a Pod> {
+        Some(&self.inventory.member(&self.names.pod(ordinal))?.pod)
+    }
+
+    pub(crate) fn pods(&self) -> Vec<Pod> {
+        self.inventory
+            .members
+            .iter()
+            .map(|member| member.pod.clone())
+            .collect()
+    }
+
+    pub(crate) fn claims(&self) -> Vec<Claim> {
+        self.inventory
+            .volumes
+            .iter()
+            .map(|volume| volume.claim.clone())
+            .collect()
+    }
+
+    pub(crate) fn applied(&self) -> Result<Option<&'a ConfigMap>> {
+        Ok(read!(self.seen, Query::Applied, Applied).as_ref())
+    }
+
+    pub(crate) fn report(&self, ordinal: u32) -> Result<&'a Report> {
+        if self.pod(ordinal).is_none() {
+            return Err(self.waiting_for(ordinal, "does not exist"));
+        }
+        Ok(read!(self.seen, Query::Pod(ordinal, Read::Report), Report))
+    }
+
+    /// The ordinals whose report satisfies a condition.
+    pub(crate) fn matching(&self, condition: impl Fn(&Report) -> bool) -> Vec<u32> {
+        self.reports
+            .iter()
+            .filter(|(_, report)| condition(report))
+            .map(|(ordinal, _)| *ordinal)
+            .collect()
+    }
+
+    pub(crate) fn waiting_for(&self, ordinal: u32, why: &str) -> Pending {
+        Pending::Wait(format!("pod {} {why}", self.names.pod(ordinal)))
+    }
+
+    /// Whether a node is one of the desired ones.
+    pub(crate) fn stays(&self, node: &str) -> bool {
+        self.names
+            .ordinal(node)
+            .is_some_and(|ordinal| ordinal < self.replicas)
+    }
+
+    /// Whether a node's agent confirms that it has no data.
+    pub(crate) fn is_blank(&self, node: &str) -> bool {
+        let report = self
+            .names
+            .ordinal(node)
+            .and_then(|ordinal| self.reports.get(&ordinal));
+        report.is_some_and(|report| !report.has_data())
+    }
+
+    /// The running server of one pod.
+    pub(crate) fn broker(&self, ordinal: u32) -> Result<Broker<'a>> {
+        let report = self.report(ordinal)?;
+        let server = report.server.as_ref();
+        let server = server.ok_or_else(|| {
+            self.waiting_for(ordinal, &format!("is not serving: {}", report.status))
+        })?;
+        Ok(Broker {
+            seen: self.seen,
+            ordinal,
+            server,
+        })
+    }
+
+    /// The first server that sees a majority. It receives the cluster-wide queries and commands.
+    pub(crate) fn entry(&self) -> Result<Broker<'a>> {
+        // In a scale-in to one node, the other node is stopped before it is forgotten.
+        let leaving =
+            self.matching(|report| report.record.mode == Mode::Leaving && report.has_data());
+        let is_last_pair = |server: &Server| {
+            server.members.len() == 2
+                && leaving
+                    .iter()
+                    .any(|other| server.lists(&self.names.node(*other)))
+        };
+        let usable = self.matching(|report| {
+            report
+                .established()
+                .is_some_and(|server| server.has_majority() || is_last_pair(server))
+        });
+        match usable.first() {
+            Some(ordinal) => self.broker(*ordinal),
+            None => Err(Pending::Wait(
+                "no majority of the nodes is running".to_owned(),
+            )),
+        }
+    }
+
+    /// Waits until every desired node lists exactly the desired nodes, all running.
+    pub(crate) fn agreed(&self) -> Result<()> {
+        let brokers: Vec<_> = (0..self.replicas)
+            .map(|ordinal| self.broker(ordinal))
+            .collect::<Result<_>>()?;
+        for Broker {
+            ordinal, server, ..
+        } in brokers
+        {
+            if let Some(problem) = health::membership_problem(self.names, self.replicas, server) {
+                return Err(self.waiting_for(ordinal, &problem));
+            }
+            let is_stopping = self.pod(ordinal).is_none_or(|pod| pod.terminating);
+            if is_stopping || self.report(ordinal)?.established().is_none() {
+                return Err(self.waiting_for(ordinal, "is joining or restarting"));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// One running server.
+#[derive(Clone, Copy)]
+pub(crate) struct Broker<'a> {
+    seen: &'a Observation,
+    pub(crate) ordinal: u32,
+    pub(crate) server: &'a Server,
+}
+
+impl<'a> Broker<'a> {
+    pub(crate) fn query(self, read: Read) -> Query {
+        Query::Pod(self.ordinal, read)
+    }
+
+    pub(crate) fn members(self) -> impl Iterator<Item = &'a String> {
+        self.server.members.iter().map(|member| &member.name)
+    }
+
+    pub(crate) fn queues(self) -> Result<&'a [Queue]> {
+        Ok(read!(self.seen, self.query(Read::Queues), Queues))
+    }
+
+    pub(crate) fn depths(self) -> Result<&'a [Queue]> {
+        Ok(read!(self.seen, self.query(Read::Depths), Queues))
+    }
+
+    pub(crate) fn definitions(self) -> Result<&'a Definitions> {
+        Ok(read!(self.seen, self.query(Read::Definitions), Definitions))
+    }
+
+    pub(crate) fn flags(self) -> Result<&'a [FeatureFlag]> {
+        Ok(read!(self.seen, self.query(Read::Flags), Flags))
+    }
+
+    pub(crate) fn names(self, read: Read) -> Result<&'a [String]> {
+        Ok(read!(self.seen, self.query(read), Names))
+    }
+
+    pub(crate) fn stream_replicas(self, stream: &Queue) -> Result<&'a [StreamReplica]> {
+        let read = Read::StreamReplicas(stream.vhost.clone(), stream.name.clone());
+        Ok(read!(self.seen, self.query(read), StreamReplicas))
+    }
+}

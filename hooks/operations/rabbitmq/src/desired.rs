@@ -1,0 +1,49 @@
+//! The desired state of a release.
+
+use midships_engine::journal::hash;
+use midships_model::rabbitmq::{self, Values};
+use serde_json::json;
+
+use crate::Names;
+
+/// The desired state of a release.
+#[derive(Clone, Debug)]
+pub struct Desired {
+    /// The names of its pods and nodes.
+    pub names: Names,
+    /// Its values.
+    pub values: Values,
+    pub(crate) revision: Option<u64>,
+    pub(crate) template: Option<String>,
+    pub(crate) cookie: String,
+    pub(crate) fingerprint: String,
+}
+
+impl Desired {
+    /// Combines `desired.json`, the Helm revision and the digest of the cookie in the Secret.
+    #[must_use]
+    pub fn new(file: &rabbitmq::Desired, revision: Option<u64>, cookie: String) -> Self {
+        let rabbitmq::Desired {
+            full_name,
+            namespace,
+            values,
+            templates,
+            ..
+        } = file;
+        Self {
+            names: Names {
+                stateful_set: format!("{full_name}-server"),
+                domain: format!(
+                    "{full_name}-nodes.{namespace}.svc.{}",
+                    values.cluster_domain
+                ),
+            },
+            values: values.clone(),
+            revision,
+            template: templates.get("server").cloned(),
+            cookie,
+            // With the revision, every upgrade plans from what it finds instead of resuming a plan that got stuck.
+            fingerprint: hash(&json!([values, templates, revision]).to_string()),
+        }
+    }
+}

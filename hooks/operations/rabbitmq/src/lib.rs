@@ -1,0 +1,21 @@
+//! Cluster formation and stateful operations for RabbitMQ. Nothing here performs I/O.
+//!
+//! [`formation`] holds the decisions of the agent in each pod. [`release`] orders the operations of the hook Jobs, which `plans` turns
+//! into [`steps`]. See `docs/design/rabbitmq.md` for the reasons.
+
+pub mod agent;
+pub mod cli;
+mod cluster;
+mod desired;
+pub mod formation;
+pub mod health;
+mod names;
+mod plans;
+pub mod release;
+pub mod steps;
+pub mod topology;
+mod vocabulary;
+
+pub use desired::Desired;
+pub use names::Names;
+pub use vocabulary::{Activity, Answer, Command, Query, Read, StreamReplica, Write};

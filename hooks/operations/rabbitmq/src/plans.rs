@@ -1,0 +1,80 @@
+//! The planners. Each is a function from the desired state and one observation to steps, a wait or a refusal.
+
+pub(crate) mod definitions;
+pub(crate) mod membership;
+pub(crate) mod recovery;
+pub(crate) mod rollout;
+pub(crate) mod storage;
+pub(crate) mod version;
+
+use midships_client_kubernetes::inventory::Workload;
+use midships_engine::step::Verdict;
+use serde_json::Value;
+
+use crate::Desired;
+use crate::agent::{Report, Role};
+use crate::cluster::{Cluster, Pending, Result};
+use crate::steps::Goal;
+use crate::steps::condition::Condition;
+
+/// Which Job is running.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Run {
+    Before,
+    After,
+    Scheduled,
+}
+
+/// The input of a planner.
+pub(crate) struct Context<'a> {
+    pub(crate) desired: &'a Desired,
+    pub(crate) cluster: Cluster<'a>,
+    pub(crate) run: Run,
+}
+
+pub(crate) type Plan = Result<Vec<Goal>>;
+
+pub(crate) const NOTHING: Plan = Ok(Vec::new());
+
+impl Context<'_> {
+    /// Plans one step unless its condition already holds.
+    fn ensure(&self, step: impl Condition + Into<Goal>) -> Plan {
+        match step.assess(&self.cluster)? {
+            Verdict::Done => NOTHING,
+            Verdict::Fail(problem) => Err(Pending::Refused(problem)),
+            Verdict::Act { .. } | Verdict::Wait { .. } => Ok(vec![step.into()]),
+        }
+    }
+
+    /// Whether any node may ever have accepted a message.
+    fn has_served(&self) -> bool {
+        let cluster = &self.cluster;
+        let is_member = |report: &Report| report.record.role == Role::Member;
+        let is_unknown = |workload: &Workload| {
+            (0..).zip(workload.pods()).any(|(ordinal, pod)| {
+                !cluster.reports.contains_key(&ordinal)
+                    && !cluster.inventory.is_unused(workload, &pod)
+            })
+        };
+        !cluster.matching(is_member).is_empty()
+            || cluster
+                .inventory
+                .workload(&cluster.names.stateful_set)
+                .is_some_and(is_unknown)
+    }
+
+    /// A string in the values that Helm applied last. Only the pre-upgrade Job may read them.
+    fn applied_value(&self, field: &str) -> Result<Option<String>> {
+        let text = self
+            .cluster
+            .applied()?
+            .and_then(|map| map.data.get("desired.json"));
+        let file: Value = text
+            .and_then(|text| serde_json::from_str(text).ok())
+            .unwrap_or_default();
+        let value = field
+            .split('.')
+            .fold(&file["values"], |value, key| &value[key]);
+        Ok(value.as_str().map(str::to_owned))
+    }
+}

@@ -1,0 +1,205 @@
+//! Scale-out and scale-in.
+
+use midships_model::rabbitmq::MAX_REPLICAS;
+
+use super::{Context, NOTHING, Plan, Run};
+use crate::agent::{Mode, Report};
+use crate::cluster::{Pending, refuse};
+use crate::names::{listed, short};
+use crate::steps::classic::{self, ClassicQueuesMoved, QueuesRestored};
+use crate::steps::credentials::AccessGranted;
+use crate::steps::membership::{JoinsLimited, NodeRemoved, NodesJoined};
+use crate::steps::replicas::{LeadersBalanced, ReplicasAdded, ReplicasRemoved, id};
+
+/// The ordinals above the desired ones that have a pod or are about to get one.
+fn surplus(Context { cluster, .. }: &Context<'_>) -> Vec<u32> {
+    let applied = cluster.set().map_or(0, |set| set.replicas);
+    (cluster.replicas..MAX_REPLICAS)
+        .filter(|ordinal| i64::from(*ordinal) < applied || cluster.pod(*ordinal).is_some())
+        .collect()
+}
+
+pub(crate) fn limit_joins(context: &Context<'_>) -> Plan {
+    context.ensure(JoinsLimited {
+        limit: (!surplus(context).is_empty()).then_some(context.cluster.replicas),
+    })
+}
+
+/// A cluster that is down can shed only pods that never became members.
+fn remove_without_majority(context: &Context<'_>) -> Plan {
+    let cluster = &context.cluster;
+    let workload = cluster.inventory.workload(&cluster.names.stateful_set);
+    let may_be_member = |ordinal: u32| {
+        let is_unused = workload.is_some_and(|workload| {
+            cluster
+                .inventory
+                .is_unused(workload, &cluster.names.pod(ordinal))
+        });
+        let node = cluster.names.node(ordinal);
+        let witnesses = cluster.matching(Report::has_data);
+        !cluster
+            .matching(|report| report.has_data() && report.record.members.contains(&node))
+            .is_empty()
+            || (witnesses.is_empty() && !is_unused && !cluster.is_blank(&node))
+    };
+    if context.run == Run::Before && surplus(context).into_iter().any(may_be_member) {
+        return refuse(
+            "replicas",
+            "nodes cannot be removed while no majority of the cluster is running",
+            "keep the current `replicas` until the cluster is running again, then scale in",
+        );
+    }
+    NOTHING
+}
+
+pub(crate) fn remove_nodes(context: &Context<'_>) -> Plan {
+    let Context {
+        desired,
+        cluster,
+        run,
+    } = context;
+    let Ok(entry) = cluster.entry() else {
+        return remove_without_majority(context);
+    };
+    let mut nodes: Vec<String> = entry
+        .members()
+        .filter(|node| !cluster.stays(node))
+        .cloned()
+        .collect();
+    if *run == Run::Scheduled {
+        nodes.retain(|node| {
+            !entry.server.sees(node)
+                && cluster
+                    .names
+                    .ordinal(node)
+                    .is_none_or(|ordinal| cluster.pod(ordinal).is_none())
+        });
+    }
+    // Removing the nodes that are down first keeps the majority.
+    nodes.sort_by_key(|node| {
+        (
+            entry.server.sees(node),
+            std::cmp::Reverse(cluster.names.ordinal(node)),
+        )
+    });
+    if nodes.is_empty() {
+        return NOTHING;
+    }
+    check_removable(context, &nodes)?;
+    let discards_messages = desired.values.scale_in.discard_messages && *run != Run::Scheduled;
+    if !discards_messages {
+        let stopped = cluster
+            .matching(|report| report.record.mode == Mode::Leaving && report.server.is_none());
+        let mut unchecked = nodes.clone();
+        unchecked.retain(|node| {
+            cluster
+                .names
+                .ordinal(node)
+                .is_none_or(|ordinal| !stopped.contains(&ordinal))
+        });
+        classic::check_empty(cluster, &unchecked)?;
+    }
+    let growth = ReplicasAdded::of(&desired.values);
+    let mut steps = vec![
+        AccessGranted {}.into(),
+        growth.into(),
+        ClassicQueuesMoved {
+            nodes: nodes.clone(),
+        }
+        .into(),
+    ];
+    for node in nodes {
+        let evacuation = ReplicasRemoved { node, growth };
+        steps.extend([
+            evacuation.clone().into(),
+            NodeRemoved {
+                evacuation,
+                discards_messages,
+            }
+            .into(),
+        ]);
+    }
+    steps.push(QueuesRestored {}.into());
+    Ok(steps)
+}
+
+/// Refuses a scale-in that could not finish. Nodes that lost their data do not count as down, because they are replaced first.
+fn check_removable(Context { cluster, .. }: &Context<'_>, nodes: &[String]) -> Result<(), Pending> {
+    let entry = cluster.entry()?;
+    let is_down = |node: &&String| !entry.server.sees(node) && !cluster.is_blank(node);
+    if let Some(node) = nodes
+        .iter()
+        .find(|node| cluster.names.ordinal(node).is_none() && entry.server.sees(node))
+    {
+        return refuse(
+            "replicas",
+            format!("the member {node} does not belong to this release"),
+            "stop that node, then retry",
+        );
+    }
+    let down: Vec<_> = entry
+        .members()
+        .filter(|node| cluster.stays(node))
+        .filter(is_down)
+        .collect();
+    // Just before the last node is forgotten, it is stopped but still counts as a member.
+    if !down.is_empty() && 2 * down.len() + 1 >= cluster.replicas as usize {
+        return refuse(
+            "replicas",
+            format!(
+                "the scale-in would leave no majority, because these nodes are down: {}",
+                listed(down.iter().map(|node| short(node)))
+            ),
+            "keep the current `replicas` until those nodes are running again, then scale in",
+        );
+    }
+    let stuck: Vec<_> = entry
+        .queues()?
+        .iter()
+        .filter(|queue| {
+            queue.members.iter().any(|node| nodes.contains(node))
+                && 2 * queue.members.iter().filter(is_down).count() >= queue.members.len()
+        })
+        .collect();
+    if stuck.is_empty() {
+        return Ok(());
+    }
+    refuse(
+        "replicas",
+        format!(
+            "replicas cannot be moved without a quorum: {}",
+            listed(stuck.into_iter().map(id))
+        ),
+        "keep or restore the previous `replicas` until the nodes of these queues are running, \
+         or delete the queues",
+    )
+}
+
+pub(crate) fn add_nodes(context: &Context<'_>) -> Plan {
+    let step = NodesJoined {
+        ordinals: (0..context.cluster.replicas).collect(),
+    };
+    match context.ensure(step.clone()) {
+        Err(Pending::Wait(_)) => Ok(vec![step.into()]),
+        plan => plan,
+    }
+}
+
+pub(crate) fn grow_queues(context: &Context<'_>) -> Plan {
+    let mut steps = context.ensure(QueuesRestored {})?;
+    let growth = ReplicasAdded::of(&context.desired.values);
+    if steps.is_empty() && context.ensure(growth)?.is_empty() {
+        return NOTHING;
+    }
+    steps.insert(0, AccessGranted {}.into());
+    steps.push(growth.into());
+    Ok(steps)
+}
+
+pub(crate) fn rebalance_leaders(context: &Context<'_>) -> Plan {
+    if context.desired.values.queues.rebalance {
+        context.ensure(LeadersBalanced {})
+    } else {
+        NOTHING
+    }
+}

@@ -1,0 +1,117 @@
+//! Pod replacement, rolling restarts, cookie rotation and the final check.
+
+use super::{Context, NOTHING, Plan, Run};
+use crate::agent::Report;
+use crate::cluster::{Result, refuse};
+use crate::health;
+use crate::steps::credentials::CookieAdopted;
+use crate::steps::replicas::ReplicasAdded;
+use crate::steps::restart::{DeadPodsReplaced, NodeRestarted, outdated};
+
+pub(crate) fn replace_pods(context: &Context<'_>) -> Plan {
+    context.ensure(DeadPodsReplaced {
+        is_scheduled: context.run == Run::Scheduled,
+    })
+}
+
+/// Only its agent can tell whether a pod still has its data.
+pub(crate) fn await_agents(Context { cluster, .. }: &Context<'_>) -> Plan {
+    for ordinal in 0..cluster.replicas {
+        cluster.report(ordinal)?;
+        if cluster.pod(ordinal).is_some_and(|pod| pod.terminating) {
+            return Err(cluster.waiting_for(ordinal, "is terminating"));
+        }
+    }
+    NOTHING
+}
+
+pub(crate) fn restart_nodes(context: &Context<'_>) -> Plan {
+    let growth = ReplicasAdded::of(&context.desired.values);
+    let mut pods = outdated(&context.cluster)?;
+    // The PodDisruptionBudget blocks the eviction of ready pods while another pod is not ready.
+    pods.sort_by_key(|(_, pod)| pod.ready);
+    Ok(pods
+        .into_iter()
+        .map(|(ordinal, _)| NodeRestarted { ordinal, growth }.into())
+        .collect())
+}
+
+fn await_mounted_cookie(
+    Context {
+        desired, cluster, ..
+    }: &Context<'_>,
+) -> Result<()> {
+    for ordinal in 0..cluster.replicas {
+        if cluster.report(ordinal)?.secret_cookie != desired.cookie {
+            return Err(cluster.waiting_for(
+                ordinal,
+                "has not received the new cookie from the kubelet yet",
+            ));
+        }
+    }
+    Ok(())
+}
+
+pub(crate) fn rotate_cookie(context: &Context<'_>) -> Plan {
+    let Context {
+        desired,
+        cluster,
+        run,
+    } = context;
+    let holders = cluster.matching(Report::has_data);
+    let stale = cluster.matching(|report| report.has_data() && report.cookie != desired.cookie);
+    // Nodes with different cookies cannot communicate, so an interrupted rotation is finished without asking again.
+    let is_interrupted = stale.len() < holders.len();
+    if stale.is_empty() || (*run == Run::Scheduled && !is_interrupted) {
+        return NOTHING;
+    }
+    if !is_interrupted && !desired.values.cookie.allow_rotation {
+        return refuse(
+            "cookie.allowRotation",
+            "the Erlang cookie in the Secret differs from the one in use, and changing it stops all nodes at once",
+            "restore the previous cookie, or set `cookie.allowRotation=true` to accept the downtime",
+        );
+    }
+    if *run == Run::Before
+        && cluster
+            .set()
+            .is_some_and(|set| set.replicas < cluster.replicas.into())
+    {
+        return refuse(
+            "replicas",
+            "new nodes cannot join while the Erlang cookie changes",
+            "rotate the cookie first, then scale out in a second upgrade",
+        );
+    }
+    let mounted = await_mounted_cookie(context);
+    let is_deferred = if *run == Run::Before {
+        // With `helm --wait`, the post-upgrade Job does not start while a pod waits for the rotation.
+        let blocks_pods = is_interrupted || holders.len() < cluster.reports.len();
+        !blocks_pods || mounted.is_err()
+    } else {
+        // A Secret with another name reaches the pods through the rolling restart.
+        mounted.is_err() && !outdated(cluster)?.is_empty()
+    };
+    if is_deferred {
+        return NOTHING;
+    }
+    mounted.map(|()| vec![CookieAdopted {}.into()])
+}
+
+pub(crate) fn await_cluster(context: &Context<'_>) -> Plan {
+    context.cluster.agreed()?;
+    NOTHING
+}
+
+pub(crate) fn verify_cluster(Context { cluster, .. }: &Context<'_>) -> Plan {
+    cluster.agreed()?;
+    for ordinal in 0..cluster.replicas {
+        if let Some(alarm) = health::alarm(cluster.broker(ordinal)?.server) {
+            return Err(cluster.waiting_for(ordinal, &alarm));
+        }
+        if !cluster.pod(ordinal).is_some_and(|pod| pod.ready) {
+            return Err(cluster.waiting_for(ordinal, "is not ready"));
+        }
+    }
+    NOTHING
+}

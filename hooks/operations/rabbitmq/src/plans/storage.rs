@@ -1,0 +1,120 @@
+//! Immutable fields, volume expansion and StatefulSet resets.
+
+use midships_client_kubernetes::{DataVolume, growth};
+use midships_engine::step::Planning;
+use midships_model::fields::{Storage, StorageMode};
+use midships_operations_workloads::reset::Reset;
+use midships_operations_workloads::volumes;
+use serde_json::json;
+
+use super::{Context, NOTHING, Plan};
+use crate::cluster::{Pending, refuse};
+use crate::steps::storage::{ClaimsExpanded, PodsOrphaned, StatefulSetReset};
+
+pub(crate) fn check_immutable(context: &Context<'_>) -> Plan {
+    let (values, cluster) = (&context.desired.values, &context.cluster);
+    let changed = |field: &str, old: &str| {
+        refuse(
+            field,
+            format!("the cluster was created with {old:?}, and this field is immutable"),
+            format!("set `{field}` to {old:?}, or install a new release and migrate the messages"),
+        )
+    };
+    for (field, wanted) in [
+        ("clusterDomain", &values.cluster_domain),
+        ("authentication.username", &values.authentication.username),
+    ] {
+        if let Some(old) = context.applied_value(field)?
+            && old != *wanted
+            && context.has_served()
+        {
+            return changed(field, &old);
+        }
+    }
+    let (Some(set), storage) = (cluster.set(), &values.persistence.storage) else {
+        return NOTHING;
+    };
+    match &set.data {
+        DataVolume::EmptyDir if storage.mode != StorageMode::EmptyDir => {
+            changed("persistence.storage.mode", "EmptyDir")
+        }
+        DataVolume::Claim {
+            class,
+            access_modes,
+            ..
+        } if volumes::has_bound_claim(set, &cluster.claims()) => {
+            let class = class.as_deref().unwrap_or_default();
+            if storage.mode != StorageMode::StorageClass {
+                changed("persistence.storage.mode", "StorageClass")
+            } else if class != storage.class_name {
+                changed("persistence.storage.className", class)
+            } else if json!(access_modes) != json!([storage.access_mode]) {
+                changed("persistence.storage.accessMode", &access_modes.concat())
+            } else {
+                NOTHING
+            }
+        }
+        _ => NOTHING,
+    }
+}
+
+pub(crate) fn grow_volumes(
+    Context {
+        desired, cluster, ..
+    }: &Context<'_>,
+) -> Plan {
+    let claims = cluster.claims();
+    let set = cluster
+        .set()
+        .filter(|set| volumes::has_bound_claim(set, &claims));
+    let size = desired.values.persistence.storage.size.mebibytes();
+    let Some(resized) =
+        set.and_then(|set| volumes::resized(set, size?, "persistence.storage.size"))
+    else {
+        return NOTHING;
+    };
+    match volumes::plan(
+        &[resized],
+        &claims,
+        growth::allows_smaller_size(desired.revision, cluster.applied()?),
+        |claims| ClaimsExpanded { claims }.into(),
+        |resized| {
+            PodsOrphaned {
+                mebibytes: resized.after,
+            }
+            .into()
+        },
+    ) {
+        Planning::Steps(steps) => Ok(steps),
+        Planning::Refused(problem) => Err(Pending::Refused(problem)),
+        _ => NOTHING,
+    }
+}
+
+pub(crate) fn reset_stateful_set(context: &Context<'_>) -> Plan {
+    let Context {
+        desired, cluster, ..
+    } = context;
+    let volume = desired.values.persistence.storage.clone();
+    let storage = Storage {
+        mode: volume.mode,
+        size: volume.size,
+        class_name: volume.class_name,
+        access_mode: volume.access_mode,
+        on_scale_in: volume.on_scale_in,
+        on_uninstall: volume.on_uninstall,
+        host_path: String::new(),
+        lost_nodes: Vec::new(),
+    };
+    let mut reset = Reset::default();
+    reset.consider(
+        cluster.inventory,
+        desired.names.stateful_set.clone(),
+        &storage,
+        desired.template.as_ref(),
+    );
+    context.ensure(StatefulSetReset {
+        orphaned: reset.orphaned,
+        unbound: reset.unbound,
+    })
+}

@@ -1,0 +1,179 @@
+//! Upgrade paths and feature flags.
+
+use midships_client_rabbitmq::FeatureFlag;
+use midships_model::rabbitmq::Values;
+use midships_model::rabbitmq::version::Version;
+
+use super::{Context, NOTHING, Plan, Run};
+use crate::Read;
+use crate::cluster::{Broker, Result, refuse};
+use crate::names::listed;
+use crate::steps::definitions::FlagsEnabled;
+
+const KHEPRI: &str = "khepri_db";
+
+/// Detectable deprecated features, the series that stops supporting each by default, and whether it can still be permitted there.
+const DROPPED: [(&str, Version, bool); 3] = [
+    ("classic_queue_mirroring", Version::V4_0, false),
+    ("ram_node_type", Version::V4_3, false),
+    ("transient_nonexcl_queues", Version::V4_3, true),
+];
+
+fn check_path(current: Version, target: Version) -> Result<()> {
+    let (from, to) = (current.name(), target.name());
+    if target < current {
+        refuse(
+            "version",
+            format!(
+                "a node has already run {from}, and RabbitMQ cannot downgrade its data to {to}"
+            ),
+            format!(
+                "set `version` to \"{from}\"; to return to {to}, install a new release and migrate the messages"
+            ),
+        )
+    } else if current.upgrades_to(target) {
+        Ok(())
+    } else {
+        refuse(
+            "version",
+            format!("RabbitMQ cannot upgrade from {from} to {to} directly"),
+            format!("upgrade to \"4.2\" first, then to \"{to}\" with `featureFlags.khepri=true`"),
+        )
+    }
+}
+
+/// The series that have written the members' data, oldest first.
+fn series(context: &Context<'_>) -> Vec<Version> {
+    let reports = context
+        .cluster
+        .reports
+        .values()
+        .filter(|report| report.has_data());
+    let mut found: Vec<_> = reports
+        .filter_map(|report| Version::of(&report.record.version))
+        .collect();
+    found.sort();
+    found.dedup();
+    found
+}
+
+/// Also runs after the apply, so that values that bypassed the pre-upgrade Job restart no pod.
+pub(crate) fn check_version(context: &Context<'_>) -> Plan {
+    for current in series(context) {
+        check_path(current, context.desired.values.version)?;
+    }
+    NOTHING
+}
+
+fn check_deprecated(entry: Broker<'_>, current: Version, values: &Values) -> Result<()> {
+    for (feature, since, can_be_permitted) in DROPPED {
+        let setting = format!("deprecated_features.permit.{feature}");
+        let is_decided = can_be_permitted && values.tuning.configuration.contains_key(&setting);
+        if current >= since || values.version < since || is_decided {
+            continue;
+        }
+        if entry
+            .names(Read::Deprecated)?
+            .iter()
+            .any(|used| used == feature)
+        {
+            let alternative = if can_be_permitted {
+                format!(", or set `{setting}` to true in `tuning.configuration`")
+            } else {
+                String::new()
+            };
+            return refuse(
+                "version",
+                format!(
+                    "the cluster uses the deprecated feature {feature}, which RabbitMQ {} disables",
+                    since.name()
+                ),
+                format!("stop using the feature before the upgrade{alternative}"),
+            );
+        }
+    }
+    Ok(())
+}
+
+/// The flags to enable before leaving the series `current`.
+fn required_flags(flags: &[FeatureFlag], current: Version, values: &Values) -> Result<Vec<String>> {
+    let has_khepri = flags
+        .iter()
+        .any(|flag| flag.name == KHEPRI && flag.state == "enabled");
+    if has_khepri && current == Version::V3_13 {
+        return refuse(
+            "version",
+            "a 3.13 cluster with the experimental Khepri store cannot be upgraded in place",
+            "install a new release and migrate the messages with federation",
+        );
+    }
+    let disabled = flags.iter().filter(|flag| {
+        flag.state != "enabled" && flag.stability != "experimental" && flag.name != KHEPRI
+    });
+    let mut names: Vec<String> = disabled.map(|flag| flag.name.clone()).collect();
+    if !names.is_empty() && !values.feature_flags.enable_stable {
+        return refuse(
+            "featureFlags.enableStable",
+            format!(
+                "the upgrade needs these stable feature flags: {}",
+                listed(&names)
+            ),
+            "set `featureFlags.enableStable=true`, or enable them with `rabbitmqctl enable_feature_flag`",
+        );
+    }
+    if !has_khepri && !values.version.supports_mnesia() {
+        if !values.feature_flags.khepri {
+            return refuse(
+                "featureFlags.khepri",
+                format!(
+                    "the cluster stores its metadata in Mnesia, but RabbitMQ {} requires Khepri",
+                    values.version.name()
+                ),
+                "set `featureFlags.khepri=true`; the migration cannot be undone",
+            );
+        }
+        names.push(KHEPRI.to_owned());
+    }
+    Ok(names)
+}
+
+pub(crate) fn enable_flags(context: &Context<'_>) -> Plan {
+    let values = &context.desired.values;
+    let found = series(context);
+    if found.contains(&values.version) {
+        return NOTHING;
+    }
+    let (Ok(entry), [current]) = (context.cluster.entry(), found.as_slice()) else {
+        if context.run != Run::Before || !context.has_served() {
+            return NOTHING;
+        }
+        return match context
+            .applied_value("version")?
+            .as_deref()
+            .and_then(Version::of)
+        {
+            Some(applied) if applied < values.version => refuse(
+                "version",
+                "feature flags cannot be checked, because the cluster is down or partly upgraded",
+                format!(
+                    "upgrade with `version` \"{}\" until all nodes are healthy, then change it",
+                    applied.name()
+                ),
+            ),
+            _ => NOTHING,
+        };
+    };
+    check_deprecated(entry, *current, values)?;
+    context.ensure(FlagsEnabled {
+        flags: required_flags(entry.flags()?, *current, values)?,
+    })
+}
+
+pub(crate) fn enable_khepri(context: &Context<'_>) -> Plan {
+    if !context.desired.values.feature_flags.khepri {
+        return NOTHING;
+    }
+    context.ensure(FlagsEnabled {
+        flags: vec![KHEPRI.to_owned()],
+    })
+}

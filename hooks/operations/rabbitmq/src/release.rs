@@ -1,0 +1,196 @@
+//! The operations of each Job, in order.
+
+use std::sync::Arc;
+
+use midships_engine::runner::Surveys;
+use midships_engine::step::{Limits, Operation, Phase, Planning, Problem};
+
+use crate::cluster::{Cluster, Observation, Pending};
+use crate::plans::{
+    Context, Plan, Run, definitions, membership, recovery, rollout, storage, version,
+};
+use crate::steps::{ROUNDS, RabbitmqStep};
+use crate::{Desired, Query};
+
+type Planner = fn(&Context<'_>) -> Plan;
+
+/// Nothing here waits for a pod that the new values may fix. Lost nodes are forgotten now, because with `helm --wait` the
+/// post-upgrade Job starts only when all pods are ready.
+const BEFORE: &[(&str, Planner)] = &[
+    ("check_immutable_fields", storage::check_immutable),
+    ("check_version", version::check_version),
+    ("check_topology", definitions::check_topology),
+    ("limit_joins", membership::limit_joins),
+    ("force_recovery", recovery::force_recovery),
+    ("rotate_cookie", rollout::rotate_cookie),
+    ("grant_access", definitions::grant_access),
+    ("replace_nodes", recovery::replace_nodes),
+    ("remove_nodes", membership::remove_nodes),
+    ("enable_feature_flags", version::enable_flags),
+    // These delete the StatefulSet, which the others read.
+    ("grow_volumes", storage::grow_volumes),
+    ("recreate_stateful_sets", storage::reset_stateful_set),
+];
+
+const AFTER: &[(&str, Planner)] = &[
+    ("check_version", version::check_version),
+    ("replace_pods", rollout::replace_pods),
+    ("await_agents", rollout::await_agents),
+    ("limit_joins", membership::limit_joins),
+    ("force_recovery", recovery::force_recovery),
+    ("rotate_cookie", rollout::rotate_cookie),
+    ("grant_access", definitions::grant_access),
+    ("replace_nodes", recovery::replace_nodes),
+    ("add_nodes", membership::add_nodes),
+    ("remove_nodes", membership::remove_nodes),
+    ("rotate_passwords", definitions::rotate_passwords),
+    ("enable_feature_flags", version::enable_flags),
+    ("restart_nodes", rollout::restart_nodes),
+    ("rotate_cookie", rollout::rotate_cookie),
+    ("await_cluster", rollout::await_cluster),
+    ("enable_khepri", version::enable_khepri),
+    // Definitions may need a plugin that the restart enabled.
+    ("declare_topology", definitions::declare_topology),
+    ("grow_queues", membership::grow_queues),
+    ("rebalance_leaders", membership::rebalance_leaders),
+    ("verify_cluster", rollout::verify_cluster),
+];
+
+/// A forced recovery or a cookie rotation is only finished here, never started.
+const SCHEDULED: &[(&str, Planner)] = &[
+    ("replace_pods", rollout::replace_pods),
+    ("force_recovery", recovery::force_recovery),
+    ("rotate_cookie", rollout::rotate_cookie),
+    ("grant_access", definitions::grant_access),
+    ("replace_nodes", recovery::replace_nodes),
+    ("remove_nodes", membership::remove_nodes),
+    ("grow_queues", membership::grow_queues),
+];
+
+/// An operation on a RabbitMQ release.
+#[derive(Clone)]
+pub struct RabbitmqOperation {
+    name: &'static str,
+    planner: Planner,
+    desired: Arc<Desired>,
+    run: Run,
+}
+
+/// The operations of a hook phase.
+#[must_use]
+pub fn operations(desired: &Desired, phase: Phase) -> Vec<RabbitmqOperation> {
+    match phase {
+        Phase::Before => bind(BEFORE, desired, Run::Before),
+        Phase::After => bind(AFTER, desired, Run::After),
+    }
+}
+
+/// The self-healing repairs.
+#[must_use]
+pub fn repairs(desired: &Desired) -> Vec<RabbitmqOperation> {
+    bind(SCHEDULED, desired, Run::Scheduled)
+}
+
+/// Before the apply, all operations are planned first, so that a refusal changes nothing.
+#[must_use]
+pub fn surveys(phase: Phase) -> Surveys {
+    match phase {
+        Phase::Before => Surveys::First,
+        Phase::After => Surveys::InTurn,
+    }
+}
+
+fn bind(table: &[(&'static str, Planner)], desired: &Desired, run: Run) -> Vec<RabbitmqOperation> {
+    let desired = Arc::new(desired.clone());
+    table
+        .iter()
+        .map(|&(name, planner)| RabbitmqOperation {
+            name,
+            planner,
+            desired: Arc::clone(&desired),
+            run,
+        })
+        .collect()
+}
+
+impl RabbitmqOperation {
+    fn evaluate(&self, seen: &Observation) -> Result<Planning<RabbitmqStep>, Pending> {
+        let desired = &*self.desired;
+        let cluster = Cluster::observe(seen, &desired.names, desired.values.replicas)?;
+        let is_installed = cluster.set().is_some();
+        let goals = (self.planner)(&Context {
+            desired,
+            cluster,
+            run: self.run,
+        })?;
+        Ok(if !goals.is_empty() {
+            Planning::Steps(
+                goals
+                    .into_iter()
+                    .map(|goal| RabbitmqStep::new(desired, goal))
+                    .collect(),
+            )
+        } else if is_installed {
+            Planning::Nothing {
+                why: "no change is needed".to_owned(),
+            }
+        } else {
+            Planning::Absent {
+                why: "the StatefulSet does not exist".to_owned(),
+            }
+        })
+    }
+}
+
+impl Operation for RabbitmqOperation {
+    type Step = RabbitmqStep;
+
+    fn name(&self) -> &'static str {
+        self.name
+    }
+
+    fn phase(&self) -> &'static str {
+        match self.run {
+            Run::Before => Phase::Before.as_str(),
+            Run::After | Run::Scheduled => Phase::After.as_str(),
+        }
+    }
+
+    fn fingerprint(&self) -> String {
+        self.desired.fingerprint.clone()
+    }
+
+    fn limits(&self) -> Limits {
+        Limits {
+            seconds: self.desired.values.restart_seconds().into(),
+            rounds: ROUNDS,
+            ..Limits::default()
+        }
+    }
+
+    fn observe(&self, seen: &Observation) -> Vec<Query> {
+        match self.evaluate(seen) {
+            Err(Pending::Queries(queries)) => queries,
+            _ => Vec::new(),
+        }
+    }
+
+    fn plan(&self, seen: &Observation) -> Planning<RabbitmqStep> {
+        let why = match self.evaluate(seen) {
+            Ok(planning) => return planning,
+            Err(Pending::Refused(problem)) => return Planning::Refused(problem),
+            Err(Pending::Queries(_)) => "the observation is incomplete".to_owned(),
+            Err(Pending::Wait(why)) => why,
+        };
+        Planning::Wait {
+            otherwise: Problem {
+                object: format!("StatefulSet {}", self.desired.names.stateful_set),
+                why: why.clone(),
+                remedy: "check the logs of the pod's `agent` and `rabbitmq` containers, \
+                         then run `helm upgrade` with corrected values or `helm rollback`"
+                    .to_owned(),
+            },
+            why,
+        }
+    }
+}

@@ -1,0 +1,146 @@
+//! The steps. Each is one type that implements `Condition`, with one line in the list below.
+//!
+//! No step is undone. Each leaves a state from which the next run can plan for any values, so every plan is safe to abandon.
+
+pub(crate) mod classic;
+pub(crate) mod condition;
+pub(crate) mod credentials;
+pub(crate) mod definitions;
+pub(crate) mod membership;
+pub(crate) mod recovery;
+pub(crate) mod replicas;
+pub(crate) mod restart;
+pub(crate) mod storage;
+
+use midships_engine::step::{Direction, Limits, Step, Verdict};
+use midships_operations_workloads::verdict::wait;
+use serde::{Deserialize, Serialize};
+
+use self::condition::{Assessment, Condition};
+use crate::cluster::{Cluster, Observation, Pending};
+use crate::{Answer, Command, Desired, Names, Query};
+
+macro_rules! goals {
+    ($($module:ident::$step:ident,)*) => {
+        /// Any step, as the journal stores it.
+        #[derive(Clone, Debug, Serialize, Deserialize)]
+        #[serde(rename_all = "snake_case")]
+        pub(crate) enum Goal {
+            $($step($module::$step),)*
+        }
+
+        impl Goal {
+            fn condition(&self) -> &dyn Condition {
+                match self {
+                    $(Self::$step(step) => step,)*
+                }
+            }
+        }
+
+        $(impl From<$module::$step> for Goal {
+            fn from(step: $module::$step) -> Self {
+                Self::$step(step)
+            }
+        })*
+    };
+}
+
+goals! {
+    classic::ClassicQueuesMoved,
+    classic::QueuesRestored,
+    credentials::AccessGranted,
+    credentials::CookieAdopted,
+    definitions::DefinitionsApplied,
+    definitions::FlagsEnabled,
+    membership::JoinsLimited,
+    membership::NodeForgotten,
+    membership::NodeRemoved,
+    membership::NodesJoined,
+    recovery::LostReplicasRemoved,
+    recovery::MajorityForced,
+    replicas::LeadersBalanced,
+    replicas::ReplicasAdded,
+    replicas::ReplicasRemoved,
+    restart::DeadPodsReplaced,
+    restart::NodeRestarted,
+    storage::ClaimsExpanded,
+    storage::PodsOrphaned,
+    storage::StatefulSetReset,
+}
+
+/// The most rounds of queries in one observation.
+pub(crate) const ROUNDS: u32 = 12;
+
+/// A step of a RabbitMQ operation.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct RabbitmqStep {
+    names: Names,
+    replicas: u32,
+    seconds: u32,
+    goal: Goal,
+}
+
+impl RabbitmqStep {
+    pub(crate) fn new(desired: &Desired, goal: Goal) -> Self {
+        Self {
+            names: desired.names.clone(),
+            replicas: desired.values.replicas,
+            seconds: goal.condition().seconds(&desired.values),
+            goal,
+        }
+    }
+
+    fn evaluate(&self, seen: &Observation) -> Assessment {
+        self.goal
+            .condition()
+            .assess(&Cluster::observe(seen, &self.names, self.replicas)?)
+    }
+}
+
+impl Step for RabbitmqStep {
+    type Query = Query;
+    type Answer = Answer;
+    type Command = Command;
+
+    fn name(&self) -> String {
+        self.goal.condition().name()
+    }
+
+    fn limits(&self) -> Limits {
+        Limits {
+            seconds: self.seconds.into(),
+            // Work is done in batches, so only time and consecutive failures limit a step.
+            attempts: self.seconds,
+            failures: self.goal.condition().failures(),
+            rounds: ROUNDS,
+            ..Limits::default()
+        }
+    }
+
+    fn observe(&self, _: Direction, seen: &Observation) -> Vec<Query> {
+        match self.evaluate(seen) {
+            Err(Pending::Queries(queries)) => queries,
+            _ => Vec::new(),
+        }
+    }
+
+    fn assess(&self, _: Direction, seen: &Observation) -> Verdict<Command> {
+        self.evaluate(seen).unwrap_or_else(|pending| match pending {
+            Pending::Queries(_) => wait("the observation is incomplete"),
+            Pending::Wait(why) => Verdict::Wait {
+                why,
+                progress: None,
+                memory: seen.memory.clone(),
+            },
+            Pending::Refused(problem) => Verdict::Fail(problem),
+        })
+    }
+
+    fn undoable(&self) -> bool {
+        false
+    }
+
+    fn severable(&self) -> bool {
+        true
+    }
+}

@@ -1,0 +1,92 @@
+//! The hook's own access, and the Erlang cookie.
+
+use midships_client_rabbitmq::INTERNAL_USER;
+use midships_client_rabbitmq::definitions::Id;
+use midships_engine::step::Verdict;
+use midships_operations_workloads::verdict::act;
+use serde::{Deserialize, Serialize};
+
+use super::condition::{Assessment, Condition, require};
+use crate::agent::{Order, Report};
+use crate::cli::Cli;
+use crate::cluster::{Broker, Cluster};
+use crate::topology::{difference, full_access};
+use crate::{Command, Write};
+
+/// Recreates the internal user if it was deleted or its Secret was replaced.
+pub(crate) fn restore_user(cluster: &Cluster<'_>) -> Verdict<Command> {
+    let locked = cluster.matching(|report| report.is_locked_out);
+    act(
+        locked
+            .first()
+            .map(|ordinal| Write::Cli(Cli::RestoreAccess).on(*ordinal)),
+        format!("restoring the user `{INTERNAL_USER}`"),
+    )
+}
+
+/// Even an administrator needs permissions in a virtual host to change its queues.
+pub(crate) fn grant_permissions(broker: Broker<'_>) -> Assessment {
+    let definitions = broker.definitions()?;
+    let needed = definitions.keys().filter_map(|id| match id {
+        Id::Vhost(vhost) => Some(Id::Permission(vhost.clone(), INTERNAL_USER.to_owned())),
+        _ => None,
+    });
+    let missing = needed.filter(|id| {
+        definitions
+            .get(id)
+            .is_none_or(|found| difference(id, &full_access(), found).is_some())
+    });
+    Ok(act(
+        missing.map(|id| Write::Declare(id, full_access()).on(broker.ordinal)),
+        format!("granting the user `{INTERNAL_USER}` access to new virtual hosts"),
+    ))
+}
+
+/// The hook can log in and manage every virtual host.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct AccessGranted {}
+
+impl Condition for AccessGranted {
+    fn name(&self) -> String {
+        "access_granted".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        require!(restore_user(cluster));
+        grant_permissions(cluster.entry()?)
+    }
+}
+
+/// Every node has restarted with the cookie in the Secret. The step does not hold its digest, which would put it in the journal.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct CookieAdopted {}
+
+impl Condition for CookieAdopted {
+    fn name(&self) -> String {
+        "cookie_adopted".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let cookie = &cluster.report(0)?.secret_cookie;
+        for ordinal in 0..cluster.replicas {
+            if cluster.report(ordinal)?.secret_cookie != *cookie {
+                return Err(cluster.waiting_for(
+                    ordinal,
+                    "has not received the new cookie from the kubelet yet",
+                ));
+            }
+        }
+        let is_outdated = |report: &Report| report.has_data() && report.cookie != *cookie;
+        let unordered = cluster.matching(|report| is_outdated(report) && !report.record.restart);
+        require!(act(
+            unordered
+                .into_iter()
+                .map(|ordinal| Write::Order(Order::AdoptCookie(cookie.clone())).on(ordinal)),
+            "restarting all nodes with the new Erlang cookie",
+        ));
+        match cluster.matching(is_outdated).first() {
+            Some(ordinal) => Err(cluster.waiting_for(*ordinal, "is stopping")),
+            None => cluster.entry().map(|_| Verdict::Done),
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! Applies declared definitions and enables feature flags.
+
+use std::collections::BTreeSet;
+
+use midships_client_rabbitmq::definitions::Id;
+use midships_operations_workloads::verdict::{act, wait};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::condition::{Assessment, Condition, require};
+use crate::Write;
+use crate::cluster::Cluster;
+use crate::names::listed;
+use crate::topology::{Ledger, difference, is_pruned};
+
+/// Some definitions exist as declared, and others are deleted.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct DefinitionsApplied {
+    pub(crate) declared: Vec<(Id, Value)>,
+    pub(crate) removed: Vec<Id>,
+}
+
+impl Condition for DefinitionsApplied {
+    fn name(&self) -> String {
+        "definitions_applied".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let entry = cluster.entry()?;
+        let found = entry.definitions()?;
+        // Ownership is recorded first and released last, so that an interrupted run leaves nothing untracked.
+        let mut owned: BTreeSet<Id> = Ledger::OWNED.read(found).into_iter().collect();
+        let known = owned.len();
+        owned.extend(
+            self.declared
+                .iter()
+                .map(|(id, _)| id.clone())
+                .filter(is_pruned),
+        );
+        let claim = (owned.len() > known).then(|| Ledger::OWNED.write(&owned));
+        let differing = self.declared.iter().filter(|(id, wanted)| {
+            found
+                .get(id)
+                .is_none_or(|found| difference(id, wanted, found).is_some())
+        });
+        let writes = claim
+            .into_iter()
+            .chain(differing.map(|(id, fields)| Write::Declare(id.clone(), fields.clone())));
+        require!(act(
+            writes.map(|write| write.on(entry.ordinal)),
+            format!(
+                "declaring {}",
+                listed(self.declared.iter().map(|(id, _)| id))
+            ),
+        ));
+        owned.retain(|id| !self.removed.contains(id));
+        let release = (owned.len() < known).then(|| Ledger::OWNED.write(&owned));
+        let deletions = self
+            .removed
+            .iter()
+            .rev()
+            .filter(|id| found.contains_key(id))
+            .cloned()
+            .map(Write::Delete);
+        Ok(act(
+            deletions
+                .chain(release)
+                .map(|write| write.on(entry.ordinal)),
+            format!("deleting {}", listed(&self.removed)),
+        ))
+    }
+
+    /// A definition that the server rejects does not become valid.
+    fn failures(&self) -> u32 {
+        8
+    }
+}
+
+/// Some feature flags are enabled, in order.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct FlagsEnabled {
+    pub(crate) flags: Vec<String>,
+}
+
+impl Condition for FlagsEnabled {
+    fn name(&self) -> String {
+        "feature_flags_enabled".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let entry = cluster.entry()?;
+        let flags = entry.flags()?;
+        let mut missing = self.flags.clone();
+        missing.retain(|name| {
+            flags
+                .iter()
+                .any(|flag| flag.name == *name && flag.state != "enabled")
+        });
+        if !missing.is_empty()
+            && let Some(node) = entry.members().find(|node| !entry.server.sees(node))
+        {
+            return Ok(wait(format!(
+                "feature flags need all nodes, but {node} is not running"
+            )));
+        }
+        let why = format!("enabling feature flags: {}", listed(&missing));
+        Ok(act(
+            missing
+                .into_iter()
+                .map(|flag| Write::EnableFlag(flag).on(entry.ordinal)),
+            why,
+        ))
+    }
+}

@@ -1,0 +1,177 @@
+//! Removes members and waits for new ones.
+
+use midships_engine::step::Verdict;
+use midships_operations_workloads::verdict::act;
+use serde::{Deserialize, Serialize};
+
+use super::classic;
+use super::condition::{Assessment, Condition, pause, require};
+use super::credentials::restore_user;
+use super::replicas::ReplicasRemoved;
+use crate::agent::{Mode, Order};
+use crate::cli::Cli;
+use crate::cluster::Cluster;
+use crate::names::short;
+use crate::{Command, Read, Write};
+
+/// The members admit only ordinals below a limit, and no desired node is leaving.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct JoinsLimited {
+    pub(crate) limit: Option<u32>,
+}
+
+impl Condition for JoinsLimited {
+    fn name(&self) -> String {
+        "joins_limited".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let leaving =
+            cluster.matching(|report| report.has_data() && report.record.mode == Mode::Leaving);
+        let kept = leaving
+            .into_iter()
+            .filter(|ordinal| *ordinal < cluster.replicas);
+        require!(act(
+            kept.map(|ordinal| Write::Order(Order::Enter(Mode::Normal)).on(ordinal)),
+            "restarting the node that an unfinished scale-in stopped",
+        ));
+        let outdated =
+            cluster.matching(|report| report.has_data() && report.record.join_limit != self.limit);
+        Ok(act(
+            outdated
+                .into_iter()
+                .map(|ordinal| Write::Order(Order::LimitJoins(self.limit)).on(ordinal)),
+            if self.limit.is_some() {
+                "keeping the removed nodes from joining again"
+            } else {
+                "allowing new nodes to join"
+            },
+        ))
+    }
+}
+
+/// A scale-in has stopped a node and removed it from the cluster.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct NodeRemoved {
+    pub(crate) evacuation: ReplicasRemoved,
+    pub(crate) discards_messages: bool,
+}
+
+impl Condition for NodeRemoved {
+    fn name(&self) -> String {
+        format!("node_removed/{}", short(&self.evacuation.node))
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let (entry, node) = (cluster.entry()?, &self.evacuation.node);
+        if !entry.server.lists(node) {
+            return Ok(Verdict::Done);
+        }
+        require!(self.evacuation.assess(cluster)?);
+        let ordinal = cluster.names.ordinal(node);
+        let is_running = entry.server.sees(node);
+        let report = ordinal.and_then(|ordinal| cluster.reports.get(&ordinal));
+        let was_checked =
+            !is_running && report.is_some_and(|report| report.record.mode == Mode::Leaving);
+        if !self.discards_messages && !was_checked {
+            classic::check_empty(cluster, std::slice::from_ref(node))?;
+        }
+        let hosted = entry
+            .queues()?
+            .iter()
+            .filter(|queue| !queue.is_replicated() && queue.node == *node);
+        require!(act(
+            classic::save(entry, hosted)?,
+            "recording the node's classic queues"
+        ));
+        let is_last = entry.server.members.len() == 2;
+        if is_running && let Some(ordinal) = ordinal {
+            let others = entry
+                .members()
+                .filter(|other| *other != node && entry.server.sees(other));
+            if !is_last && 2 * others.count() <= entry.server.members.len() {
+                return Err(cluster.waiting_for(
+                    ordinal,
+                    "is needed for a majority while other nodes are down",
+                ));
+            }
+            let critical = cluster.broker(ordinal)?.names(Read::Critical)?;
+            if !is_last && !critical.is_empty() {
+                return Err(cluster.waiting_for(
+                    ordinal,
+                    &format!("is quorum-critical for {}", critical.join(", ")),
+                ));
+            }
+            let writes = vec![
+                Write::Order(Order::Enter(Mode::Leaving)),
+                Write::Cli(Cli::StopApp),
+            ];
+            return Ok(act(
+                [Command::Pod(ordinal, writes)],
+                format!("stopping {}", short(node)),
+            ));
+        }
+        // One of two members has no quorum to remove the other, but it does have every committed entry.
+        let commands = is_last
+            .then_some(Cli::ForceStreamCoordinator)
+            .into_iter()
+            .chain([Cli::Forget(node.clone())]);
+        let command = Command::Pod(entry.ordinal, commands.map(Write::Cli).collect());
+        Ok(act(
+            [command],
+            format!("removing {} from the cluster", short(node)),
+        ))
+    }
+}
+
+/// The cluster has forgotten a member that lost its data, so that it can join as a new node.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct NodeForgotten {
+    pub(crate) ordinal: u32,
+}
+
+impl Condition for NodeForgotten {
+    fn name(&self) -> String {
+        format!("node_forgotten/{}", self.ordinal)
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let (entry, node) = (cluster.entry()?, cluster.names.node(self.ordinal));
+        if !entry.server.lists(&node) || cluster.report(self.ordinal)?.has_data() {
+            return Ok(Verdict::Done);
+        }
+        require!(pause(cluster, 1, "confirming that the node has no data"));
+        let why = format!(
+            "removing {}, which lost its data, from the cluster",
+            short(&node)
+        );
+        Ok(act([Write::Cli(Cli::Forget(node)).on(entry.ordinal)], why))
+    }
+}
+
+/// Some nodes are verified members and are running.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct NodesJoined {
+    pub(crate) ordinals: Vec<u32>,
+}
+
+impl Condition for NodesJoined {
+    fn name(&self) -> String {
+        "nodes_joined".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        require!(restore_user(cluster));
+        for &ordinal in &self.ordinals {
+            let report = cluster.report(ordinal)?;
+            if report.established().is_none()
+                || !cluster.entry()?.server.sees(&cluster.names.node(ordinal))
+            {
+                return Err(
+                    cluster.waiting_for(ordinal, &format!("is not serving: {}", report.status))
+                );
+            }
+        }
+        Ok(Verdict::Done)
+    }
+}

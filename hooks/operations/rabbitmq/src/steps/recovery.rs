@@ -1,0 +1,223 @@
+//! Repairs queues and the metadata store after volumes were lost.
+
+use midships_client_rabbitmq::{Queue, QueueType};
+use midships_engine::step::Verdict;
+use midships_model::rabbitmq::Values;
+use midships_operations_workloads::verdict::act;
+use serde::{Deserialize, Serialize};
+
+use super::classic;
+use super::condition::{Assessment, Condition, pause, require};
+use super::credentials::{grant_permissions, restore_user};
+use super::replicas::{id, removal};
+use crate::agent::{Mode, Order};
+use crate::cli::Cli;
+use crate::cluster::{Broker, Cluster, Pending};
+use crate::names::listed;
+use crate::{Command, Write};
+
+/// Whether a queue has surviving replicas, but too few to elect a leader ever again.
+pub(crate) fn lost_quorum(queue: &Queue, is_lost: impl Fn(&String) -> bool) -> bool {
+    let surviving = queue.members.iter().filter(|node| !is_lost(node)).count();
+    surviving > 0 && 2 * surviving <= queue.members.len()
+}
+
+/// Deletes the queues that have no surviving copy, after recording them, and removes the lost replicas of the others.
+fn purge(entry: Broker<'_>, is_lost: impl Fn(&String) -> bool) -> Assessment {
+    let queues = entry.queues()?.iter();
+    let (gone, surviving): (Vec<_>, Vec<_>) = queues.partition(|queue| {
+        if queue.is_replicated() {
+            !queue.members.is_empty() && queue.members.iter().all(&is_lost)
+        } else {
+            is_lost(&queue.node)
+        }
+    });
+    let why = format!(
+        "these queues lost their only copy and will be recreated empty: {}",
+        listed(gone.iter().copied().map(id))
+    );
+    require!(act(classic::save(entry, gone.iter().copied())?, why));
+    // Forgetting a member deletes its classic queues.
+    let leftovers = gone
+        .into_iter()
+        .filter(|queue| queue.is_replicated() || !entry.server.lists(&queue.node));
+    let deletions = leftovers.map(|queue| vec![Write::Delete(id(queue))]);
+    // A stream without a leader keeps listing a removed replica, so all its lost replicas are removed in one command.
+    let removals = surviving.into_iter().map(|queue| {
+        let lost = queue.members.iter().filter(|node| is_lost(node));
+        lost.map(|node| removal(queue, node)).collect::<Vec<_>>()
+    });
+    let commands: Vec<_> = removals
+        .chain(deletions)
+        .filter(|writes| !writes.is_empty())
+        .map(|writes| Command::Pod(entry.ordinal, writes))
+        .collect();
+    let why = format!(
+        "removing lost replicas from {} queues and streams",
+        commands.len()
+    );
+    Ok(act(commands, why))
+}
+
+/// No queue counts on a replica whose volume was lost.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct LostReplicasRemoved {
+    pub(crate) ordinals: Vec<u32>,
+    /// Whether queues that lost their quorum continue from one surviving replica.
+    pub(crate) is_forced: bool,
+}
+
+impl Condition for LostReplicasRemoved {
+    fn name(&self) -> String {
+        "lost_replicas_removed".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let entry = cluster.entry()?;
+        let mut lost = Vec::new();
+        for &ordinal in &self.ordinals {
+            if !cluster.report(ordinal)?.has_data() {
+                lost.push(cluster.names.node(ordinal));
+            }
+        }
+        let is_lost = |node: &String| lost.contains(node);
+        for queue in entry
+            .queues()?
+            .iter()
+            .filter(|queue| lost_quorum(queue, is_lost))
+        {
+            let survivor = queue
+                .online
+                .iter()
+                .find_map(|node| cluster.names.ordinal(node));
+            let Some(survivor) = survivor.filter(|_| self.is_forced) else {
+                return Err(Pending::Wait(format!("{} has no quorum", id(queue))));
+            };
+            if queue.kind == QueueType::Quorum {
+                let force = Write::Cli(Cli::ForceQueue(queue.vhost.clone(), queue.name.clone()));
+                return Ok(act(
+                    [force.on(survivor)],
+                    format!("forcing {} to continue from one replica", id(queue)),
+                ));
+            }
+        }
+        purge(entry, is_lost)
+    }
+
+    fn seconds(&self, values: &Values) -> u32 {
+        values.deadline_seconds()
+    }
+}
+
+/// One surviving node has become a cluster of its own, which the others can join.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct MajorityForced {
+    pub(crate) survivor: u32,
+}
+
+impl MajorityForced {
+    fn run(&self, commands: impl IntoIterator<Item = Cli>, why: &str) -> Verdict<Command> {
+        act(
+            [Command::Pod(
+                self.survivor,
+                commands.into_iter().map(Write::Cli).collect(),
+            )],
+            why,
+        )
+    }
+
+    fn enter(&self, mode: Mode, why: &str) -> Verdict<Command> {
+        act([Write::Order(Order::Enter(mode)).on(self.survivor)], why)
+    }
+
+    /// Removes every trace of the other nodes from the running survivor.
+    fn shrink(&self, cluster: &Cluster<'_>, broker: Broker<'_>) -> Assessment {
+        let node = cluster.names.node(self.survivor);
+        require!(grant_permissions(broker)?);
+        let queues = broker.queues()?;
+        if queues.iter().any(|queue| {
+            queue.kind == QueueType::Quorum && lost_quorum(queue, |other| *other != node)
+        }) {
+            return Ok(self.run(
+                [Cli::ForceLocalQueues],
+                "forcing quorum queues to continue from the survivor",
+            ));
+        }
+        require!(purge(broker, |other| *other != node)?);
+        if let Some(other) = broker.members().find(|other| **other != node) {
+            return Ok(self.run(
+                [Cli::Forget(other.clone())],
+                "removing a lost node from the cluster",
+            ));
+        }
+        Ok(self.enter(
+            Mode::Normal,
+            "restarting the survivor with its regular configuration",
+        ))
+    }
+}
+
+impl Condition for MajorityForced {
+    fn name(&self) -> String {
+        "majority_forced".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let report = cluster.report(self.survivor)?;
+        if !report.has_data() {
+            return Err(cluster.waiting_for(self.survivor, "has lost its data too"));
+        }
+        if report.record.mode != Mode::Recovering {
+            if cluster.entry().is_ok() {
+                return Ok(Verdict::Done);
+            }
+            if !lost_majority(cluster, &report.record.members) {
+                return Err(cluster.waiting_for(self.survivor, "is restarting"));
+            }
+            return Ok(self.enter(
+                Mode::Recovering,
+                "restarting the survivor without its peers",
+            ));
+        }
+        let others = cluster
+            .reports
+            .iter()
+            .filter(|(ordinal, other)| **ordinal != self.survivor && other.has_data());
+        require!(act(
+            others.map(|(ordinal, other)| Write::Order(Order::Abandon(
+                other.record.volume.clone()
+            ))
+            .on(*ordinal)),
+            "stopping the other surviving nodes, whose data will be moved aside",
+        ));
+        if report.record.restart {
+            return Err(cluster.waiting_for(self.survivor, "is restarting"));
+        }
+        require!(restore_user(cluster));
+        let Ok(broker) = cluster.broker(self.survivor) else {
+            require!(pause(cluster, 15, "the survivor is starting"));
+            return Ok(self.run(
+                [Cli::ForceMetadata],
+                "forcing the metadata store to continue from the survivor",
+            ));
+        };
+        // The stream coordinator's members cannot be observed, and stream commands hang while it has no quorum.
+        let mut verdict = self.shrink(cluster, broker)?;
+        if let Verdict::Act { commands, .. } = &mut verdict
+            && let Some(Command::Pod(_, writes)) = commands.first_mut()
+        {
+            writes.insert(0, Write::Cli(Cli::ForceStreamCoordinator));
+        }
+        Ok(verdict)
+    }
+
+    fn seconds(&self, values: &Values) -> u32 {
+        values.deadline_seconds()
+    }
+}
+
+/// Whether so many of the members report a blank volume that the rest can never be a majority.
+pub(crate) fn lost_majority(cluster: &Cluster<'_>, members: &[String]) -> bool {
+    let lost = members.iter().filter(|node| cluster.is_blank(node)).count();
+    lost > 0 && 2 * lost >= members.len()
+}

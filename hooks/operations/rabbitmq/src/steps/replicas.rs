@@ -1,0 +1,255 @@
+//! Adds and removes the replicas of quorum queues and streams, and spreads their leaders.
+
+use std::collections::BTreeMap;
+
+use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::{Queue, QueueType};
+use midships_engine::step::{Memory, Verdict};
+use midships_model::rabbitmq::Values;
+use midships_operations_workloads::verdict::{act, wait};
+use serde::{Deserialize, Serialize};
+
+use super::condition::{Assessment, Condition, pause, require};
+use crate::cli::Cli;
+use crate::cluster::{Broker, Cluster, Pending, prefetch};
+use crate::names::{listed, short};
+use crate::{Read, Write};
+
+/// How many queues are inspected or changed between two observations.
+pub(crate) const BATCH: usize = 32;
+
+/// How many times one run rebalances. An even spread is not always reachable.
+const REBALANCES: u32 = 3;
+
+pub(crate) fn id(queue: &Queue) -> Id {
+    Id::Queue(queue.vhost.clone(), queue.name.clone())
+}
+
+fn addition(queue: &Queue, node: &str) -> Write {
+    let (vhost, name, node) = (queue.vhost.clone(), queue.name.clone(), node.to_owned());
+    match queue.kind {
+        QueueType::Stream => Write::Cli(Cli::AddStreamReplica(vhost, name, node)),
+        _ => Write::AddReplica(vhost, name, node),
+    }
+}
+
+pub(crate) fn removal(queue: &Queue, node: &str) -> Write {
+    let (vhost, name, node) = (queue.vhost.clone(), queue.name.clone(), node.to_owned());
+    match queue.kind {
+        QueueType::Stream => Write::Cli(Cli::RemoveStreamReplica(vhost, name, node)),
+        _ => Write::RemoveReplica(vhost, name, node),
+    }
+}
+
+/// Counts how often each running, desired node occurs.
+fn tally<'a>(
+    cluster: &Cluster<'_>,
+    entry: Broker<'a>,
+    nodes: impl Iterator<Item = &'a String>,
+) -> BTreeMap<&'a String, usize> {
+    let usable = entry
+        .members()
+        .filter(|node| cluster.stays(node) && entry.server.sees(node));
+    let mut counts: BTreeMap<_, _> = usable.map(|node| (node, 0)).collect();
+    for node in nodes {
+        counts.entry(node).and_modify(|count| *count += 1);
+    }
+    counts
+}
+
+/// Every quorum queue and stream has `target` replicas on the desired nodes, as far as those are running.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct ReplicasAdded {
+    target: usize,
+}
+
+impl ReplicasAdded {
+    pub(crate) fn of(values: &Values) -> Self {
+        let target = match values.queues.replicas {
+            0 => values.replicas,
+            // With fewer than three replicas, every node of a queue is quorum-critical.
+            wanted => wanted.max(3).min(values.replicas),
+        };
+        Self {
+            target: target as usize,
+        }
+    }
+}
+
+impl Condition for ReplicasAdded {
+    fn name(&self) -> String {
+        "replicas_added".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let entry = cluster.entry()?;
+        let queues = entry.queues()?;
+        let mut load = tally(
+            cluster,
+            entry,
+            queues.iter().flat_map(|queue| &queue.members),
+        );
+        let desired: Vec<String> = (0..cluster.replicas)
+            .map(|ordinal| cluster.names.node(ordinal))
+            .collect();
+        let (mut commands, mut missing) = (Vec::new(), 0);
+        // A queue without a quorum cannot change its members.
+        for queue in queues
+            .iter()
+            .filter(|queue| 2 * queue.online.len() > queue.members.len())
+        {
+            let placed = queue
+                .members
+                .iter()
+                .filter(|node| desired.contains(node))
+                .count();
+            let free = load
+                .iter_mut()
+                .filter(|(node, _)| !queue.members.contains(node));
+            if placed < self.target
+                && let Some((node, count)) = free.min_by_key(|(_, count)| **count)
+            {
+                *count += 1;
+                missing += self.target - placed;
+                commands.push(addition(queue, node).on(entry.ordinal));
+            }
+        }
+        commands.truncate(4 * BATCH);
+        Ok(act(
+            commands,
+            format!("adding queue and stream replicas, {missing} left"),
+        ))
+    }
+
+    fn seconds(&self, values: &Values) -> u32 {
+        values.deadline_seconds()
+    }
+}
+
+/// No quorum queue or stream has a replica on a node that a scale-in removes.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct ReplicasRemoved {
+    pub(crate) node: String,
+    pub(crate) growth: ReplicasAdded,
+}
+
+impl ReplicasRemoved {
+    /// Whether the up-to-date replicas are a majority of those that remain.
+    fn keeps_quorum<'a>(
+        &self,
+        queue: &Queue,
+        current: impl IntoIterator<Item = &'a String>,
+    ) -> bool {
+        let remaining = current
+            .into_iter()
+            .filter(|node| **node != self.node && queue.members.contains(node));
+        2 * remaining.count() >= queue.members.len()
+    }
+
+    fn shrink_stream(
+        &self,
+        cluster: &Cluster<'_>,
+        entry: Broker<'_>,
+        stream: &Queue,
+    ) -> Assessment {
+        let name = id(stream).to_string();
+        let replicas = entry.stream_replicas(stream)?;
+        let writer = replicas.iter().find(|replica| replica.role == "writer");
+        let writer = writer.ok_or_else(|| Pending::Wait(format!("{name} has no leader")))?;
+        // Replicas always trail a busy writer, so they are compared with the offset that it had at first.
+        let offset = cluster
+            .seen
+            .memory
+            .get(&name)
+            .copied()
+            .unwrap_or(writer.offset);
+        let current = replicas.iter().filter(|replica| replica.offset >= offset);
+        if self.keeps_quorum(stream, current.map(|replica| &replica.node)) {
+            let why = format!("removing the replica of {name} from {}", short(&self.node));
+            return Ok(act([removal(stream, &self.node).on(entry.ordinal)], why));
+        }
+        Ok(Verdict::Wait {
+            why: format!("the other replicas of {name} have not reached offset {offset}"),
+            progress: None,
+            memory: Memory::from([(name, offset)]),
+        })
+    }
+}
+
+impl Condition for ReplicasRemoved {
+    fn name(&self) -> String {
+        format!("replicas_removed/{}", short(&self.node))
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        // Clients can declare queues at any time.
+        require!(self.growth.assess(cluster)?);
+        let entry = cluster.entry()?;
+        let hosted = entry
+            .queues()?
+            .iter()
+            .filter(|queue| queue.members.contains(&self.node));
+        let (streams, mut queues): (Vec<_>, Vec<_>) =
+            hosted.partition(|queue| queue.kind == QueueType::Stream);
+        if queues.is_empty() {
+            return streams.first().map_or(Ok(Verdict::Done), |stream| {
+                self.shrink_stream(cluster, entry, stream)
+            });
+        }
+        let left = queues.len() + streams.len();
+        queues.truncate(BATCH);
+        let voters = |queue: &Queue| Read::Voters(queue.vhost.clone(), queue.name.clone());
+        prefetch(
+            cluster.seen,
+            queues.iter().map(|queue| entry.query(voters(queue))),
+        )?;
+        let safe = queues.iter().filter(|queue| {
+            entry
+                .names(voters(queue))
+                .is_ok_and(|voters| self.keeps_quorum(queue, voters))
+        });
+        require!(act(
+            safe.map(|queue| removal(queue, &self.node).on(entry.ordinal)),
+            format!("removing replicas from {}, {left} left", short(&self.node)),
+        ));
+        entry.names(voters(queues[0]))?;
+        Ok(wait(format!(
+            "too few other replicas are running and up to date: {}",
+            listed(queues.into_iter().map(id))
+        )))
+    }
+
+    fn seconds(&self, values: &Values) -> u32 {
+        values.deadline_seconds()
+    }
+}
+
+/// No node leads more than its share of the quorum queues and streams, or rebalancing was tried often enough.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct LeadersBalanced {}
+
+impl Condition for LeadersBalanced {
+    fn name(&self) -> String {
+        "leaders_balanced".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let entry = cluster.entry()?;
+        let replicated = entry.queues()?.iter().filter(|queue| queue.is_replicated());
+        let leaders = tally(cluster, entry, replicated.map(|queue| &queue.node));
+        let share = leaders
+            .values()
+            .sum::<usize>()
+            .div_ceil(leaders.len().max(1));
+        let most = leaders.values().max().copied().unwrap_or_default();
+        if most <= share || cluster.activity.rebalances >= REBALANCES {
+            return Ok(Verdict::Done);
+        }
+        let why =
+            format!("rebalancing leaders: one node leads {most} queues, and its share is {share}");
+        if cluster.activity.rebalances > 0 {
+            require!(pause(cluster, 10, &why));
+        }
+        Ok(act([Write::Rebalance.on(entry.ordinal)], why))
+    }
+}

@@ -1,0 +1,118 @@
+//! Replaces pods that are on an outdated revision.
+
+use midships_client_kubernetes::inventory::Change;
+use midships_client_kubernetes::{DataVolume, Pod};
+use midships_engine::step::Verdict;
+use midships_model::rabbitmq::Values;
+use midships_operations_workloads::restart::{self, Stage};
+use midships_operations_workloads::verdict::act;
+use serde::{Deserialize, Serialize};
+
+use super::condition::{Assessment, Condition, pause, require};
+use super::replicas::ReplicasAdded;
+use crate::Read;
+use crate::cluster::{Cluster, Pending, Result};
+use crate::names::listed;
+
+fn stage<'a>(cluster: &Cluster<'a>, ordinal: u32) -> Result<Stage<'a>> {
+    let names = cluster.names;
+    Ok(restart::stage(
+        &names.pod(ordinal),
+        &names.stateful_set,
+        cluster.pod(ordinal),
+        cluster.set(),
+    )?)
+}
+
+/// The desired pods on an outdated revision, highest ordinal first.
+pub(crate) fn outdated<'a>(cluster: &Cluster<'a>) -> Result<Vec<(u32, &'a Pod)>> {
+    let mut pods = Vec::new();
+    for ordinal in (0..cluster.replicas).rev() {
+        if let Stage::Outdated(pod) = stage(cluster, ordinal)? {
+            pods.push((ordinal, pod));
+        }
+    }
+    Ok(pods)
+}
+
+/// No outdated pod is left whose server is down. Such pods count toward no quorum, so they are evicted together.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct DeadPodsReplaced {
+    pub(crate) is_scheduled: bool,
+}
+
+impl Condition for DeadPodsReplaced {
+    fn name(&self) -> String {
+        "dead_pods_replaced".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let is_ephemeral = cluster
+            .set()
+            .is_some_and(|set| set.data == DataVolume::EmptyDir);
+        let mut dead = outdated(cluster)?;
+        dead.retain(|(ordinal, pod)| {
+            let node = cluster.names.node(*ordinal);
+            let is_running = !cluster
+                .matching(|report| {
+                    report
+                        .server
+                        .as_ref()
+                        .is_some_and(|server| server.sees(&node))
+                })
+                .is_empty();
+            let is_failing = pod.phase != "Running" || pod.restarts > 0;
+            let is_lossless = is_failing && !(is_ephemeral && pod.has_run);
+            !pod.ready && !is_running && (is_lossless || !self.is_scheduled)
+        });
+        let names = listed(dead.iter().map(|(_, pod)| &pod.name));
+        Ok(act(
+            dead.into_iter()
+                .map(|(_, pod)| Change::Evict(pod.clone()).into()),
+            format!("replacing unhealthy pods on an outdated revision: {names}"),
+        ))
+    }
+}
+
+/// One pod is on the current revision and has rejoined.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct NodeRestarted {
+    pub(crate) ordinal: u32,
+    pub(crate) growth: ReplicasAdded,
+}
+
+impl Condition for NodeRestarted {
+    fn name(&self) -> String {
+        format!("node_restarted/{}", self.ordinal)
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let pod = match stage(cluster, self.ordinal)? {
+            Stage::Outdated(pod) => pod,
+            Stage::Replacing(why) => return Err(Pending::Wait(why)),
+            Stage::Ready => return Ok(Verdict::Done),
+        };
+        cluster.agreed()?;
+        let critical = cluster.broker(self.ordinal)?.names(Read::Critical)?;
+        if !critical.is_empty() {
+            // A queue that was declared while the previous node was down may have too few replicas.
+            require!(self.growth.assess(cluster)?);
+            let why = format!("is quorum-critical for {}", listed(critical));
+            return Err(cluster.waiting_for(self.ordinal, &why));
+        }
+        require!(pause(
+            cluster,
+            1,
+            "confirming that the node is safe to stop"
+        ));
+        Ok(act(
+            [Change::Evict(pod.clone()).into()],
+            format!("restarting pod {}, which is not quorum-critical", pod.name),
+        ))
+    }
+
+    /// Replicas on the previous node need time to catch up.
+    fn seconds(&self, values: &Values) -> u32 {
+        values.restart_seconds().saturating_mul(2)
+    }
+}

@@ -1,0 +1,81 @@
+//! Volume expansion and StatefulSet resets, delegated to the shared implementation.
+
+use midships_client_kubernetes::growth::GrownClaim;
+use midships_engine::step::Verdict;
+use midships_operations_workloads::{reset, verdict, volumes};
+use serde::{Deserialize, Serialize};
+
+use super::condition::{Assessment, Condition};
+use crate::Command;
+use crate::cluster::Cluster;
+
+/// The PVCs have their new size.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct ClaimsExpanded {
+    pub(crate) claims: Vec<GrownClaim>,
+}
+
+impl Condition for ClaimsExpanded {
+    fn name(&self) -> String {
+        "claims_expanded".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let pods = cluster.pods();
+        let expansion = volumes::expand(&self.claims, &cluster.claims(), |pod| {
+            volumes::is_down(pod, &pods)
+        });
+        Ok(verdict::map(expansion, |claim| {
+            Command::Kubernetes(claim.command())
+        }))
+    }
+
+    fn failures(&self) -> u32 {
+        5
+    }
+}
+
+/// The StatefulSet with the old volume size is deleted, and its pods keep running.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct PodsOrphaned {
+    pub(crate) mebibytes: u64,
+}
+
+impl Condition for PodsOrphaned {
+    fn name(&self) -> String {
+        "pods_orphaned".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let pods = cluster.pods();
+        Ok(cluster.set().map_or(Verdict::Done, |set| {
+            volumes::orphan(
+                set,
+                self.mebibytes,
+                &pods,
+                &cluster.claims(),
+                volumes::has_pod_down(set, &pods),
+            )
+        }))
+    }
+}
+
+/// What a failed revision left behind is deleted.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct StatefulSetReset {
+    pub(crate) orphaned: Vec<String>,
+    pub(crate) unbound: Vec<String>,
+}
+
+impl Condition for StatefulSetReset {
+    fn name(&self) -> String {
+        "stateful_set_reset".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        Ok(verdict::map(
+            reset::assess(&self.orphaned, &self.unbound, cluster.inventory),
+            Command::from,
+        ))
+    }
+}

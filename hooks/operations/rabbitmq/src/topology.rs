@@ -1,0 +1,148 @@
+//! Converts the declared topology to definitions and compares them with the cluster's.
+
+use midships_client_rabbitmq::definitions::{Definitions, Id};
+use midships_model::rabbitmq::Values;
+use midships_model::rabbitmq::topology::DEFAULT_VHOST;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use crate::Write;
+
+/// Replaces a password or URI in a definition: whether the cluster has the value from the Secret.
+pub const MATCHES_SECRET: &str = "matches_secret";
+
+/// The permissions to configure, write and read everything.
+#[must_use]
+pub fn full_access() -> Value {
+    json!({"configure": ".*", "write": ".*", "read": ".*"})
+}
+
+/// The administrator and the declared users.
+pub(crate) fn users(values: &Values) -> Definitions {
+    let user = |name: &String, tags: Value| {
+        (
+            Id::User(name.clone()),
+            json!({"tags": tags, MATCHES_SECRET: true}),
+        )
+    };
+    let declared = values
+        .topology
+        .users
+        .iter()
+        .map(|one| user(&one.name, json!(one.tags)));
+    declared
+        .chain([user(
+            &values.authentication.username,
+            json!(["administrator"]),
+        )])
+        .collect()
+}
+
+/// Everything that the values declare.
+pub(crate) fn declared(values: &Values) -> Definitions {
+    let topology = &values.topology;
+    let mut all = users(values);
+    let vhosts = topology.vhosts.iter().map(|one| {
+        (
+            one.name.as_str(),
+            json!({"description": one.description, "default_queue_type": one.default_queue_type}),
+        )
+    });
+    for (name, fields) in [(DEFAULT_VHOST, json!({}))].into_iter().chain(vhosts) {
+        all.insert(Id::Vhost(name.to_owned()), fields);
+        all.insert(
+            Id::Permission(name.to_owned(), values.authentication.username.clone()),
+            full_access(),
+        );
+    }
+    for one in &topology.permissions {
+        let fields = json!({"configure": one.configure, "write": one.write, "read": one.read});
+        all.insert(Id::Permission(one.vhost.clone(), one.user.clone()), fields);
+    }
+    for one in &topology.federation_upstreams {
+        let mut settings = one.settings();
+        // By default, changing or removing an upstream deletes the messages that wait for it in the remote cluster.
+        settings.insert("resource-cleanup-mode".to_owned(), "never".into());
+        all.insert(
+            Id::Upstream(one.vhost.clone(), one.name.clone()),
+            json!({"value": settings, MATCHES_SECRET: true}),
+        );
+    }
+    for one in &topology.policies {
+        let fields = json!({
+            "pattern": one.pattern, "apply-to": one.apply_to, "priority": one.priority, "definition": one.definition,
+        });
+        all.insert(Id::Policy(one.vhost.clone(), one.name.clone()), fields);
+    }
+    for one in &topology.exchanges {
+        let fields = json!({
+            "type": one.kind.name(), "durable": one.durable, "auto_delete": one.auto_delete,
+            "internal": one.internal, "arguments": one.arguments,
+        });
+        all.insert(Id::Exchange(one.vhost.clone(), one.name.clone()), fields);
+    }
+    for one in &topology.queues {
+        let mut fields = json!({"durable": true, "auto_delete": false, "arguments": one.arguments});
+        fields["arguments"]["x-queue-type"] = one.kind.name().into();
+        all.insert(Id::Queue(one.vhost.clone(), one.name.clone()), fields);
+    }
+    for one in &topology.bindings {
+        let fields = json!({
+            "vhost": one.vhost, "source": one.source, "destination": one.destination,
+            "destination_type": one.destination_type.name(), "routing_key": one.routing_key, "arguments": one.arguments,
+        });
+        all.extend(Id::of("bindings", &fields).map(|id| (id, fields)));
+    }
+    all
+}
+
+/// Describes the first declared field that an existing definition does not have.
+pub(crate) fn difference(id: &Id, wanted: &Value, found: &Value) -> Option<String> {
+    wanted.as_object()?.iter().find_map(|(key, wanted)| {
+        let mut found = match id {
+            Id::Vhost(_) => found["metadata"][key].clone(),
+            _ => found[key].clone(),
+        };
+        if let (Id::Queue(..), Some(arguments)) = (id, found.as_object_mut()) {
+            arguments
+                .entry("x-queue-type")
+                .or_insert_with(|| "classic".into());
+        }
+        (found != *wanted).then(|| format!("{key} is {found}, but the values declare {wanted}"))
+    })
+}
+
+/// Whether removing the entry from the values deletes the definition. The others hold messages or receive them from publishers.
+pub(crate) fn is_pruned(id: &Id) -> bool {
+    !matches!(id, Id::Vhost(_) | Id::Exchange(..) | Id::Queue(..))
+}
+
+/// A list that the hook keeps in a global runtime parameter, where it outlives plans and releases.
+#[derive(Clone, Copy)]
+pub(crate) struct Ledger(&'static str);
+
+impl Ledger {
+    /// The definitions that the hook declared and may therefore delete.
+    pub(crate) const OWNED: Self = Self("midships-topology");
+    /// The queues and bindings to declare again after their node is removed.
+    pub(crate) const DISPLACED: Self = Self("midships-displaced-queues");
+
+    pub(crate) fn id(self) -> Id {
+        Id::Parameter(self.0.to_owned())
+    }
+
+    pub(crate) fn read<T: DeserializeOwned>(self, definitions: &Definitions) -> Vec<T> {
+        let text = definitions
+            .get(&self.id())
+            .and_then(|fields| fields["value"].as_str());
+        text.and_then(|text| serde_json::from_str(text).ok())
+            .unwrap_or_default()
+    }
+
+    /// The list is stored as a string, because the server does not preserve all JSON values.
+    pub(crate) fn write(self, entries: impl IntoIterator<Item = impl Serialize>) -> Write {
+        let entries: Vec<_> = entries.into_iter().collect();
+        Write::Declare(self.id(), json!({"value": json!(entries).to_string()}))
+    }
+}

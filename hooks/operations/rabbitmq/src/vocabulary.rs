@@ -1,0 +1,145 @@
+//! The queries and commands of the RabbitMQ operations. Pods are addressed by ordinal.
+
+use midships_client_kubernetes::growth::Room;
+use midships_client_kubernetes::inventory::{Change, Inventory};
+use midships_client_kubernetes::{self as kubernetes, ConfigMap};
+use midships_client_rabbitmq::definitions::{Definitions, Id};
+use midships_client_rabbitmq::{FeatureFlag, Queue};
+use serde::Deserialize;
+use serde_json::Value;
+
+use crate::agent::{Order, Report};
+use crate::cli::Cli;
+
+/// A query.
+#[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
+pub enum Query {
+    /// The release's StatefulSet, pods and PVCs.
+    Inventory,
+    /// The ConfigMap of the revision that Helm applied last.
+    Applied,
+    /// What this process has started.
+    Activity,
+    /// A query to one pod.
+    Pod(u32, Read),
+}
+
+/// A query to one pod.
+#[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
+pub enum Read {
+    /// The agent's report.
+    Report,
+    /// All queues with their placement.
+    Queues,
+    /// The non-replicated queues with their message counts.
+    Depths,
+    /// All definitions, without secrets.
+    Definitions,
+    /// The feature flags.
+    Flags,
+    /// The deprecated features in use.
+    Deprecated,
+    /// What loses its quorum if this node stops.
+    Critical,
+    /// The running voters of a quorum queue: virtual host and name.
+    Voters(String, String),
+    /// The running replicas of a stream: virtual host and name.
+    StreamReplicas(String, String),
+}
+
+/// What this process has started. Server commands can outlast the engine's time limit, so they continue in the background.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct Activity {
+    /// Whether a command is still running.
+    pub is_busy: bool,
+    /// How often leaders were rebalanced.
+    pub rebalances: u32,
+}
+
+/// A running replica of a stream.
+#[derive(Clone, Debug, Eq, PartialEq, Deserialize)]
+pub struct StreamReplica {
+    /// Its node.
+    pub node: String,
+    /// `writer` or `replica`.
+    pub role: String,
+    /// The last offset that it has written.
+    pub offset: i64,
+}
+
+/// The response to a query.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Answer {
+    /// The response is still on its way. Unlike a failure, this does not mean that the pod is down.
+    Slow,
+    /// To [`Query::Inventory`].
+    Inventory(Inventory),
+    /// To [`Query::Applied`].
+    Applied(Option<ConfigMap>),
+    /// To [`Query::Activity`].
+    Activity(Activity),
+    /// To [`Read::Report`].
+    Report(Box<Report>),
+    /// To [`Read::Queues`] and [`Read::Depths`].
+    Queues(Vec<Queue>),
+    /// To [`Read::Definitions`].
+    Definitions(Definitions),
+    /// To [`Read::Flags`].
+    Flags(Vec<FeatureFlag>),
+    /// To [`Read::Deprecated`], [`Read::Critical`] and [`Read::Voters`].
+    Names(Vec<String>),
+    /// To [`Read::StreamReplicas`].
+    StreamReplicas(Vec<StreamReplica>),
+}
+
+/// A command.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Command {
+    /// Expands a PVC or orphans pods.
+    Kubernetes(kubernetes::Command),
+    /// Evicts a pod, or deletes a StatefulSet or an unbound PVC.
+    Change(Box<Change>),
+    /// Writes to one pod, in order, up to the first failure.
+    Pod(u32, Vec<Write>),
+}
+
+/// A write to one pod.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Write {
+    /// Instructs the agent.
+    Order(Order),
+    /// Runs a CLI tool.
+    Cli(Cli),
+    /// Creates or updates a definition. The adapter adds its password or URI.
+    Declare(Id, Value),
+    /// Deletes a definition.
+    Delete(Id),
+    /// Deletes a classic queue unless it has messages: virtual host and name.
+    DeleteIfEmpty(String, String),
+    /// Adds a quorum queue replica: virtual host, queue and node.
+    AddReplica(String, String, String),
+    /// Removes a quorum queue replica: virtual host, queue and node.
+    RemoveReplica(String, String, String),
+    /// Enables a feature flag.
+    EnableFlag(String),
+    /// Starts rebalancing queue leaders.
+    Rebalance,
+}
+
+impl Write {
+    pub(crate) fn on(self, ordinal: u32) -> Command {
+        Command::Pod(ordinal, vec![self])
+    }
+}
+
+impl From<Change> for Command {
+    fn from(change: Change) -> Self {
+        Self::Change(Box::new(change))
+    }
+}
+
+impl From<Room> for Command {
+    fn from(room: Room) -> Self {
+        Self::Kubernetes(room.command())
+    }
+}

@@ -1,0 +1,148 @@
+//! Deletes what a failed revision left behind, so that Helm can apply corrected values.
+//!
+//! Helm 3 patches from the last successful revision, so it keeps a field that only a failed one added, such as a wrong `nodeSelector`.
+//! A wrong StorageClass cannot be patched at all.
+
+use midships_client_kubernetes::DataVolume;
+use midships_client_kubernetes::inventory::{Change, Inventory, Workload};
+use midships_engine::step::Verdict;
+use midships_model::fields::{Bytes, Storage, StorageMode};
+
+use crate::verdict::{act, wait};
+
+/// The StatefulSets to delete before Helm applies a revision.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Reset {
+    /// Those whose pods keep running.
+    pub orphaned: Vec<String>,
+    /// Those that are deleted with their pods and PVCs, provided that no PVC is bound.
+    pub unbound: Vec<String>,
+}
+
+impl Reset {
+    /// Adds the StatefulSet `name` if Helm cannot patch it to the desired storage and template digest.
+    pub fn consider(
+        &mut self,
+        inventory: &Inventory,
+        name: String,
+        storage: &Storage,
+        template: Option<&String>,
+    ) {
+        let Some(workload) = inventory.workload(&name) else {
+            // An interrupted run or a scale-in may have left PVCs of the wrong StorageClass.
+            self.unbound.push(name);
+            return;
+        };
+        let data = &workload.set.data;
+        if is_same_storage(data, storage) {
+            if needs_clean_template(inventory, workload, template) {
+                self.orphaned.push(name);
+            }
+        } else if matches!(data, DataVolume::Claim { .. })
+            && blank_claims(&name, inventory).is_some()
+        {
+            // With data in the volumes, the StatefulSet stays so that Kubernetes rejects the change.
+            self.unbound.push(name);
+        }
+    }
+}
+
+/// Whether a pod of the StatefulSet is missing, Pending or crash-looping.
+#[must_use]
+pub fn has_failing_pod(inventory: &Inventory, workload: &Workload) -> bool {
+    workload.pods().any(|pod| inventory.is_failing(&pod))
+}
+
+/// Whether a StatefulSet must be recreated around its running pods to get the template with this digest.
+#[must_use]
+pub fn needs_clean_template(
+    inventory: &Inventory,
+    workload: &Workload,
+    template: Option<&String>,
+) -> bool {
+    // For a missing pod, the StatefulSet has the only record of its HostPath node.
+    let loses_pin = matches!(workload.set.data, DataVolume::HostPath { .. })
+        && workload.pods().any(|pod| inventory.member(&pod).is_none());
+    // The failing pod may belong to any component: it stops the upgrade before the other components try their templates.
+    let has_failed = inventory
+        .workloads
+        .iter()
+        .any(|other| has_failing_pod(inventory, other));
+    has_failed && !loses_pin && workload.set.template.as_ref() != template
+}
+
+/// Evaluates the deletion of the StatefulSets in a [`Reset`].
+#[must_use]
+pub fn assess(orphaned: &[String], unbound: &[String], inventory: &Inventory) -> Verdict<Change> {
+    let set = |name: &String| Some(inventory.workload(name)?.set.clone());
+    if let Some(set) = orphaned
+        .iter()
+        .chain(unbound)
+        .filter_map(set)
+        .find(|set| set.deleting)
+    {
+        return wait(format!("StatefulSet {} is being deleted", set.name));
+    }
+    let mut changes: Vec<Change> = orphaned
+        .iter()
+        .filter_map(set)
+        .map(Change::OrphanPods)
+        .collect();
+    for name in unbound {
+        if let Some(claims) = blank_claims(name, inventory) {
+            // The StatefulSet goes first, or it would create its PVCs again.
+            changes.extend(set(name).map_or(claims, |set| vec![Change::DeleteSet(set)]));
+        }
+    }
+    act(
+        changes,
+        "deleting StatefulSets and unbound PVCs for Helm to recreate; running pods and bound PVCs are kept",
+    )
+}
+
+/// The deletions of a StatefulSet's PVCs, or `None` if one of them may have data.
+fn blank_claims(set: &str, inventory: &Inventory) -> Option<Vec<Change>> {
+    let is_scheduled = |pod: String| {
+        inventory
+            .member(&pod)
+            .is_some_and(|member| member.pod.node.is_some())
+    };
+    if inventory
+        .workload(set)
+        .is_some_and(|workload| workload.pods().any(is_scheduled))
+    {
+        return None;
+    }
+    let prefix = format!("data-{set}-");
+    let volumes = inventory
+        .volumes
+        .iter()
+        .filter(|volume| volume.claim.name.starts_with(&prefix));
+    volumes
+        .map(|volume| {
+            volume
+                .is_blank
+                .then(|| Change::DeleteClaim(volume.claim.clone()))
+        })
+        .collect()
+}
+
+fn is_same_storage(data: &DataVolume, storage: &Storage) -> bool {
+    match (data, storage.mode) {
+        (
+            DataVolume::Claim {
+                size,
+                class,
+                access_modes,
+            },
+            StorageMode::StorageClass,
+        ) => {
+            Bytes(size.clone()).mebibytes() == storage.size.mebibytes()
+                && class.as_deref().unwrap_or_default() == storage.class_name
+                && serde_json::json!(access_modes) == serde_json::json!([storage.access_mode])
+        }
+        (DataVolume::HostPath { path }, StorageMode::HostPath) => *path == storage.host_path,
+        (DataVolume::EmptyDir, StorageMode::EmptyDir) => true,
+        _ => false,
+    }
+}

@@ -1,0 +1,46 @@
+//! Constructors for verdicts.
+
+use midships_engine::step::{Memory, Verdict};
+
+/// Waits without remembering anything.
+#[must_use]
+pub fn wait<C>(why: impl Into<String>) -> Verdict<C> {
+    Verdict::Wait {
+        why: why.into(),
+        progress: None,
+        memory: Memory::new(),
+    }
+}
+
+/// Performs the commands, or is done if there are none.
+#[must_use]
+pub fn act<C>(commands: impl IntoIterator<Item = C>, why: impl Into<String>) -> Verdict<C> {
+    let commands: Vec<C> = commands.into_iter().collect();
+    if commands.is_empty() {
+        Verdict::Done
+    } else {
+        Verdict::Act {
+            commands,
+            why: why.into(),
+        }
+    }
+}
+
+/// Converts the commands of a verdict to a family's own type.
+#[must_use]
+pub fn map<A, B>(verdict: Verdict<A>, convert: impl FnMut(A) -> B) -> Verdict<B> {
+    match verdict {
+        Verdict::Act { commands, why } => act(commands.into_iter().map(convert), why),
+        Verdict::Wait {
+            why,
+            progress,
+            memory,
+        } => Verdict::Wait {
+            why,
+            progress,
+            memory,
+        },
+        Verdict::Fail(problem) => Verdict::Fail(problem),
+        Verdict::Done => Verdict::Done,
+    }
+}

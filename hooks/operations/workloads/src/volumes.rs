@@ -1,0 +1,141 @@
+//! Online volume expansion.
+//!
+//! A StatefulSet's claim template is immutable. The PVCs are therefore expanded first, and then the StatefulSet is deleted, orphaning
+//! its pods, so that Helm can recreate it with the new size.
+
+use midships_client_kubernetes::growth::{self, ClaimGrowth, GrownClaim, Resized, Room};
+use midships_client_kubernetes::inventory::Change;
+use midships_client_kubernetes::{Claim, DataVolume, Pod, StatefulSet};
+use midships_engine::step::{Memory, Planning, Progress, Verdict};
+use midships_model::fields::Bytes;
+
+use crate::verdict::{act, wait};
+
+/// Describes the change if a StatefulSet's claim template differs from the `mebibytes` that `field` requests.
+#[must_use]
+pub fn resized<'a>(
+    set: &'a StatefulSet,
+    mebibytes: u64,
+    field: &'static str,
+) -> Option<Resized<'a>> {
+    let DataVolume::Claim { size, .. } = &set.data else {
+        return None;
+    };
+    let before = Bytes(size.clone()).mebibytes()?;
+    (before != mebibytes).then_some(Resized {
+        set,
+        before,
+        after: mebibytes,
+        field,
+    })
+}
+
+/// Whether any PVC of a StatefulSet is bound. Otherwise the StatefulSet is reset instead of expanded.
+#[must_use]
+pub fn has_bound_claim(set: &StatefulSet, claims: &[Claim]) -> bool {
+    let prefix = format!("data-{}-", set.name);
+    claims
+        .iter()
+        .any(|claim| claim.name.starts_with(&prefix) && claim.capacity.is_some())
+}
+
+/// Plans one `expand` step for all bound PVCs and one `orphan` step per StatefulSet.
+/// With `allows_smaller`, as in a rollback, a smaller size changes only the claim template.
+#[must_use]
+pub fn plan<S>(
+    resized: &[Resized<'_>],
+    claims: &[Claim],
+    allows_smaller: bool,
+    expand: impl FnOnce(Vec<GrownClaim>) -> S,
+    orphan: impl FnMut(&Resized<'_>) -> S,
+) -> Planning<S> {
+    if let Some(problem) = resized.iter().find_map(|one| one.refusal(allows_smaller)) {
+        return Planning::Refused(problem);
+    }
+    let mut bound = claims.to_vec();
+    bound.retain(|claim| claim.capacity.is_some());
+    let growing: Vec<_> = resized.iter().flat_map(|one| one.growing(&bound)).collect();
+    let expansion = (!growing.is_empty()).then(|| expand(growing));
+    Planning::Steps(
+        expansion
+            .into_iter()
+            .chain(resized.iter().map(orphan))
+            .collect(),
+    )
+}
+
+/// Whether the pod `name` is missing or not ready.
+#[must_use]
+pub fn is_down(name: &str, pods: &[Pod]) -> bool {
+    !pods.iter().any(|pod| pod.name == name && pod.ready)
+}
+
+/// Whether any pod of a StatefulSet is missing or not ready.
+#[must_use]
+pub fn has_pod_down(set: &StatefulSet, pods: &[Pod]) -> bool {
+    (0..set.replicas).any(|ordinal| is_down(&format!("{}-{ordinal}", set.name), pods))
+}
+
+/// Evaluates the expansion of PVCs. A file system grows only while it is mounted, so for a pod that `is_deferred`, the request suffices.
+#[must_use]
+pub fn expand(
+    wanted: &[GrownClaim],
+    claims: &[Claim],
+    is_deferred: impl Fn(&str) -> bool,
+) -> Verdict<ClaimGrowth> {
+    let mut wanted = wanted.to_vec();
+    wanted.retain(|one| {
+        let is_requested = claims
+            .iter()
+            .any(|claim| claim.name == one.name && one.is_asked(claim));
+        !(is_requested && one.name.strip_prefix("data-").is_some_and(&is_deferred))
+    });
+    let growth = match growth::growth(&wanted, claims) {
+        Ok(growth) => growth,
+        Err(problem) => return Verdict::Fail(problem),
+    };
+    let total = wanted.len();
+    if !growth.told.is_empty() || growth.under_way.is_empty() {
+        let why = format!("expanding {} of {total} PVCs", growth.told.len());
+        return act(growth.told, why);
+    }
+    Verdict::Wait {
+        why: format!("PVCs are expanding: {}", growth.under_way.join("; ")),
+        progress: Some(Progress {
+            done: (total - growth.under_way.len()) as u64,
+            total: total as u64,
+            unit: "volumes".to_owned(),
+        }),
+        memory: Memory::new(),
+    }
+}
+
+/// Evaluates the deletion of a resized StatefulSet. It waits for healthy pods, unless a pod `needs_new_values` to start.
+#[must_use]
+pub fn orphan<C: From<Room> + From<Change>>(
+    set: &StatefulSet,
+    mebibytes: u64,
+    pods: &[Pod],
+    claims: &[Claim],
+    needs_new_values: bool,
+) -> Verdict<C> {
+    let name = &set.name;
+    if set.deleting {
+        return wait(format!("StatefulSet {name} is being deleted"));
+    }
+    match growth::clear_room(set, mebibytes, pods, claims) {
+        Ok(room) => act(
+            [room.into()],
+            format!(
+                "deleting StatefulSet {name}, orphaning its pods, so that Helm can apply the new volume size"
+            ),
+        ),
+        Err(why) if needs_new_values => act(
+            [Change::OrphanPods(set.clone()).into()],
+            format!(
+                "recreating StatefulSet {name} without waiting, because a pod may need the new values: {why}"
+            ),
+        ),
+        Err(why) => wait(why),
+    }
+}
