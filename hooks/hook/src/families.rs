@@ -1,5 +1,6 @@
 //! The family registry. A new family is one module here and one entry in [`FAMILIES`].
 
+pub mod rabbitmq;
 pub mod redis;
 pub mod rocketmq;
 
@@ -13,7 +14,7 @@ use crate::exit::Exit;
 use crate::registration::{Chart, Registration, Release};
 use crate::secrets::SecretReference;
 
-const FAMILIES: &[Registration] = &[rocketmq::FAMILY, redis::FAMILY];
+const FAMILIES: &[Registration] = &[rocketmq::FAMILY, redis::FAMILY, rabbitmq::FAMILY];
 
 fn charts() -> impl Iterator<Item = &'static Chart> {
     FAMILIES.iter().flat_map(|family| family.charts)

@@ -1,0 +1,160 @@
+//! Connects the engine to Kubernetes and the RabbitMQ pods.
+//!
+//! The engine allows four seconds per call, so that it can renew its lease, but a CLI tool or a node with a dead peer can need longer.
+//! Such a call continues in the background. At most one write runs at a time, and steps wait for it before they observe again.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use midships_client_kubernetes::{self as kubernetes, Client};
+use midships_engine::step::Unanswered;
+use midships_engine::world::CommandFault;
+use midships_operations_rabbitmq::{Activity, Answer, Command, Query, Read, Write};
+
+use super::background::Background;
+use super::nodes::Nodes;
+use crate::family::Family;
+
+/// How long the result of a slow read is reused, so that one observation can combine several of them.
+const SLOW_READ_LIFETIME: Duration = Duration::from_secs(15);
+
+type Request<T> = Background<Result<T, Unanswered>>;
+
+/// The RabbitMQ side of a run.
+#[derive(Debug)]
+pub struct Adapter {
+    full_name: String,
+    nodes: Arc<Nodes>,
+    slow_reads: RefCell<BTreeMap<(u32, Read), Request<Answer>>>,
+    slow_write: RefCell<Option<Request<()>>>,
+    /// The failure of a slow write, which is reported in place of the next attempt.
+    late_failure: RefCell<Option<Unanswered>>,
+    rebalances: Cell<u32>,
+}
+
+fn about(nodes: &Nodes, ordinal: u32, why: String) -> Unanswered {
+    Unanswered {
+        object: format!("pod {}", nodes.names.pod(ordinal)),
+        why,
+    }
+}
+
+impl Adapter {
+    pub fn new(full_name: String, nodes: Nodes) -> Self {
+        Self {
+            full_name,
+            nodes: Arc::new(nodes),
+            slow_reads: RefCell::default(),
+            slow_write: RefCell::default(),
+            late_failure: RefCell::default(),
+            rebalances: Cell::default(),
+        }
+    }
+
+    async fn activity(&self) -> Activity {
+        if let Some(mut write) = self.slow_write.take() {
+            match write.result().await {
+                Some(result) => *self.late_failure.borrow_mut() = result.err(),
+                None => *self.slow_write.borrow_mut() = Some(write),
+            }
+        }
+        Activity {
+            is_busy: self.slow_write.borrow().is_some(),
+            rebalances: self.rebalances.get(),
+        }
+    }
+
+    async fn read(
+        &self,
+        kubernetes: &Client,
+        ordinal: u32,
+        read: &Read,
+    ) -> Result<Answer, Unanswered> {
+        let key = (ordinal, read.clone());
+        self.slow_reads
+            .borrow_mut()
+            .retain(|_, request| request.age().is_none_or(|age| age < SLOW_READ_LIFETIME));
+        let known = self.slow_reads.borrow().get(&key).cloned();
+        let mut request = known.unwrap_or_else(|| {
+            let (nodes, kubernetes, read) =
+                (Arc::clone(&self.nodes), kubernetes.clone(), read.clone());
+            Background::spawn(async move {
+                let result = Box::pin(nodes.read(&kubernetes, ordinal, &read)).await;
+                result.map_err(|error| about(&nodes, ordinal, error.to_string()))
+            })
+        });
+        let Some(result) = request.result().await else {
+            self.slow_reads.borrow_mut().insert(key, request);
+            return Ok(Answer::Slow);
+        };
+        result
+    }
+
+    async fn write(
+        &self,
+        kubernetes: &Client,
+        ordinal: u32,
+        writes: Vec<Write>,
+    ) -> Result<(), Unanswered> {
+        if let Some(failure) = self.late_failure.take() {
+            return Err(failure);
+        }
+        if self.slow_write.borrow().is_some() {
+            // The rest of the batch is skipped. The step observes what is left and issues it again.
+            return Ok(());
+        }
+        self.rebalances
+            .set(self.rebalances.get() + u32::from(writes.contains(&Write::Rebalance)));
+        let (nodes, kubernetes) = (Arc::clone(&self.nodes), kubernetes.clone());
+        let mut request: Request<()> = Background::spawn(async move {
+            for write in &writes {
+                let result = Box::pin(nodes.write(&kubernetes, ordinal, write)).await;
+                result.map_err(|error| about(&nodes, ordinal, error.to_string()))?;
+            }
+            Ok(())
+        });
+        let result = request.result().await;
+        *self.slow_write.borrow_mut() = result.is_none().then_some(request);
+        result.unwrap_or(Ok(()))
+    }
+}
+
+impl Family for Adapter {
+    type Query = Query;
+    type Answer = Answer;
+    type Command = Command;
+
+    async fn ask(&self, kubernetes: &Client, query: &Query) -> Result<Answer, Unanswered> {
+        let answer = match query {
+            Query::Pod(ordinal, read) => return self.read(kubernetes, *ordinal, read).await,
+            Query::Activity => Ok(Answer::Activity(self.activity().await)),
+            Query::Inventory => kubernetes
+                .inventory(&self.full_name)
+                .await
+                .map(Answer::Inventory),
+            Query::Applied => {
+                let name = format!("{}-after", self.full_name);
+                let answer = kubernetes.ask(&kubernetes::Query::ConfigMap { name }).await;
+                answer.map(|answer| match answer {
+                    kubernetes::Answer::ConfigMap(map) => Answer::Applied(map),
+                    _ => Answer::Applied(None),
+                })
+            }
+        };
+        answer.map_err(|error| error.unanswered())
+    }
+
+    async fn perform(&self, kubernetes: &Client, command: &Command) -> Result<(), CommandFault> {
+        self.slow_reads.borrow_mut().clear();
+        match command {
+            Command::Kubernetes(command) => kubernetes.perform(command).await,
+            Command::Change(change) => kubernetes.change(change).await,
+            Command::Pod(ordinal, writes) => self
+                .write(kubernetes, *ordinal, writes.clone())
+                .await
+                .map_err(CommandFault::Unanswered),
+        }
+    }
+}

@@ -1,0 +1,406 @@
+//! `rabbitmq-agent`: the sidecar that carries out the formation decisions for its pod.
+
+use std::collections::BTreeMap;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+use std::{fs, io};
+
+use axum::extract::State;
+use axum::routing::{get, post};
+use axum::{Json, Router};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use http::{HeaderMap, StatusCode, header};
+use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::{Client, Error, INTERNAL_USER, passwords};
+use midships_engine::journal::hash;
+use midships_model::rabbitmq::{AGENT_PORT, MANAGEMENT_PORT, MAX_REPLICAS};
+use midships_operations_rabbitmq::Names;
+use midships_operations_rabbitmq::agent::{Mode, Order, Record, Report, Role, Server};
+use midships_operations_rabbitmq::cli::ACCESS_FILE;
+use midships_operations_rabbitmq::formation::{Decision, Situation};
+use midships_operations_rabbitmq::topology::full_access;
+use secrecy::{ExposeSecret, SecretString};
+use serde_json::json;
+use tokio::net::TcpListener;
+use tokio::signal::unix::{SignalKind, signal};
+
+use super::credentials::{self, ADMIN_PASSWORD, COOKIE, HOOK_PASSWORD, cookie_digest};
+use super::nodes::{self, READ_TIMEOUT};
+use super::volume::{self, Volume};
+use crate::clock::Clock;
+use crate::exit::Exit;
+use crate::log;
+use crate::operate::runtime;
+
+const TICK: Duration = Duration::from_secs(1);
+/// How often a healthy member looks at its own server.
+const IDLE_INTERVAL: Duration = Duration::from_secs(30);
+/// Shorter than the time that others wait for a report.
+const SERVER_TIMEOUT: Duration = Duration::from_secs(20);
+/// How long a member with data waits for its peers before it starts anyway.
+const MEMBER_TIMEOUT: Duration = Duration::from_secs(4);
+
+type Rejection = (StatusCode, String);
+
+/// Runs until the pod terminates.
+pub fn run() -> Exit {
+    let node = std::env::var("RABBITMQ_NODENAME").unwrap_or_default();
+    let Some((names, ordinal)) = Names::parse(&node) else {
+        log::complain("RABBITMQ_NODENAME must have the form rabbit@STATEFULSET-ORDINAL.DOMAIN");
+        return Exit::Usage;
+    };
+    match runtime()
+        .map_err(io::Error::other)
+        .and_then(|runtime| runtime.block_on(serve(names, ordinal)))
+    {
+        Ok(()) => Exit::Done,
+        Err(error) => {
+            log::complain(&format!("the agent failed: {error}"));
+            Exit::Crash
+        }
+    }
+}
+
+async fn serve(names: Names, ordinal: u32) -> io::Result<()> {
+    let volume = Volume {
+        data: "/var/lib/rabbitmq".into(),
+        run: "/run/midships".into(),
+    };
+    let record = volume
+        .load()
+        .map_err(|error| io::Error::other(format!("cannot use the data volume: {error}")))?;
+    let state = Mutex::new(Progress {
+        record,
+        ..Progress::default()
+    });
+    let agent = Arc::new(Agent {
+        names,
+        ordinal,
+        volume,
+        state,
+    });
+    let routes = Router::new()
+        .route("/ready", get(ready))
+        .route("/api/report", get(report))
+        .route("/api/orders", post(order))
+        .with_state(Arc::clone(&agent));
+    let addresses = [
+        SocketAddr::from((Ipv6Addr::UNSPECIFIED, AGENT_PORT)),
+        SocketAddr::from((Ipv4Addr::UNSPECIFIED, AGENT_PORT)),
+    ];
+    let listener = TcpListener::bind(addresses.as_slice()).await?;
+    let mut termination = signal(SignalKind::terminate())?;
+    tokio::spawn(async move { axum::serve(listener, routes).await });
+    tokio::select! {
+        () = Box::pin(agent.supervise()) => {}
+        _ = termination.recv() => {}
+    }
+    Ok(())
+}
+
+async fn ready(State(agent): State<Arc<Agent>>) -> (StatusCode, String) {
+    let state = agent.state();
+    (
+        if state.is_ready {
+            StatusCode::OK
+        } else {
+            StatusCode::SERVICE_UNAVAILABLE
+        },
+        state.status.clone(),
+    )
+}
+
+async fn report(
+    State(agent): State<Arc<Agent>>,
+    headers: HeaderMap,
+) -> Result<Json<Report>, Rejection> {
+    authenticate(&headers)?;
+    agent
+        .report()
+        .await
+        .map(Json)
+        .map_err(|error| internal(&error))
+}
+
+async fn order(
+    State(agent): State<Arc<Agent>>,
+    headers: HeaderMap,
+    Json(order): Json<Order>,
+) -> Result<(), Rejection> {
+    authenticate(&headers)?;
+    agent
+        .update(|record| record.obey(&order, &agent.cookie()))
+        .map_err(|error| internal(&error))
+}
+
+fn internal(error: &io::Error) -> Rejection {
+    (StatusCode::INTERNAL_SERVER_ERROR, error.to_string())
+}
+
+fn authenticate(headers: &HeaderMap) -> Result<(), Rejection> {
+    let password = secret(HOOK_PASSWORD).map_err(|error| internal(&error))?;
+    let expected = STANDARD.encode(format!("{INTERNAL_USER}:{}", password.expose_secret()));
+    let given = headers
+        .get(header::AUTHORIZATION)
+        .and_then(|value| value.to_str().ok()?.strip_prefix("Basic "));
+    // Comparing digests does not reveal how much of the password matched.
+    if given.map(hash) == Some(hash(&expected)) {
+        return Ok(());
+    }
+    Err((
+        StatusCode::UNAUTHORIZED,
+        "the agent has another hook password".to_owned(),
+    ))
+}
+
+/// Mounted files are read on every use, because the kubelet updates them in place.
+fn secret(file: &str) -> io::Result<SecretString> {
+    credentials::read(Path::new(credentials::DIRECTORY), file)
+}
+
+fn setting(key: &str) -> io::Result<String> {
+    fs::read_to_string(Path::new("/etc/midships-agent").join(key))
+}
+
+fn client(timeout: Duration) -> io::Result<Client> {
+    Client::new(INTERNAL_USER, secret(HOOK_PASSWORD)?, timeout).map_err(io::Error::other)
+}
+
+#[derive(Default)]
+struct Progress {
+    record: Record,
+    status: String,
+    is_ready: bool,
+    has_administrator: bool,
+    /// Until when nothing needs a decision, unless the record changes.
+    idle_until: Option<Instant>,
+}
+
+struct Agent {
+    names: Names,
+    ordinal: u32,
+    volume: Volume,
+    state: Mutex<Progress>,
+}
+
+impl Agent {
+    fn state(&self) -> MutexGuard<'_, Progress> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn cookie(&self) -> String {
+        self.volume
+            .cookie()
+            .as_ref()
+            .map(cookie_digest)
+            .unwrap_or_default()
+    }
+
+    fn update(&self, change: impl FnOnce(&mut Record)) -> io::Result<()> {
+        let mut state = self.state();
+        let mut record = state.record.clone();
+        change(&mut record);
+        if record != state.record {
+            self.volume.store(&record)?;
+            state.record = record;
+            state.idle_until = None;
+        }
+        Ok(())
+    }
+
+    fn announce(&self, status: &str) {
+        let mut state = self.state();
+        if state.status != status {
+            status.clone_into(&mut state.status);
+            log::line(Clock::start().now(), status);
+        }
+    }
+
+    /// The first node creates the administrator before any other node can see it, and so before any pod is ready.
+    async fn local_server(&self) -> io::Result<Result<Server, Error>> {
+        let (client, address) = (
+            client(SERVER_TIMEOUT)?,
+            format!("127.0.0.1:{MANAGEMENT_PORT}"),
+        );
+        let server = nodes::server(&client, &address).await;
+        let is_founding = self.state().record.role == Role::Founding;
+        if server.is_ok() && is_founding && !self.state().has_administrator {
+            let (name, mut user) = (setting("username")?, json!({"tags": ["administrator"]}));
+            passwords::set(&mut user, &secret(ADMIN_PASSWORD)?);
+            for (id, fields) in [
+                (Id::User(name.clone()), user),
+                (Id::Permission("/".to_owned(), name), full_access()),
+            ] {
+                client
+                    .declare(&address, &id, &fields)
+                    .await
+                    .map_err(io::Error::other)?;
+            }
+            self.state().has_administrator = true;
+        }
+        Ok(server)
+    }
+
+    async fn report(&self) -> io::Result<Report> {
+        let is_started = self.volume.is_started();
+        let response = if is_started {
+            Some(self.local_server().await?)
+        } else {
+            None
+        };
+        let is_locked_out = matches!(&response, Some(Err(error)) if error.status() == Some(401));
+        if is_locked_out {
+            let mut user = json!({"name": INTERNAL_USER, "tags": ["administrator"]});
+            passwords::set(&mut user, &secret(HOOK_PASSWORD)?);
+            volume::replace(
+                Path::new(ACCESS_FILE),
+                &json!({"users": [user]}).to_string(),
+            )?;
+        }
+        let server = response.and_then(Result::ok);
+        // A full disk must not hide the report.
+        if let Some(server) = &server
+            && let Err(error) = self.update(|record| record.remember(server))
+        {
+            self.announce(&format!("cannot write to the data volume: {error}"));
+        }
+        let state = self.state();
+        Ok(Report {
+            ordinal: self.ordinal,
+            record: state.record.clone(),
+            server,
+            is_locked_out,
+            is_started,
+            cookie: self.cookie(),
+            secret_cookie: cookie_digest(&secret(COOKIE)?),
+            status: state.status.clone(),
+        })
+    }
+
+    /// Also asks the ordinals above `replicas`, which a scale-in may not have removed yet.
+    async fn peers(&self, timeout: Duration) -> io::Result<BTreeMap<u32, Report>> {
+        let client = &client(timeout)?;
+        let requests = (0..MAX_REPLICAS)
+            .filter(|other| *other != self.ordinal)
+            .map(|other| async move {
+                Some((other, nodes::report(client, &self.names, other).await.ok()?))
+            });
+        Ok(futures::future::join_all(requests)
+            .await
+            .into_iter()
+            .flatten()
+            .collect())
+    }
+
+    async fn supervise(&self) {
+        loop {
+            if let Err(error) = self.reconcile().await {
+                self.announce(&format!("retrying after an error: {error}"));
+            }
+            tokio::time::sleep(TICK).await;
+        }
+    }
+
+    async fn reconcile(&self) -> io::Result<()> {
+        self.update(|record| {
+            if self.volume.is_wiped(record) {
+                record.role = Role::Removed;
+            }
+        })?;
+        if self
+            .state()
+            .idle_until
+            .is_some_and(|until| Instant::now() < until)
+        {
+            return Ok(());
+        }
+        let own = self.report().await?;
+        let Record {
+            role,
+            mode,
+            restart,
+            ..
+        } = own.record;
+        let is_healthy = role == Role::Member
+            && mode == Mode::Normal
+            && own.established().is_some_and(Server::has_majority);
+        let is_settled = is_healthy && self.state().is_ready;
+        let peers = match role {
+            _ if is_settled || restart => BTreeMap::new(),
+            Role::Founding => BTreeMap::new(),
+            Role::Member => self.peers(MEMBER_TIMEOUT).await?,
+            Role::Blank | Role::Joining | Role::Removed => self.peers(READ_TIMEOUT).await?,
+        };
+        if self.state().record != own.record {
+            // An order arrived in the meantime.
+            return Ok(());
+        }
+        let replicas = setting("replicas")?
+            .trim()
+            .parse()
+            .map_err(io::Error::other)?;
+        let decision = Situation {
+            names: &self.names,
+            ordinal: self.ordinal,
+            replicas,
+            own: &own,
+            peers: &peers,
+        }
+        .decide();
+        self.state().is_ready = decision == Decision::Serve;
+        self.state().idle_until = is_settled.then(|| Instant::now() + IDLE_INTERVAL);
+        self.apply(decision, &own)
+    }
+
+    fn start(&self, record: &Record, status: &str) -> io::Result<()> {
+        if !self.volume.is_started() {
+            if self.volume.cookie().is_err() {
+                self.volume.set_cookie(&secret(COOKIE)?)?;
+            }
+            self.volume.start(record, &secret(HOOK_PASSWORD)?)?;
+        }
+        self.announce(status);
+        Ok(())
+    }
+
+    fn apply(&self, decision: Decision, own: &Report) -> io::Result<()> {
+        match decision {
+            Decision::Serve if own.server.is_some() => {
+                self.start(&own.record, "serving as a cluster member")
+            }
+            Decision::Serve => self.start(
+                &own.record,
+                "the server is starting or waiting for its peers",
+            ),
+            Decision::Run(status) => self.start(&own.record, status),
+            Decision::Become(role) => self.update(|record| record.role = role),
+            Decision::Hold(status) => self.volume.stop().map(|_| self.announce(&status)),
+            Decision::Initialize(_) | Decision::Restart if !self.volume.stop()? => {
+                self.announce("stopping the server");
+                Ok(())
+            }
+            Decision::Initialize(fresh) => {
+                if let Some(path) = self.volume.set_aside()? {
+                    self.announce(&format!(
+                        "moved this node's former data to {}; delete it to free the space",
+                        path.display()
+                    ));
+                }
+                self.volume.set_cookie(&secret(COOKIE)?)?;
+                self.state().has_administrator = false;
+                self.update(|record| record.clone_from(&fresh))?;
+                self.start(&fresh, "starting the server with an empty data directory")
+            }
+            Decision::Restart => {
+                let cookie = secret(COOKIE)?;
+                if own.record.next_cookie == Some(cookie_digest(&cookie)) {
+                    self.volume.set_cookie(&cookie)?;
+                }
+                self.update(|record| (record.restart, record.next_cookie) = (false, None))
+            }
+        }
+    }
+}

@@ -1,0 +1,139 @@
+//! `rabbitmq-check`: the `helm test` check. It queries every node and sends a message through each.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::{Client, Error, INTERNAL_USER};
+use midships_model::rabbitmq::MANAGEMENT_PORT;
+use midships_operations_rabbitmq::{Desired, Names, health};
+use serde_json::json;
+
+use super::credentials::{self, HOOK_PASSWORD};
+use super::nodes::{self, READ_TIMEOUT};
+use crate::arguments::Access;
+use crate::desired::File;
+use crate::exit::Exit;
+use crate::log;
+use crate::operate::runtime;
+
+/// The arguments of `rabbitmq-check`.
+#[derive(Args, Debug)]
+pub struct Arguments {
+    /// Path to desired.json, from the hook's ConfigMap
+    #[arg(long, value_name = "FILE")]
+    desired: PathBuf,
+    #[command(flatten)]
+    access: Access,
+}
+
+/// Runs the check.
+pub fn run(arguments: &Arguments) -> Exit {
+    match check(arguments) {
+        Ok(()) => Exit::Done,
+        Err(error) => {
+            log::complain(&error.to_string());
+            Exit::Failed
+        }
+    }
+}
+
+fn check(arguments: &Arguments) -> Result<(), Box<dyn std::error::Error>> {
+    let Desired { names, values, .. } = Desired::new(
+        &File::read(&arguments.desired)?.typed()?,
+        None,
+        String::new(),
+    );
+    let password = credentials::read(credentials::directory(&arguments.access), HOOK_PASSWORD)?;
+    let check = Check {
+        client: Client::new(INTERNAL_USER, password, READ_TIMEOUT)?,
+        names,
+        replicas: values.replicas,
+    };
+    let runtime = runtime()?;
+    let problems = runtime.block_on(futures::future::join_all(
+        (0..check.replicas).map(|ordinal| check.problem(ordinal)),
+    ));
+    let problems: Vec<String> = problems.into_iter().flatten().collect();
+    if !problems.is_empty() {
+        return Err(problems.join("\n").into());
+    }
+    log::say(&format!(
+        "all {} nodes list the same members, all running, without partitions or alarms",
+        check.replicas
+    ));
+    runtime
+        .block_on(check.deliver())
+        .map_err(|error| format!("the test message was not delivered: {error}"))?;
+    log::say("published and consumed a message through every node");
+    Ok(())
+}
+
+struct Check {
+    client: Client,
+    names: Names,
+    replicas: u32,
+}
+
+impl Check {
+    fn address(&self, ordinal: u32) -> String {
+        self.names.address(ordinal % self.replicas, MANAGEMENT_PORT)
+    }
+
+    async fn problem(&self, ordinal: u32) -> Option<String> {
+        let problem = match nodes::server(&self.client, &self.address(ordinal)).await {
+            Ok(server) => health::membership_problem(&self.names, self.replicas, &server)
+                .or_else(|| health::alarm(&server))?,
+            Err(error) => format!("cannot be queried: {error}"),
+        };
+        Some(format!("pod {} {problem}", self.names.pod(ordinal)))
+    }
+
+    async fn deliver(&self) -> Result<(), Error> {
+        let queue = format!("midships-test-{}", jiff::Timestamp::now().as_millisecond());
+        let id = Id::Queue("/".to_owned(), queue.clone());
+        // The queue expires by itself if this process is killed.
+        let fields =
+            json!({"durable": true, "arguments": {"x-queue-type": "quorum", "x-expires": 600_000}});
+        for ordinal in 0..self.replicas {
+            // Declaring on every node ensures that each knows the queue before it routes to it.
+            self.client
+                .declare(&self.address(ordinal), &id, &fields)
+                .await?;
+        }
+        let delivered = self.relay(&queue).await;
+        delivered.and(self.client.delete(&self.address(0), &id).await)
+    }
+
+    /// Publishes on each node, with a publisher confirm, and consumes on the next one.
+    async fn relay(&self, queue: &str) -> Result<(), Error> {
+        let get = json!({"count": 1, "ackmode": "ack_requeue_false", "encoding": "auto"});
+        for ordinal in 0..self.replicas {
+            let pod = self.names.pod(ordinal);
+            let message = json!({"routing_key": queue, "payload": pod, "payload_encoding": "string", "properties": {}});
+            self.client
+                .post(
+                    &self.address(ordinal),
+                    &["exchanges", "/", "amq.default", "publish"],
+                    &message,
+                )
+                .await?;
+            let received = self
+                .client
+                .post(
+                    &self.address(ordinal + 1),
+                    &["queues", "/", queue, "get"],
+                    &get,
+                )
+                .await?;
+            if received[0]["payload"] != pod {
+                return Err(Error::Invalid {
+                    why: format!(
+                        "it was published on pod {pod}, but the next node returned {received}"
+                    ),
+                });
+            }
+        }
+        Ok(())
+    }
+}

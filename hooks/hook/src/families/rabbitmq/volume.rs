@@ -1,0 +1,190 @@
+//! The files that the agent shares with the server container.
+//!
+//! The server's start script runs the server while `start` exists, and keeps `running` until the server has stopped.
+
+use std::fs::{self, File, Permissions};
+use std::io::{self, Write as _};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use midships_client_rabbitmq::INTERNAL_USER;
+use midships_engine::journal::hexadecimal;
+use midships_operations_rabbitmq::agent::{Mode, Record, Role};
+use ring::rand::{SecureRandom, SystemRandom};
+use secrecy::{ExposeSecret, SecretString};
+
+use super::credentials;
+
+const RECORD: &str = "midships-agent.json";
+const COOKIE: &str = ".erlang.cookie";
+/// RabbitMQ's data directory has this name with Khepri too.
+const DATABASE: &str = "mnesia";
+
+/// The data volume and the pod's runtime directory.
+#[derive(Debug)]
+pub struct Volume {
+    pub data: PathBuf,
+    pub run: PathBuf,
+}
+
+/// Replaces a file atomically and durably. Only its owner can read it.
+pub fn replace(path: &Path, text: &str) -> io::Result<()> {
+    let temporary = path.with_extension("new");
+    let mut file = File::create(&temporary)?;
+    file.set_permissions(Permissions::from_mode(0o600))?;
+    file.write_all(text.as_bytes())?;
+    file.sync_all()?;
+    fs::rename(temporary, path)?;
+    path.parent()
+        .map_or(Ok(()), |directory| File::open(directory)?.sync_all())
+}
+
+impl Volume {
+    /// Reads the record, or creates one. Data without a record is treated as a member's, so that it is never replaced.
+    pub fn load(&self) -> io::Result<Record> {
+        match fs::read(self.data.join(RECORD)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            stored => return Ok(serde_json::from_slice(&stored?)?),
+        }
+        let mut identifier = [0; 16];
+        SystemRandom::new()
+            .fill(&mut identifier)
+            .map_err(|_| io::Error::other("the random number generator failed"))?;
+        let entries = fs::read_dir(self.data.join(DATABASE))
+            .into_iter()
+            .flatten()
+            .flatten();
+        let node = entries
+            .filter_map(|entry| entry.file_name().into_string().ok())
+            .filter(|name| name.contains('@'))
+            .min();
+        let record = Record {
+            volume: hexadecimal(&identifier),
+            role: if node.is_some() {
+                Role::Member
+            } else {
+                Role::Blank
+            },
+            node: node.unwrap_or_default(),
+            ..Record::default()
+        };
+        self.store(&record)?;
+        Ok(record)
+    }
+
+    pub fn store(&self, record: &Record) -> io::Result<()> {
+        replace(&self.data.join(RECORD), &serde_json::to_string(record)?)
+    }
+
+    /// Whether a member's data directory was deleted under its record.
+    pub fn is_wiped(&self, record: &Record) -> bool {
+        record.role == Role::Member
+            && matches!(
+                self.data.join(DATABASE).join(&record.node).try_exists(),
+                Ok(false)
+            )
+    }
+
+    pub fn cookie(&self) -> io::Result<SecretString> {
+        credentials::read(&self.data, COOKIE)
+    }
+
+    pub fn set_cookie(&self, cookie: &SecretString) -> io::Result<()> {
+        replace(&self.data.join(COOKIE), cookie.expose_secret().trim_end())
+    }
+
+    /// Moves the server's data aside, if there is any, and returns its new path.
+    pub fn set_aside(&self) -> io::Result<Option<PathBuf>> {
+        let database = self.data.join(DATABASE);
+        if !database.try_exists()? {
+            return Ok(None);
+        }
+        let target = self.data.join(format!(
+            "removed-{}",
+            jiff::Timestamp::now().as_millisecond()
+        ));
+        fs::rename(database, &target)?;
+        Ok(Some(target))
+    }
+
+    pub fn is_started(&self) -> bool {
+        self.run.join("start").exists()
+    }
+
+    /// Writes the server's formation settings and lets it start.
+    pub fn start(&self, record: &Record, password: &SecretString) -> io::Result<()> {
+        // Erlang rejects a cookie that the kubelet has made group-readable for `fsGroup`, and the pod's user may have changed.
+        if fs::set_permissions(self.data.join(COOKIE), Permissions::from_mode(0o600)).is_err() {
+            self.set_cookie(&self.cookie()?)?;
+        }
+        let mut settings = vec![
+            format!("default_user = {INTERNAL_USER}"),
+            format!("default_pass = {}", password.expose_secret()),
+            "cluster_formation.peer_discovery_backend = classic_config".to_owned(),
+            // After its last retry, a node would start alone.
+            "cluster_formation.discovery_retry_limit = 2000000000".to_owned(),
+            "cluster_formation.discovery_retry_interval = 2000".to_owned(),
+        ];
+        let nodes = record
+            .members
+            .iter()
+            .filter(|node| **node != record.node)
+            .chain([&record.node]);
+        settings.extend(nodes.zip(1..).map(|(node, index)| {
+            format!("cluster_formation.classic_config.nodes.{index} = {node}")
+        }));
+        if record.mode == Mode::Recovering {
+            settings.push("cluster_partition_handling = ignore".to_owned());
+            // The equivalent of `rabbitmqctl force_boot`. Khepri ignores it.
+            File::create(
+                self.data
+                    .join(DATABASE)
+                    .join(&record.node)
+                    .join("force_load"),
+            )?;
+        }
+        let directory = self.run.join("conf.d");
+        fs::create_dir_all(&directory)?;
+        replace(
+            &directory.join("formation.conf"),
+            &(settings.join("\n") + "\n"),
+        )?;
+        File::create(self.run.join("start")).map(drop)
+    }
+
+    /// Asks the server to stop, and returns whether it has.
+    pub fn stop(&self) -> io::Result<bool> {
+        if self.is_started() {
+            fs::remove_file(self.run.join("start"))?;
+        }
+        Ok(!self.run.join("running").try_exists()?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn data_without_a_record_is_adopted_and_never_erased() {
+        let root = tempfile::tempdir().unwrap();
+        let volume = Volume {
+            data: root.path().into(),
+            run: root.path().into(),
+        };
+        for directory in ["rabbit@a-0.b/quorum", "rabbit@a-0.b-plugins-expand"] {
+            fs::create_dir_all(root.path().join(DATABASE).join(directory)).unwrap();
+        }
+        let record = volume.load().unwrap();
+        assert_eq!(
+            (record.role, record.node.as_str()),
+            (Role::Member, "rabbit@a-0.b")
+        );
+        assert_eq!(volume.load().unwrap(), record);
+        assert!(!volume.is_wiped(&record));
+
+        let kept = volume.set_aside().unwrap().unwrap();
+        assert!(kept.join("rabbit@a-0.b/quorum").exists());
+        assert!(volume.is_wiped(&record));
+    }
+}
