@@ -279,6 +279,9 @@ pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
             completion.template(name).into_bytes(),
         );
     }
+    for (path, content) in crate::monitoring::files(plan.entry.model.chart) {
+        files.insert(path.to_owned(), schema::file(&content).context(JsonSnafu)?);
+    }
     let (described, about) = match plan.completion {
         Some(_) => (plan.forms, ABOUT_OFFERING),
         None => (plan.described, ABOUT),

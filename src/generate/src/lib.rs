@@ -10,6 +10,7 @@ mod chart;
 mod disk;
 mod forms;
 mod lint;
+mod monitoring;
 mod normalize;
 mod offering;
 mod readme;

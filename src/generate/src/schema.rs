@@ -10,6 +10,7 @@ use midships_model::fields::{
     IMAGE_REGISTRY_PATTERN, KEY_PATTERN, NAME_OR_EMPTY_PATTERN, NAME_PATTERN,
 };
 use midships_model::manifest::MANIFEST_PATTERN;
+use midships_model::monitoring::values::{DURATION_PATTERN, LABEL_NAME_PATTERN, RUNBOOK_PATTERN};
 use midships_model::{
     backup, midships_console, nfs_storage, redis, redis_sentinel, rocketmq_topic_transfer,
 };
@@ -227,6 +228,9 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         "^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}(@sha256:[0-9a-f]{64})?$" => {
             "a tag with an optional @sha256: digest"
         }
+        DURATION_PATTERN => "a duration such as 30s, 10m or 1h30m",
+        LABEL_NAME_PATTERN => "letters, digits and underscores, beginning with a letter",
+        RUNBOOK_PATTERN => "a URL or path without spaces or a fragment",
         SCHEDULE_PATTERN => {
             "a cron schedule such as \"*/5 * * * *\" (minute 0-59, hour 0-23, day 1-31, month 1-12, weekday 0-6) or a macro such as @hourly"
         }

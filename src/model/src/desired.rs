@@ -45,6 +45,9 @@ impl<V: Serialize> Desired<V> {
         let mut file = serde_json::to_value(self)?;
         for (group, key, affects_plans) in [
             ("/values", "selfHealing", false),
+            ("/values", "alerts", false),
+            ("/values", "grafanaDashboard", false),
+            ("/values/sentinels", "metrics", false),
             ("/values/hook", "outputLogs", false),
             ("/values", "discardUnreadMessages", true),
             ("/values/brokers", "discardUnreadMessages", true),
@@ -82,8 +85,12 @@ mod tests {
 
     #[test]
     fn a_file_without_the_newer_values_is_read_and_keeps_its_fingerprint() {
-        let values = serde_json::to_string(&rocketmq::Values::default()).unwrap();
+        let mut values = serde_json::to_value(rocketmq::Values::default()).unwrap();
+        for group in ["alerts", "grafanaDashboard"] {
+            values.as_object_mut().unwrap().shift_remove(group);
+        }
         let values = values
+            .to_string()
             .replace(
                 r#""selfHealing":{"enabled":false,"schedule":"*/5 * * * *"},"#,
                 "",

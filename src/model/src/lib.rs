@@ -12,6 +12,7 @@ pub mod fields;
 pub mod manifest;
 pub mod midships_console;
 pub mod model;
+pub mod monitoring;
 pub mod nfs_storage;
 pub mod rabbitmq;
 pub mod redis;

@@ -134,6 +134,10 @@ pub(crate) const SHARED: &[Source] = &[
         "shared/desired",
         include_str!("../templates/shared/desired"),
     ),
+    (
+        "shared/monitoring",
+        include_str!("../templates/shared/monitoring"),
+    ),
     ("shared/names", include_str!("../templates/shared/names")),
     (
         "shared/operations",

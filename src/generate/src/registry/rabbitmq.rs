@@ -36,6 +36,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/hooks.yaml",
         "templates/ingress.yaml",
         "templates/metrics.yaml",
+        "templates/monitoring.yaml",
         "templates/network-policy.yaml",
         "templates/operations.yaml",
         "templates/secrets.yaml",

@@ -50,6 +50,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/haproxy.yaml",
         "templates/hooks.yaml",
         "templates/metrics.yaml",
+        "templates/monitoring.yaml",
         "templates/network-policy.yaml",
         "templates/operations.yaml",
         "templates/password.yaml",

@@ -49,6 +49,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/configuration.yaml",
         "templates/hooks.yaml",
         "templates/metrics.yaml",
+        "templates/monitoring.yaml",
         "templates/network-policy.yaml",
         "templates/nodes.yaml",
         "templates/operations.yaml",

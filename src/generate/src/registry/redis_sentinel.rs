@@ -60,6 +60,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/haproxy.yaml",
         "templates/hooks.yaml",
         "templates/metrics.yaml",
+        "templates/monitoring.yaml",
         "templates/network-policy.yaml",
         "templates/nodes.yaml",
         "templates/operations.yaml",
@@ -74,6 +75,7 @@ pub(super) const ENTRY: Entry = Entry {
 /// What values amount to.
 fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
     let values: Values = serde_json::from_value(values.clone())?;
+    let scraped = values.metrics.enabled && (values.sentinels.metrics || values.alerts.enabled);
     let family = Family {
         chart: redis_sentinel::CHART,
         groups: values.groups(),
@@ -81,6 +83,10 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         registry: &values.image_registry,
         others: &[
             (values.sentinels.count, &values.sentinels.resources),
+            (
+                values.sentinels.count * u32::from(scraped),
+                &values.metrics.resources,
+            ),
             (values.haproxy.count(), &values.haproxy.resources),
         ],
         who_asks: "Resource requests of the servers, the Sentinels and one hook Job",

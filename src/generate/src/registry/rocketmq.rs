@@ -58,6 +58,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/controllers.yaml",
         "templates/hooks.yaml",
         "templates/metrics.yaml",
+        "templates/monitoring.yaml",
         "templates/name-servers.yaml",
         "templates/network-policy.yaml",
         "templates/operations.yaml",

@@ -21,6 +21,14 @@ pub(crate) fn rabbitmq(schema: &mut Schema) {
     mark(schema, "x-restarts", |_| "rabbitmq");
 }
 
+/// For the Sentinel chart, where alerts add an exporter to the Sentinel pods.
+pub(crate) fn sentinel_alerts(schema: &mut Schema) {
+    if let Some(field) = schema.pointer_mut("/properties/alerts/properties/enabled") {
+        field["x-mutability"] = "restart".into();
+        field["x-restarts"] = "sentinels".into();
+    }
+}
+
 /// For the `rocketmq` chart.
 pub(crate) fn rocketmq(schema: &mut Schema) {
     mark(schema, "x-restarts", |group| match group {

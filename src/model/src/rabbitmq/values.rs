@@ -19,6 +19,8 @@ use crate::fields::{
     AccessMode, Bytes, IMAGE_REGISTRY_PATTERN, NAME_PATTERN, Pod, PullPolicy, Retention,
     StorageMode, annotations_schema, labels_schema, restarts, reword,
 };
+use crate::monitoring::rabbitmq::RabbitmqAlerts;
+use crate::monitoring::values::GrafanaDashboard;
 use crate::redis::outside::Outside;
 use crate::redis::server::ServerImage;
 use crate::redis::{
@@ -135,6 +137,14 @@ pub struct Values {
     /// Prometheus metrics.
     #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "向 Prometheus 提供的服务器指标。"))]
     pub metrics: Metrics,
+    /// Prometheus alert rules and their delivery.
+    #[serde(default)]
+    #[schemars(title = "Alerts", extend("x-title-zh" = "告警", "x-help-zh" = "Prometheus 告警规则及其发送方式。"))]
+    pub alerts: RabbitmqAlerts,
+    /// Dashboard for Grafana.
+    #[serde(default)]
+    #[schemars(title = "Grafana dashboard", extend("x-title-zh" = "Grafana 仪表盘", "x-help-zh" = "供 Grafana 使用的仪表盘。"))]
+    pub grafana_dashboard: GrafanaDashboard,
     /// Scheduled repairs that need no Helm command.
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
@@ -265,6 +275,8 @@ impl Default for Values {
                     labels: BTreeMap::new(),
                 },
             },
+            alerts: RabbitmqAlerts::default(),
+            grafana_dashboard: GrafanaDashboard::default(),
             self_healing: SelfHealing::default(),
             agent: Agent {
                 resources: resources("10m", "16Mi", "64Mi"),

@@ -48,6 +48,8 @@ use crate::fields::{
     reword,
 };
 use crate::model::ChartValues;
+use crate::monitoring::redis::RedisAlerts;
+use crate::monitoring::values::GrafanaDashboard;
 use crate::risk::Assessment;
 use crate::rules::Rule;
 
@@ -129,6 +131,14 @@ pub struct Values {
     /// Prometheus metrics.
     #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "向 Prometheus 提供的服务器指标。"))]
     pub metrics: Metrics,
+    /// Prometheus alert rules and their delivery.
+    #[serde(default)]
+    #[schemars(title = "Alerts", extend("x-title-zh" = "告警", "x-help-zh" = "Prometheus 告警规则及其发送方式。"))]
+    pub alerts: RedisAlerts,
+    /// Dashboard for Grafana.
+    #[serde(default)]
+    #[schemars(title = "Grafana dashboard", extend("x-title-zh" = "Grafana 仪表盘", "x-help-zh" = "供 Grafana 使用的仪表盘。"))]
+    pub grafana_dashboard: GrafanaDashboard,
     /// Scheduled repairs that need no Helm command.
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
@@ -314,6 +324,8 @@ impl Default for Values {
             outside: Outside::default(),
             haproxy: Haproxy::default(),
             metrics: Metrics::default(),
+            alerts: RedisAlerts::default(),
+            grafana_dashboard: GrafanaDashboard::default(),
             self_healing: SelfHealing::default(),
             backup: RedisBackup::default(),
             restore: Restore::default(),

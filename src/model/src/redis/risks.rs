@@ -52,7 +52,7 @@ pub(crate) fn servers<V: Servers>(old: &V, new: &V, replicas: u32, assessment: &
         assessment.warn(Precondition, &["tuning.databases"], (&english, &chinese));
     }
 
-    let restarts = assessment.restarts_outside("sentinels");
+    let restarts = server_restarts(assessment);
     let starts_empty = [before, after].iter().any(|groups| {
         groups.persistence.mode == PersistenceMode::None
             || groups.persistence.storage.mode == StorageMode::EmptyDir
@@ -208,4 +208,11 @@ pub(crate) fn shared_password(
             ),
         );
     }
+}
+
+/// The changes that restart servers. Enabling alerts restarts only Sentinels.
+pub(crate) fn server_restarts(assessment: &Assessment) -> Vec<String> {
+    let mut paths = assessment.restarts_outside("sentinels");
+    paths.retain(|path| path != "alerts.enabled");
+    paths
 }

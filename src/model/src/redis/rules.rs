@@ -9,6 +9,7 @@ use crate::backup::rules as backup_rules;
 use crate::fields::StorageMode;
 use crate::fields::network::{FIRST_NODE_PORT, ServiceType};
 use crate::model::full_name;
+use crate::monitoring::rules as alerts;
 use crate::redis::backup::drill_can_decrypt;
 use crate::rules::Rule;
 use crate::rules::schedule;
@@ -319,6 +320,10 @@ Release.Name|{{ $name }} with {{ len $name }} characters
             &["commonAnnotations.a", "tuning.configuration.hz"],
         ),
     ]),
+    alerts::need_metrics(|subject| {
+        alerts::without_metrics(&subject.values.alerts, subject.values.metrics.enabled)
+    }),
+    alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
     backup_rules::ranges_ascend(|subject| {
         let backup = &subject.values.backup;

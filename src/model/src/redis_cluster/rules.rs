@@ -10,6 +10,7 @@ use crate::backup::rules as backup_rules;
 use crate::fields::network::LAST_NODE_PORT;
 use crate::fields::{AntiAffinity, StorageMode};
 use crate::model::full_name;
+use crate::monitoring::rules as alerts;
 use crate::redis::backup::{drill_can_decrypt, write_pause_is_possible};
 use crate::redis::rules_of_servers;
 use crate::rules::Rule;
@@ -380,6 +381,10 @@ Release.Name|{{ $name }} with {{ len $name }} characters
             &["commonAnnotations.a", "tuning.configuration.hz"],
         ),
     ]),
+    alerts::need_metrics(|subject| {
+        alerts::without_metrics(&subject.values.alerts, subject.values.metrics.enabled)
+    }),
+    alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
     backup_rules::ranges_ascend(|subject| {
         let backup = &subject.values.backup;

@@ -28,7 +28,7 @@ pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
             ),
         );
     } else if new.servers.min_replicas >= new.servers.replicas {
-        let restarts = assessment.restarts_outside("sentinels");
+        let restarts = risks::server_restarts(assessment);
         assessment.warn(
             RiskKind::Downtime,
             &restarts,

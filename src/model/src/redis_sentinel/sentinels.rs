@@ -85,6 +85,11 @@ pub struct Sentinels {
     #[schemars(title = "Parallel syncs", range(min = 1, max = 8))]
     #[schemars(extend("x-title-zh" = "并行同步数", "x-help-zh" = "故障转移后同时从新主节点同步数据的副本数量（parallel-syncs）。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub parallel_syncs: u32,
+    /// Run the metrics exporter beside each Sentinel too. It always runs while `alerts.enabled` is true.
+    #[serde(default)]
+    #[schemars(title = "Sentinel metrics")]
+    #[schemars(extend("x-visible-if" = "metrics.enabled == true", "x-title-zh" = "Sentinel 指标", "x-help-zh" = "同时在每个 Sentinel 旁运行 exporter。启用 alerts.enabled 时始终运行。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    pub metrics: bool,
     /// CPU and memory of a Sentinel.
     #[schemars(title = "Resources", extend("x-title-zh" = "资源", "x-help-zh" = "每个 Sentinel 的 CPU 和内存。"))]
     pub resources: Resources,
@@ -119,6 +124,7 @@ impl Default for Sentinels {
             down_after_milliseconds: 5000,
             failover_timeout_milliseconds: 60_000,
             parallel_syncs: 1,
+            metrics: false,
             // Far more CPU than one uses: on a busy node the request is its share, and writers wait for it in a failover.
             resources: resources("100m", "32Mi", "64Mi"),
             storage: Storage {

@@ -41,6 +41,8 @@ use crate::fields::{
     labels_schema, rolled_out,
 };
 use crate::model::ChartValues;
+use crate::monitoring::rocketmq::RocketmqAlerts;
+use crate::monitoring::values::GrafanaDashboard;
 use crate::risk::Assessment;
 use crate::rules::Rule;
 
@@ -581,6 +583,14 @@ pub struct Values {
     /// Prometheus metrics.
     #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "Broker 和 Proxy 向 Prometheus 提供的指标。"))]
     pub metrics: Metrics,
+    /// Prometheus alert rules and their delivery.
+    #[serde(default)]
+    #[schemars(title = "Alerts", extend("x-title-zh" = "告警", "x-help-zh" = "Prometheus 告警规则及其发送方式。"))]
+    pub alerts: RocketmqAlerts,
+    /// Dashboard for Grafana.
+    #[serde(default)]
+    #[schemars(title = "Grafana dashboard", extend("x-title-zh" = "Grafana 仪表盘", "x-help-zh" = "供 Grafana 使用的仪表盘。"))]
+    pub grafana_dashboard: GrafanaDashboard,
     /// Scheduled repairs that need no Helm command.
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
@@ -692,6 +702,8 @@ impl Default for Values {
                     labels: BTreeMap::new(),
                 },
             },
+            alerts: RocketmqAlerts::default(),
+            grafana_dashboard: GrafanaDashboard::default(),
             self_healing: SelfHealing::default(),
             hook: default_hook(),
         }

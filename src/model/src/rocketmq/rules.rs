@@ -14,6 +14,7 @@ use super::{
 };
 use crate::fields::network::{FIRST_NODE_PORT, LAST_NODE_PORT, ServiceType};
 use crate::fields::{Pod, Resources, StorageMode};
+use crate::monitoring::rules as alerts;
 use crate::rules::pods::{
     environment_is_distinct, mounted_volumes_exist, mounts_are_not_owned, mounts_of_nothing,
     owned_mounts, repeated_variables, repeated_volumes, volumes_are_distinct,
@@ -1615,6 +1616,10 @@ brokers.replicasPerGroup|{{ int $brokers.replicasPerGroup }}
     super::jvm::MEMORY_HAS_FIELDS,
     super::advertising::ADDRESS_IS_EXPOSED,
     super::name_server_settings::KEYS_ARE_NOT_MANAGED,
+    alerts::need_metrics(|subject| {
+        alerts::without_metrics(&subject.values.alerts, subject.values.metrics.enabled)
+    }),
+    alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
 ];
 

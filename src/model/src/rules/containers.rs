@@ -23,6 +23,7 @@ pub fn reserved_names(description: &Description) -> Vec<(&str, Vec<&str>)> {
             "server" if description.schema_at("agent").is_some() => vec!["rabbitmq", "agent"],
             "server" => vec!["server", "metrics", "metrics-password"],
             "brokers" => vec!["broker", "address"],
+            "sentinels" => vec!["sentinel", "metrics", "metrics-password"],
             "nameServers" => vec!["name-server"],
             section => vec![section.trim_end_matches('s')],
         };

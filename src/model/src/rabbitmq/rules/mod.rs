@@ -5,6 +5,7 @@ mod configuration;
 mod topology;
 
 use super::values::Values;
+use crate::monitoring::rules as alerts;
 use crate::rules::shared::{self, accepted, named, refused};
 use crate::rules::text::text_is_printable;
 use crate::rules::{Rule, pods, schedule};
@@ -246,6 +247,10 @@ pub(super) const RULES: &[Rule<Values>] = &[
             &["tuning.configuration.heartbeat"],
         ),
     ]),
+    alerts::need_metrics(|subject| {
+        alerts::without_metrics(&subject.values.alerts, subject.values.metrics.enabled)
+    }),
+    alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
 ];
 

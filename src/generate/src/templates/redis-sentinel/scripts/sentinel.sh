@@ -50,6 +50,10 @@ master="$(sed -n "s/^sentinel monitor $master_name \([^ ]*\) .*$/\1/p" "$remembe
 (umask 077 && : >"$configuration.part")
 {
   cat "$settings/sentinel.conf"
+  # The exporter connects through a socket, which needs no TLS.
+  if [ -n "${MIDSHIPS_EXPORTER:-}" ]; then
+    printf 'unixsocket %s\nunixsocketperm 700\n' "$run/redis.sock"
+  fi
   echo "sentinel announce-ip $own"
   echo "sentinel announce-port $sentinel_port"
   echo "sentinel myid $(identity "$me")"

@@ -2,26 +2,37 @@
 <% from "shared/macros" import affinity, claims, container_security, metadata, pod_start, tls_keys %>
 <% from "shared/security" import owner_ids %>
 <% from "shared/pods" import init_containers, sidecars %>
-<% from "macros" import environment, passwords, sentinel_ports, sentinel_probe %>
+<% from "macros" import environment, exporter, exporter_password, passwords, sentinel_ports, sentinel_probe %>
 {{/* The pod of a Sentinel, as its StatefulSet has it. */}}
 {{- define "<< chart >>.sentinelTemplate" }}
+    {{- $scraped := and .Values.metrics.enabled (or .Values.sentinels.metrics .Values.alerts.enabled) }}
+    {{- $exporterSignsIn := and $scraped (include "<< chart >>.passwordSecret" .) }}
+    {{- $hasInit := or $exporterSignsIn (eq .Values.sentinels.storage.mode "HostPath") }}
     metadata:
       labels:
         {{- include "<< chart >>.podLabels" . | nindent 8 }}
         midships/component: sentinel
+        {{- if $scraped }}
+        midships/metrics: {{ include "<< chart >>.fullName" . }}
+        {{- end }}
         {{- with .Values.sentinels.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
         # What a Sentinel reads only when it starts: a change of it is a change of the pod.
         midships/configuration: {{ list (include "<< chart >>.quorum" .) .Values.sentinels.downAfterMilliseconds .Values.sentinels.failoverTimeoutMilliseconds .Values.sentinels.parallelSyncs .Values.tls.enforced | toJson | sha256sum }}
-        {{- with .Values.sentinels.pod.annotations }}
+        {{- with merge (dict) .Values.sentinels.pod.annotations (ternary (dict) (include "<< chart >>.scraped" . | fromYaml) (not $scraped)) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
 << pod_start("sentinels", "sentinel", user, user) >>
-      {{- if eq .Values.sentinels.storage.mode "HostPath" }}
+      {{- if $hasInit }}
       initContainers:
+      {{- end }}
+      {{- if $exporterSignsIn }}
+<< exporter_password() >>
+      {{- end }}
+      {{- if eq .Values.sentinels.storage.mode "HostPath" }}
         # The kubelet makes the directory for root; only root may hand it over to the user of the Sentinel.
         - name: owner
           image: {{ include "<< chart >>.serverImage" . | quote }}
@@ -49,7 +60,7 @@
               mountPath: /data
               subPathExpr: "{{ .Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
       {{- end }}
-<< init_containers("sentinels", own='eq .Values.sentinels.storage.mode "HostPath"') >>
+<< init_containers("sentinels", own="$hasInit") >>
 << affinity("sentinels", ["midships/component: sentinel"]) >>
       terminationGracePeriodSeconds: 30
       containers:
@@ -63,6 +74,10 @@
                 fieldRef:
                   fieldPath: metadata.name
 << environment() >>
+            {{- if $scraped }}
+            - name: MIDSHIPS_EXPORTER
+              value: "true"
+            {{- end }}
           ports:
 << sentinel_ports(12, of_service=false) >>
 << sentinel_probe("startupProbe", 2, 60) >>
@@ -97,6 +112,9 @@
               mountPath: /config/tls
               readOnly: true
             {{- end }}
+        {{- if $scraped }}
+<< exporter() >>
+        {{- end }}
 << sidecars("sentinels") >>
       volumes:
         # In memory: the password stands there too.

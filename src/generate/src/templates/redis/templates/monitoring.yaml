@@ -1,0 +1,33 @@
+{{/* Alert rules, their webhook receiver and the Grafana dashboard. */}}
+{{- define "<< chart >>.alertParameters" -}}
+<% if isCluster %>
+{{- $replicas := int .Values.shards.replicasPerShard }}
+{{- $servers := mul .Values.shards.count (add1 $replicas) }}
+features:
+  cluster: true
+  replicas: {{ gt $replicas 0 }}
+sizes:
+  replicaCount: {{ $replicas }}
+  serverCount: {{ $servers }}
+  podCount: {{ $servers }}
+<% elif isSentinel %>
+{{- $replicas := int .Values.servers.replicas }}
+features:
+  sentinel: true
+  # A standby has no master, and its Sentinels monitor nothing.
+  failover: {{ ne (toString (get .Values "replication" | default (dict)).role) "Standby" }}
+  replicas: {{ gt $replicas 0 }}
+sizes:
+  replicaCount: {{ $replicas }}
+  serverCount: {{ add1 $replicas }}
+  sentinelCount: {{ int .Values.sentinels.count }}
+  podCount: {{ add 1 $replicas .Values.sentinels.count }}
+<% else %>
+features: {}
+sizes:
+  serverCount: 1
+  podCount: 1
+<% endif %>
+  memoryLimitMebibytes: {{ include "<< chart >>.mebibytes" .Values.server.resources.limits.memory }}
+{{- end }}
+<% include "shared/monitoring" %>

@@ -1,0 +1,23 @@
+{{/* Alert rules, their webhook receiver and the Grafana dashboard. */}}
+{{- define "rocketmq.alertParameters" -}}
+{{- $groups := ternary (int .Values.brokers.groups) 0 .Values.brokers.enabled }}
+{{- $brokers := mul $groups (add1 .Values.brokers.replicasPerGroup) }}
+{{- $nameServers := ternary 0 (int .Values.nameServers.count) (has .Values.nameServers.source (list "Addresses" "Release")) }}
+{{- $controllers := ternary (int .Values.controllers.count) 0 (and .Values.brokers.enabled .Values.controllers.enabled) }}
+{{- $proxies := ternary (int .Values.proxy.replicas) 0 .Values.proxy.enabled }}
+features:
+  brokers: {{ gt $brokers 0 }}
+  replicas: {{ gt $brokers $groups }}
+  nameServers: {{ gt $nameServers 0 }}
+  controllers: {{ gt $controllers 0 }}
+  proxies: {{ gt $proxies 0 }}
+sizes:
+  groupCount: {{ $groups }}
+  serverCount: {{ $brokers }}
+  nameServerCount: {{ $nameServers }}
+  controllerCount: {{ $controllers }}
+  proxyCount: {{ $proxies }}
+  podCount: {{ add $brokers $nameServers $controllers $proxies }}
+  memoryLimitMebibytes: {{ ternary (include "rocketmq.mebibytes" .Values.brokers.resources.limits.memory) 0 .Values.brokers.enabled }}
+{{- end }}
+<% include "shared/monitoring" %>

@@ -1,0 +1,143 @@
+//! Alerts and panels that all families share. They read kube-state-metrics and the kubelet.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::catalog::Severity::Warning;
+use super::catalog::Trigger::When;
+use super::catalog::{Alert, Panel, Unit};
+
+/// Thresholds of the shared alerts.
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct CommonThresholds {
+    /// Memory in use, as a percentage of its limit.
+    #[schemars(title = "Memory usage", range(min = 1, max = 99))]
+    #[schemars(extend("x-unit" = "%", "x-title-zh" = "内存使用率", "x-help-zh" = "已用内存占其上限的百分比。", "x-level" = "advanced", "x-mutability" = "online"))]
+    pub memory_percent: u32,
+    /// Space in use, as a percentage of the PVC's capacity.
+    #[schemars(title = "Volume usage", range(min = 1, max = 99))]
+    #[schemars(extend("x-unit" = "%", "x-title-zh" = "存储卷使用率", "x-help-zh" = "已用空间占 PVC 容量的百分比。", "x-level" = "advanced", "x-mutability" = "online"))]
+    pub volume_percent: u32,
+    /// Time since the last successful backup. Must exceed the interval of the backup schedule.
+    #[schemars(title = "Backup age", range(min = 1, max = 9000))]
+    #[schemars(extend("x-unit" = "h", "x-title-zh" = "备份间隔", "x-help-zh" = "距上次成功备份的时间。须大于备份计划的间隔。", "x-level" = "advanced", "x-mutability" = "online"))]
+    pub backup_age_hours: u32,
+}
+
+impl Default for CommonThresholds {
+    fn default() -> Self {
+        Self {
+            memory_percent: 90,
+            volume_percent: 80,
+            backup_age_hours: 26,
+        }
+    }
+}
+
+pub(super) const ALERTS: &[Alert] = &[
+    Alert {
+        name: "VolumeFillingUp",
+        severity: Warning,
+        duration: "5m",
+        requires: "",
+        trigger: When(
+            "100 * max by (persistentvolumeclaim) (
+            1 - kubelet_volume_stats_available_bytes{@volumes@}
+            / kubelet_volume_stats_capacity_bytes{@volumes@}) > @volumePercent@",
+        ),
+        summary: "A volume is almost full",
+        description: "PVC {{ $labels.persistentvolumeclaim }} is {{ $value | humanize }}% full.",
+    },
+    Alert {
+        name: "ContainerMemoryHigh",
+        severity: Warning,
+        duration: "10m",
+        requires: "",
+        trigger: When(
+            r#"100 * max by (pod) (container_memory_rss{@servers@,container!=""})
+            / (@memoryLimitMebibytes@ * 2^20) > @memoryPercent@"#,
+        ),
+        summary: "A server is close to being OOM-killed",
+        description: "{{ $labels.pod }} uses {{ $value | humanize }}% of its container memory \
+                      limit.",
+    },
+    Alert {
+        name: "PodRestarting",
+        severity: Warning,
+        duration: "1m",
+        requires: "",
+        trigger: When(
+            "max by (pod) (increase(kube_pod_container_status_restarts_total{@pods@}[30m])) >= 3",
+        ),
+        summary: "A pod keeps restarting",
+        description: "A container of {{ $labels.pod }} restarted at least 3 times in 30 minutes.",
+    },
+    Alert {
+        name: "BackupTooOld",
+        severity: Warning,
+        duration: "5m",
+        requires: "backup",
+        trigger: When(
+            r#"time() - max(kube_cronjob_status_last_successful_time{@scope@,cronjob="@fullName@-backup"})
+            > @backupAgeHours@ * 3600"#,
+        ),
+        summary: "The last backup is too old",
+        description: "The last successful backup finished {{ $value | humanizeDuration }} ago.",
+    },
+    Alert {
+        name: "BackupNeverSucceeded",
+        severity: Warning,
+        duration: "5m",
+        requires: "backup",
+        trigger: When(
+            r#"time() - max(kube_cronjob_created{@scope@,cronjob="@fullName@-backup"}) > @backupAgeHours@ * 3600
+            unless max(kube_cronjob_status_last_successful_time{@scope@,cronjob="@fullName@-backup"})"#,
+        ),
+        summary: "No backup has succeeded",
+        description: "Backups were scheduled {{ $value | humanizeDuration }} ago, but none has \
+                      succeeded.",
+    },
+    // A CronJob keeps its last failed Job, so a later success must clear the alert.
+    Alert {
+        name: "OperationFailed",
+        severity: Warning,
+        duration: "1m",
+        requires: "",
+        trigger: When(
+            r#"max by (job_name) (kube_job_failed{@scope@,condition="true",
+            job_name=~"@fullName@-(before|after|preflight|make-[a-z]+|[a-z]+-nodes|transfer|(pre-)?backup|drill|restore)(-[0-9]+)?"}) == 1
+            unless on (job_name) (
+            label_replace(kube_job_status_start_time{@scope@}, "cronjob", "$1", "job_name", "(.+)-[0-9]+")
+            < on (cronjob) group_left () max by (cronjob) (kube_cronjob_status_last_successful_time{@scope@}))"#,
+        ),
+        summary: "An operation failed",
+        description: "Job {{ $labels.job_name }} failed. Its log gives the reason and the remedy.",
+    },
+];
+
+pub(super) const PANELS: &[Panel] = &[
+    Panel {
+        title: "Firing alerts",
+        description: "Alerts of this release. Requires alerts.enabled.",
+        unit: Unit::Count,
+        legend: "{{alertname}}",
+        query: r#"count by (alertname) (ALERTS{@release@,alertstate="firing"})"#,
+    },
+    Panel {
+        title: "Volume usage",
+        description: "Used share of each PVC. Requires kubelet metrics.",
+        unit: Unit::Ratio,
+        legend: "{{persistentvolumeclaim}}",
+        query: "max by (persistentvolumeclaim) (1 - kubelet_volume_stats_available_bytes{@volumes@}
+            / kubelet_volume_stats_capacity_bytes{@volumes@})",
+    },
+    Panel {
+        title: "Container memory",
+        description: "Resident memory of the largest container in each pod. Requires kubelet \
+                      metrics.",
+        unit: Unit::Bytes,
+        legend: "{{pod}}",
+        query: r#"max by (pod) (container_memory_rss{@pods@,container!=""})"#,
+    },
+];
