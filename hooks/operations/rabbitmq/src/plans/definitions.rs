@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use midships_client_rabbitmq::definitions::{Definitions, Id};
 
-use super::{Context, NOTHING, Plan};
+use super::{Context, NOTHING, Plan, Run};
 use crate::cluster::refuse;
 use crate::steps::credentials::AccessGranted;
 use crate::steps::definitions::DefinitionsApplied;
@@ -12,7 +12,9 @@ use crate::topology::{self, Ledger, difference, is_pruned};
 
 pub(crate) fn grant_access(context: &Context<'_>) -> Plan {
     let cluster = &context.cluster;
-    if cluster.entry().is_err() && cluster.matching(|report| report.is_locked_out).is_empty() {
+    // Repairs grant the permissions that they need, so a new virtual host alone is nothing to heal.
+    let is_optional = context.run == Run::Scheduled || cluster.entry().is_err();
+    if is_optional && cluster.matching(|report| report.is_locked_out).is_empty() {
         return NOTHING;
     }
     context.ensure(AccessGranted {})

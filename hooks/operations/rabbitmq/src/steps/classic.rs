@@ -36,15 +36,23 @@ fn hosted<'a>(entry: Broker<'a>, nodes: &[String]) -> Result<Vec<(&'a Queue, Opt
 
 /// Refuses if removing the nodes could delete a message in a classic queue.
 pub(crate) fn check_empty(cluster: &Cluster<'_>, nodes: &[String]) -> Result<()> {
-    let mut queues = hosted(cluster.entry()?, nodes)?;
-    queues.retain(|(queue, depth)| {
-        queue.kind == QueueType::Classic && *depth != Some(0) && !cluster.is_blank(&queue.node)
+    // Unlike the placement, this list includes Mnesia queues whose node has been down since the cluster started.
+    let mut queues: Vec<_> = cluster
+        .entry()?
+        .depths()?
+        .iter()
+        .filter(|queue| nodes.contains(&queue.node))
+        .collect();
+    queues.retain(|queue| {
+        queue.kind == QueueType::Classic
+            && queue.messages != Some(0)
+            && !cluster.is_blank(&queue.node)
     });
     if queues.is_empty() {
         return Ok(());
     }
-    let described = queues.iter().map(|(queue, depth)| {
-        let count = depth.map_or_else(
+    let described = queues.iter().map(|queue| {
+        let count = queue.messages.map_or_else(
             || "an unknown number of".to_owned(),
             |depth| depth.to_string(),
         );

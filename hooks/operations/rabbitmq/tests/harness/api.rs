@@ -1,0 +1,421 @@
+//! The simulator's responses to queries and commands. A command that a real cluster would accept but suffer from is a violation.
+
+use midships_client_kubernetes::inventory::{Change, Inventory, Member, Volume, Workload};
+use midships_client_kubernetes::{
+    self as kubernetes, Claim, ConfigMap, DataVolume, Pod, StatefulSet,
+};
+use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::{FeatureFlag, Queue, QueueType};
+use midships_engine::simulation::{BEGINNING, Simulation};
+use midships_engine::step::{Moment, Unanswered};
+use midships_engine::world::CommandFault;
+use midships_operations_rabbitmq::cli::Cli;
+use midships_operations_rabbitmq::{Activity, Answer, Command, Query, Read, StreamReplica, Write};
+
+use crate::simulator::{CATCH_UP, CRASHING, PENDING, Process, Simulator, names, template};
+
+fn ensure(condition: bool, why: &str) -> Result<(), Unanswered> {
+    condition.then_some(()).ok_or_else(|| Unanswered {
+        object: "simulator".to_owned(),
+        why: why.to_owned(),
+    })
+}
+
+fn nodes(ordinals: impl IntoIterator<Item = u32>) -> Vec<String> {
+    ordinals
+        .into_iter()
+        .map(|ordinal| names().node(ordinal))
+        .collect()
+}
+
+impl Simulator {
+    fn inventory(&self) -> Inventory {
+        let names = names();
+        let workloads = self.set.iter().map(|values| Workload {
+            set: StatefulSet {
+                name: names.stateful_set.clone(),
+                replicas: values.replicas.into(),
+                revision: Some(format!("{:?}", template(values))),
+                template: Some(format!("{:?}", template(values))),
+                data: DataVolume::Claim {
+                    size: values.persistence.storage.size.0.clone(),
+                    class: None,
+                    access_modes: vec!["ReadWriteOnce".to_owned()],
+                },
+                ..StatefulSet::default()
+            },
+            ..Workload::default()
+        });
+        let members = self.pods.iter().map(|(&ordinal, pod)| Member {
+            pod: Pod {
+                name: names.pod(ordinal),
+                uid: pod.uid.to_string(),
+                phase: if pod.template.1 == PENDING {
+                    "Pending"
+                } else {
+                    "Running"
+                }
+                .to_owned(),
+                ready: self.is_ready(ordinal),
+                restarts: (pod.template.1 == CRASHING).into(),
+                revision: Some(format!("{:?}", pod.template)),
+                ..Pod::default()
+            },
+            created: if self.disks[&ordinal].data.is_some() {
+                60_000
+            } else {
+                0
+            },
+            was_ready: self.is_ready(ordinal),
+        });
+        let volumes = self.disks.iter().map(|(&ordinal, disk)| Volume {
+            claim: Claim {
+                name: format!("data-{}", names.pod(ordinal)),
+                uid: ordinal.to_string(),
+                requested: Some(disk.mebibytes << 20),
+                capacity: Some(disk.mebibytes << 20),
+                ..Claim::default()
+            },
+            ..Volume::default()
+        });
+        Inventory {
+            workloads: workloads.collect(),
+            members: members.collect(),
+            volumes: volumes.collect(),
+            observed: 0,
+        }
+    }
+
+    fn queue_list(&self) -> Vec<Queue> {
+        let queues = self.queues.iter().map(|(name, queue)| {
+            let members = queue
+                .replicas
+                .keys()
+                .copied()
+                .filter(|_| queue.kind != QueueType::Classic);
+            Queue {
+                vhost: "/".to_owned(),
+                name: name.clone(),
+                kind: queue.kind,
+                node: names().node(queue.leader),
+                members: nodes(members.clone()),
+                online: nodes(members.filter(|ordinal| self.is_running(*ordinal))),
+                durable: true,
+                messages: self.is_running(queue.leader).then_some(queue.messages),
+                ..Queue::default()
+            }
+        });
+        queues.collect()
+    }
+
+    fn read(&mut self, ordinal: u32, read: &Read) -> Result<Answer, Unanswered> {
+        ensure(
+            self.is_running(ordinal) || (self.has_agent(ordinal) && *read == Read::Report),
+            "connection refused",
+        )?;
+        let flag = |name: &str| FeatureFlag {
+            name: name.to_owned(),
+            state: if self.disabled_flags.contains(name) {
+                "disabled"
+            } else {
+                "enabled"
+            }
+            .to_owned(),
+            stability: "stable".to_owned(),
+        };
+        Ok(match read {
+            Read::Report => Answer::Report(Box::new(self.report(ordinal))),
+            Read::Queues | Read::Depths => Answer::Queues(self.queue_list()),
+            Read::Definitions => Answer::Definitions(self.definitions.clone()),
+            Read::Flags => Answer::Flags(vec![flag("khepri_db"), flag("stable")]),
+            Read::Deprecated => {
+                let is_mirrored = self
+                    .definitions
+                    .values()
+                    .any(|fields| fields["definition"]["ha-mode"].is_string());
+                Answer::Names(
+                    is_mirrored
+                        .then(|| "classic_queue_mirroring".to_owned())
+                        .into_iter()
+                        .collect(),
+                )
+            }
+            Read::Critical => Answer::Names(self.critical(ordinal)),
+            Read::Voters(_, name) => Answer::Names(nodes(self.voters(&self.queues[name]))),
+            Read::StreamReplicas(_, name) => {
+                let stream = &self.queues[name];
+                let voters = self.voters(stream);
+                let running = stream
+                    .replicas
+                    .keys()
+                    .filter(|ordinal| self.is_running(**ordinal));
+                let replicas = running.map(|ordinal| StreamReplica {
+                    node: names().node(*ordinal),
+                    role: if voters.first() == Some(ordinal) {
+                        "writer"
+                    } else {
+                        "replica"
+                    }
+                    .to_owned(),
+                    offset: voters.contains(ordinal).into(),
+                });
+                Answer::StreamReplicas(replicas.collect())
+            }
+        })
+    }
+
+    fn delete_queue(&mut self, name: &str) {
+        self.queues.remove(name);
+        self.definitions.retain(|id, _| match id {
+            Id::Queue(_, queue) => queue != name,
+            Id::Binding(binding) => binding.destination != name,
+            _ => true,
+        });
+    }
+
+    fn add_replica(&mut self, name: &str, node: &str) -> Result<(), Unanswered> {
+        let ordinal = names().ordinal(node).unwrap();
+        ensure(self.is_running(ordinal), "node_not_running")?;
+        self.queues
+            .get_mut(name)
+            .unwrap()
+            .replicas
+            .entry(ordinal)
+            .or_insert(self.second + CATCH_UP);
+        Ok(())
+    }
+
+    fn remove_replica(&mut self, name: &str, node: &str) -> Result<(), Unanswered> {
+        let (ordinal, mut queue) = (names().ordinal(node).unwrap(), self.queues[name].clone());
+        let has_quorum = 2 * self.voters(&queue).len() > queue.replicas.len();
+        if queue.replicas.remove(&ordinal).is_some() {
+            ensure(
+                !queue.replicas.is_empty() && (has_quorum || queue.kind == QueueType::Stream),
+                "no quorum",
+            )?;
+            self.forbid(
+                has_quorum && 2 * self.voters(&queue).len() <= queue.replicas.len(),
+                "removing a replica cost a queue its quorum",
+            );
+            queue.leader = *queue.replicas.keys().next().unwrap();
+            self.queues.insert(name.to_owned(), queue);
+        }
+        Ok(())
+    }
+
+    fn force_queues(&mut self, ordinal: u32, only: Option<&String>) {
+        for (name, queue) in &mut self.queues {
+            if queue.kind == QueueType::Quorum
+                && queue.replicas.contains_key(&ordinal)
+                && only.is_none_or(|only| only == name)
+            {
+                (queue.replicas, queue.leader) = ([(ordinal, 0)].into(), ordinal);
+            }
+        }
+    }
+
+    fn run_cli(&mut self, ordinal: u32, command: &Cli) -> Result<(), Unanswered> {
+        match command {
+            Cli::StopApp => {
+                self.forbid(
+                    !self.critical(ordinal).is_empty(),
+                    "a quorum-critical node was stopped",
+                );
+                self.pods.get_mut(&ordinal).unwrap().process = Process::AppStopped;
+            }
+            Cli::Forget(node) => {
+                let other = names().ordinal(node).unwrap();
+                ensure(
+                    self.has_quorum(ordinal) || self.disabled_flags.contains("khepri_db"),
+                    "timeout",
+                )?;
+                ensure(
+                    !self.is_running(other) && self.members.remove(&other),
+                    "still running, or not a member",
+                )?;
+                for (name, queue) in self.queues.clone() {
+                    if queue.replicas.contains_key(&other) {
+                        self.forbid(
+                            queue.kind != QueueType::Classic,
+                            "a node was forgotten before its replicas were removed",
+                        );
+                        self.delete_queue(&name);
+                    }
+                }
+            }
+            Cli::AddStreamReplica(_, name, node) => self.add_replica(name, node)?,
+            Cli::RemoveStreamReplica(_, name, node) => self.remove_replica(name, node)?,
+            Cli::RestoreAccess => self.is_locked_out = false,
+            Cli::ForceMetadata if !self.disabled_flags.contains("khepri_db") => {
+                self.members = [ordinal].into()
+            }
+            Cli::ForceQueue(_, name) => self.force_queues(ordinal, Some(name)),
+            Cli::ForceLocalQueues => self.force_queues(ordinal, None),
+            Cli::ForceMetadata | Cli::ForceStreamCoordinator => {
+                let has_peer = self
+                    .members
+                    .iter()
+                    .any(|other| *other != ordinal && self.is_running(*other));
+                self.forbid(
+                    has_peer,
+                    "a Raft group was forced while another member was running",
+                );
+            }
+            Cli::StreamStatus(..) => unreachable!("this is a query"),
+        }
+        Ok(())
+    }
+
+    fn write(&mut self, ordinal: u32, write: &Write) -> Result<(), Unanswered> {
+        let needs_server = !matches!(write, Write::Order(_) | Write::Cli(Cli::ForceMetadata));
+        ensure(
+            self.has_agent(ordinal) && (!needs_server || self.is_running(ordinal)),
+            "connection refused",
+        )?;
+        match write {
+            Write::Order(order) => {
+                let disk = self.disks.get_mut(&ordinal).unwrap();
+                disk.record.obey(order, &disk.cookie);
+            }
+            Write::Cli(command) => self.run_cli(ordinal, command)?,
+            Write::Declare(id, fields) => {
+                if let Id::Queue(_, name) = id
+                    && !self.queues.contains_key(name)
+                {
+                    let kind = serde_json::from_value(fields["arguments"]["x-queue-type"].clone())
+                        .unwrap();
+                    self.add_queue(name, kind, &[ordinal], 0);
+                }
+                self.definitions.insert(id.clone(), fields.clone());
+            }
+            Write::DeleteIfEmpty(_, name) => {
+                ensure(
+                    self.queues
+                        .get(name)
+                        .is_none_or(|queue| queue.messages == 0),
+                    "not empty",
+                )?;
+                self.delete_queue(name);
+            }
+            Write::Delete(Id::Queue(_, name)) => self.delete_queue(name),
+            Write::Delete(id) => drop(self.definitions.remove(id)),
+            Write::AddReplica(_, name, node) => self.add_replica(name, node)?,
+            Write::RemoveReplica(_, name, node) => self.remove_replica(name, node)?,
+            Write::EnableFlag(name) => self.disabled_flags.retain(|flag| flag != name),
+            Write::Rebalance => {
+                self.rebalances += 1;
+                for (index, queue) in self
+                    .queues
+                    .values_mut()
+                    .filter(|queue| queue.kind != QueueType::Classic)
+                    .enumerate()
+                {
+                    queue.leader = *queue.replicas.keys().cycle().nth(index).unwrap();
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn change(&mut self, change: &Change) {
+        match change {
+            Change::Evict(evicted) => {
+                if let Some((&ordinal, _)) = self
+                    .pods
+                    .iter()
+                    .find(|(_, pod)| pod.uid.to_string() == evicted.uid)
+                {
+                    self.forbid(
+                        self.is_running(ordinal) && !self.critical(ordinal).is_empty(),
+                        "a quorum-critical node was evicted",
+                    );
+                    self.pods.remove(&ordinal);
+                }
+            }
+            Change::OrphanPods(_) => self.set = None,
+            other => panic!("unexpected change: {other:?}"),
+        }
+    }
+}
+
+impl Simulation for Simulator {
+    type Query = Query;
+    type Answer = Answer;
+    type Command = Command;
+
+    fn ask(&mut self, _: Moment, query: &Query) -> Result<Answer, Unanswered> {
+        Ok(match query {
+            Query::Inventory => Answer::Inventory(self.inventory()),
+            Query::Applied => Answer::Applied(Some(ConfigMap {
+                data: self.applied.clone(),
+                ..ConfigMap::default()
+            })),
+            Query::Activity => Answer::Activity(Activity {
+                is_busy: false,
+                rebalances: self.rebalances,
+            }),
+            Query::Pod(ordinal, read) => self.read(*ordinal, read)?,
+        })
+    }
+
+    fn perform(&mut self, _: Moment, command: &Command) -> Result<(), CommandFault> {
+        self.is_quiet = false;
+        match command {
+            Command::Pod(ordinal, writes) => writes
+                .iter()
+                .try_for_each(|write| self.write(*ordinal, write))
+                .map_err(CommandFault::Unanswered)?,
+            Command::Change(change) => self.change(change),
+            Command::Kubernetes(kubernetes::Command::GrowClaim { uid, mebibytes, .. }) => {
+                self.disks.get_mut(&uid.parse().unwrap()).unwrap().mebibytes = *mebibytes;
+            }
+            Command::Kubernetes(kubernetes::Command::OrphanPods { .. }) => self.set = None,
+            Command::Kubernetes(other) => panic!("unexpected command: {other:?}"),
+        }
+        Ok(())
+    }
+
+    fn advance(&mut self, to: Moment) {
+        self.pass(to);
+    }
+
+    /// Describes the state in which the agents come to rest.
+    fn fingerprint(&self) -> String {
+        let mut rested = self.clone();
+        rested.pass(BEGINNING + (self.second - self.epoch + 30) * 1_000);
+        let Self {
+            members,
+            definitions,
+            disabled_flags,
+            is_locked_out,
+            ..
+        } = &rested;
+        let queues = rested
+            .queues
+            .iter()
+            .map(|(name, queue)| (name, queue.replicas.len(), queue.messages));
+        let disks = rested
+            .disks
+            .values()
+            .map(|disk| (&disk.cookie, disk.mebibytes, disk.record.join_limit));
+        format!(
+            "{members:?} {definitions:?} {disabled_flags:?} {:?} {:?} {:?} {:?}",
+            (is_locked_out, rested.set.is_some(), rested.rebalances > 0),
+            queues.collect::<Vec<_>>(),
+            disks.collect::<Vec<_>>(),
+            rested
+                .pods
+                .values()
+                .map(|pod| &pod.template)
+                .collect::<Vec<_>>(),
+        )
+    }
+
+    fn appearance(&self) -> String {
+        format!("{:?} {:?}", self.pods, self.members)
+    }
+
+    fn invariant(&self) -> Result<(), String> {
+        self.violation.clone().map_or(Ok(()), Err)
+    }
+}

@@ -1,0 +1,87 @@
+//! Formation by the agents alone, without any Job.
+
+use midships_client_rabbitmq::Node;
+use midships_model::rabbitmq::version::Version::V4_3;
+use midships_operations_rabbitmq::agent::{Role, Server};
+use midships_operations_rabbitmq::formation::{Decision, Situation};
+
+use crate::helm::Release;
+use crate::simulator::names;
+
+#[test]
+fn pods_that_start_and_die_in_any_order_form_one_cluster() {
+    for seed in 0..24 {
+        let mut random = fastrand::Rng::with_seed(seed);
+        let replicas = 2 * random.u32(0..4) + 1;
+        let release = Release::new(replicas, V4_3);
+        for _ in 0..12 {
+            release.edit_for(1, |cluster| {
+                cluster.unreachable = [random.u32(0..2 * replicas)].into();
+                cluster.pods.remove(&random.u32(0..2 * replicas));
+            });
+        }
+        release.edit_for(20, |cluster| cluster.unreachable.clear());
+        assert!(release.ready().into_iter().eq(0..replicas), "seed {seed}");
+    }
+}
+
+#[test]
+fn a_blank_first_pod_never_starts_alone() {
+    let release = Release::running(3, V4_3);
+    release.edit(|cluster| {
+        cluster.lose_disk(0);
+        cluster.unreachable = [1, 2].into();
+    });
+    assert!(release.ready().is_empty());
+    release.edit(|cluster| cluster.unreachable.clear());
+    assert_eq!(release.ready(), [1, 2]);
+}
+
+#[test]
+fn all_pods_restart_with_the_old_cookie_after_its_secret_changed() {
+    let release = Release::running(3, V4_3);
+    release.edit(|cluster| {
+        cluster.secret_cookie.push('x');
+        cluster.pods.clear();
+    });
+    release.assert_healthy();
+}
+
+#[test]
+fn a_volume_from_another_cluster_is_neither_erased_nor_served() {
+    let mut release = Release::running(3, V4_3);
+    release.edit(|cluster| {
+        let mut disk = cluster.disks[&0].clone();
+        (disk.record.node, disk.record.cluster) = (names().node(3), "other".to_owned());
+        cluster.disks.insert(3, disk);
+    });
+    release.values.replicas = 5;
+    release.apply();
+    release.wait(20);
+    assert_eq!(release.ready(), [0, 1, 2, 4]);
+    assert_eq!(release.cluster().disks[&3].record.cluster, "other");
+}
+
+#[test]
+fn a_joining_node_that_comes_up_alone_starts_over() {
+    let mut cluster = Release::running(3, V4_3).cluster();
+    let mut own = cluster.report(1);
+    own.record.role = Role::Joining;
+    own.server = Some(Server {
+        members: vec![Node {
+            name: names().node(1),
+            running: true,
+            ..Node::default()
+        }],
+        ..Server::default()
+    });
+    let peers = [(0, cluster.report(0))].into();
+    let situation = Situation {
+        names: &names(),
+        ordinal: 1,
+        replicas: 3,
+        own: &own,
+        peers: &peers,
+    };
+    assert_eq!(situation.decide(), Decision::Become(Role::Removed));
+}

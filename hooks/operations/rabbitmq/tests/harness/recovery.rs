@@ -1,0 +1,72 @@
+//! The recovery property: after any sequence of mistakes and faults, good values restore the cluster and its messages.
+
+use fastrand::Rng;
+use midships_model::rabbitmq::version::Version::{V3_13, V4_3};
+
+use crate::helm::Release;
+use crate::simulator::{CRASHING, PENDING, Simulator};
+
+/// Whether every queue keeps a copy on each possible survivor, or its quorum, if a node loses its volume.
+fn can_lose(cluster: &Simulator, lost: u32) -> bool {
+    let has_data = |ordinal: &&u32| {
+        **ordinal != lost
+            && cluster
+                .disks
+                .get(ordinal)
+                .is_some_and(|disk| disk.data.is_some())
+    };
+    let is_everywhere = ["quorum", "stream"]
+        .iter()
+        .all(|name| cluster.queues[*name].replicas.keys().eq(&cluster.members));
+    is_everywhere && cluster.members.iter().filter(has_data).count() > 0
+}
+
+fn disturb(release: &mut Release, random: &mut Rng) {
+    let applied = release.values.clone();
+    let ordinal = random.u32(0..applied.replicas);
+    let event = random.u32(0..9);
+    println!("event {event} on pod {ordinal}");
+    match event {
+        0 | 1 if can_lose(&release.cluster(), ordinal) => {
+            release.edit(|cluster| cluster.lose_disk(ordinal))
+        }
+        2 => release.edit(|cluster| cluster.pods.clear()),
+        3 => release.edit(|cluster| cluster.unreachable.insert(ordinal)),
+        4 => drop(release.heal()),
+        _ => {
+            let tag = ["", "good", CRASHING, PENDING][random.usize(0..4)];
+            release.values.replicas = 2 * random.u32(0..3) + 1;
+            tag.clone_into(&mut release.values.server.image.tag);
+            release.kill_after = random.bool().then(|| random.usize(50..450));
+            let result = release.upgrade();
+            println!(
+                "upgrade to {} nodes with {tag:?}: {result:?}",
+                release.values.replicas
+            );
+            release.kill_after = None;
+            release.values = release.cluster().set.unwrap_or(applied);
+        }
+    }
+}
+
+#[test]
+fn good_values_recover_from_any_sequence_of_mistakes() {
+    let default = if cfg!(debug_assertions) { 12 } else { 1_000 };
+    let seeds = std::env::var("MIDSHIPS_SEEDS").map_or(default, |count| count.parse().unwrap());
+    for seed in 0..seeds {
+        println!("seed {seed}");
+        let mut random = Rng::with_seed(seed);
+        let mut release = Release::running(3, if random.bool() { V3_13 } else { V4_3 });
+        for _ in 0..5 {
+            disturb(&mut release, &mut random);
+        }
+        release.edit(|cluster| cluster.unreachable.clear());
+        release.values.server.image.tag.clear();
+        // The only acceptable failure asks to confirm a forced recovery.
+        if let Err(refusal) = release.upgrade() {
+            release.confirm(&refusal);
+            release.upgrade().unwrap();
+        }
+        release.assert_healthy();
+    }
+}

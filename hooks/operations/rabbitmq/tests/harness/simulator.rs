@@ -1,0 +1,389 @@
+//! Pods, volumes and a RabbitMQ cluster over time. Each pod runs the real agent's decisions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use midships_client_rabbitmq::definitions::{Definitions, Id};
+use midships_client_rabbitmq::{Node, QueueType};
+use midships_engine::simulation::BEGINNING;
+use midships_engine::step::Moment;
+use midships_model::rabbitmq::Values;
+use midships_model::rabbitmq::version::Version;
+use midships_operations_rabbitmq::Names;
+use midships_operations_rabbitmq::agent::{Mode, Record, Report, Role, Server};
+use midships_operations_rabbitmq::formation::{Decision, Situation};
+use serde_json::json;
+
+/// An image tag whose server never starts.
+pub const CRASHING: &str = "crashing";
+/// An image tag that stands for a pod that is never scheduled.
+pub const PENDING: &str = "pending";
+/// Seconds until a server has booted, and until a replica has caught up. The second is longer, so readiness alone is unsafe.
+const BOOT: u64 = 2;
+pub const CATCH_UP: u64 = 6;
+
+pub fn names() -> Names {
+    Names {
+        stateful_set: "mq-server".to_owned(),
+        domain: "mq-nodes.shop.svc.cluster.local".to_owned(),
+    }
+}
+
+/// The parts of the values that restart pods.
+pub type Template = (Version, String);
+
+pub fn template(values: &Values) -> Template {
+    (values.version, values.server.image.tag.clone())
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Process {
+    Stopped,
+    /// Started at this second.
+    Booting(u64),
+    Running,
+    /// After `stop_app`.
+    AppStopped,
+}
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Pod {
+    pub uid: u64,
+    pub template: Template,
+    pub process: Process,
+    pub admits_clients: bool,
+}
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Disk {
+    pub record: Record,
+    pub cookie: String,
+    /// The series that wrote the server's data, if there is any.
+    pub data: Option<Version>,
+    pub mebibytes: u64,
+}
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Queue {
+    pub kind: QueueType,
+    pub leader: u32,
+    /// Each replica with the second from which it is up to date.
+    pub replicas: BTreeMap<u32, u64>,
+    pub messages: u64,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Simulator {
+    pub second: u64,
+    /// The second at which the engine's clock began.
+    pub epoch: u64,
+    pub serial: u64,
+    /// The values of the StatefulSet, if it exists.
+    pub set: Option<Values>,
+    /// The data of the ConfigMap that Helm applied last.
+    pub applied: BTreeMap<String, String>,
+    pub secret_cookie: String,
+    pub pods: BTreeMap<u32, Pod>,
+    pub disks: BTreeMap<u32, Disk>,
+    /// Ordinals whose Kubernetes node is down.
+    pub unreachable: BTreeSet<u32>,
+    pub members: BTreeSet<u32>,
+    pub queues: BTreeMap<String, Queue>,
+    pub definitions: Definitions,
+    pub disabled_flags: BTreeSet<&'static str>,
+    pub is_locked_out: bool,
+    pub rebalances: u32,
+    pub violation: Option<String>,
+    /// Whether nothing changes until the next command or fault, which lets time pass cheaply.
+    pub is_quiet: bool,
+}
+
+impl Simulator {
+    pub fn forbid(&mut self, condition: bool, why: &str) {
+        if condition {
+            self.violation.get_or_insert_with(|| why.to_owned());
+        }
+    }
+
+    pub fn has_agent(&self, ordinal: u32) -> bool {
+        !self.unreachable.contains(&ordinal)
+            && self
+                .pods
+                .get(&ordinal)
+                .is_some_and(|pod| pod.template.1 != PENDING)
+    }
+
+    pub fn is_running(&self, ordinal: u32) -> bool {
+        self.has_agent(ordinal) && self.pods[&ordinal].process == Process::Running
+    }
+
+    pub fn is_ready(&self, ordinal: u32) -> bool {
+        self.is_running(ordinal) && self.pods[&ordinal].admits_clients
+    }
+
+    fn shares_cookie(&self, one: u32, other: u32) -> bool {
+        self.disks[&one].cookie == self.disks[&other].cookie
+    }
+
+    /// Whether a node reaches the Erlang VMs of most members.
+    pub fn has_quorum(&self, ordinal: u32) -> bool {
+        let alive = self.members.iter().filter(|&&other| {
+            self.has_agent(other)
+                && self.shares_cookie(ordinal, other)
+                && self.pods[&other].process != Process::Stopped
+                && self.pods[&other].template.1 != CRASHING
+        });
+        2 * alive.count() > self.members.len()
+    }
+
+    pub fn voters(&self, queue: &Queue) -> Vec<u32> {
+        let current = queue
+            .replicas
+            .iter()
+            .filter(|(ordinal, since)| self.is_running(**ordinal) && **since <= self.second);
+        current.map(|(ordinal, _)| *ordinal).collect()
+    }
+
+    /// The replicated queues that have no quorum without a node.
+    pub fn critical(&self, ordinal: u32) -> Vec<String> {
+        let endangered = self.queues.iter().filter(|(_, queue)| {
+            let others = self
+                .voters(queue)
+                .into_iter()
+                .filter(|voter| *voter != ordinal)
+                .count();
+            queue.kind != QueueType::Classic
+                && queue.replicas.contains_key(&ordinal)
+                && 2 * others <= queue.replicas.len()
+        });
+        endangered
+            .filter(|_| self.members.len() > 1)
+            .map(|(name, _)| name.clone())
+            .collect()
+    }
+
+    pub fn report(&mut self, ordinal: u32) -> Report {
+        let (names, pod) = (names(), &self.pods[&ordinal]);
+        let node = |&other: &u32| Node {
+            name: names.node(other),
+            running: self.is_running(other) && self.shares_cookie(ordinal, other),
+            ..Node::default()
+        };
+        let is_running = self.is_running(ordinal);
+        let server = (is_running && !self.is_locked_out).then(|| Server {
+            version: format!("{}.1", pod.template.0.name()),
+            members: self.members.iter().map(node).collect(),
+        });
+        let disk = self.disks.get_mut(&ordinal).unwrap();
+        if let Some(server) = &server {
+            disk.record.remember(server);
+        }
+        Report {
+            ordinal,
+            record: disk.record.clone(),
+            server,
+            is_locked_out: is_running && self.is_locked_out,
+            is_started: pod.process != Process::Stopped,
+            cookie: disk.cookie.clone(),
+            secret_cookie: self.secret_cookie.clone(),
+            status: String::new(),
+        }
+    }
+
+    pub fn add_queue(&mut self, name: &str, kind: QueueType, nodes: &[u32], messages: u64) {
+        let replicas = nodes.iter().map(|ordinal| (*ordinal, 0)).collect();
+        self.queues.insert(
+            name.to_owned(),
+            Queue {
+                kind,
+                leader: nodes[0],
+                replicas,
+                messages,
+            },
+        );
+        let fields =
+            json!({"durable": true, "auto_delete": false, "arguments": {"x-queue-type": kind}});
+        self.definitions
+            .insert(Id::Queue("/".to_owned(), name.to_owned()), fields);
+    }
+
+    pub fn lose_disk(&mut self, ordinal: u32) {
+        self.pods.remove(&ordinal);
+        self.disks.remove(&ordinal);
+    }
+
+    pub fn pass(&mut self, until: Moment) {
+        while self.second < self.epoch + until.saturating_sub(BEGINNING) / 1_000 {
+            self.second += 1;
+            if !self.is_quiet {
+                let before = (self.pods.clone(), self.disks.clone());
+                self.tick();
+                let is_booting = self.pods.values().any(|pod| matches!(pod.process, Process::Booting(since) if self.second <= since + BOOT));
+                self.is_quiet = !is_booting && before.0 == self.pods && before.1 == self.disks;
+            }
+        }
+    }
+
+    fn tick(&mut self) {
+        self.reconcile_stateful_set();
+        let agents: Vec<u32> = self
+            .pods
+            .keys()
+            .copied()
+            .filter(|ordinal| self.has_agent(*ordinal))
+            .collect();
+        // All agents decide from the same snapshot, as if they polled each other at the same moment.
+        let mut reports: BTreeMap<_, _> = agents
+            .iter()
+            .map(|&ordinal| (ordinal, self.report(ordinal)))
+            .collect();
+        let replicas = self.applied["replicas"].parse().unwrap();
+        for &ordinal in &agents {
+            let own = reports.remove(&ordinal).unwrap();
+            let decision = Situation {
+                names: &names(),
+                ordinal,
+                replicas,
+                own: &own,
+                peers: &reports,
+            }
+            .decide();
+            reports.insert(ordinal, own);
+            self.apply(ordinal, decision);
+        }
+        for ordinal in agents {
+            self.boot(ordinal);
+            self.forbid(
+                self.is_ready(ordinal) && !self.members.contains(&ordinal),
+                "a node outside the cluster receives clients",
+            );
+        }
+    }
+
+    fn reconcile_stateful_set(&mut self) {
+        let Some(values) = &self.set else {
+            return;
+        };
+        self.pods.retain(|ordinal, _| *ordinal < values.replicas);
+        for ordinal in 0..values.replicas {
+            self.serial += 1;
+            self.disks.entry(ordinal).or_insert_with(|| Disk {
+                record: Record {
+                    volume: self.serial.to_string(),
+                    ..Record::default()
+                },
+                cookie: String::new(),
+                data: None,
+                mebibytes: values.persistence.storage.size.mebibytes().unwrap(),
+            });
+            self.pods.entry(ordinal).or_insert_with(|| Pod {
+                uid: self.serial,
+                template: template(values),
+                process: Process::Stopped,
+                admits_clients: false,
+            });
+        }
+    }
+
+    fn apply(&mut self, ordinal: u32, decision: Decision) {
+        let is_erased =
+            matches!(decision, Decision::Initialize(_)) && self.disks[&ordinal].data.is_some();
+        self.forbid(
+            is_erased && self.members.contains(&ordinal),
+            "a member's data was set aside",
+        );
+        let (pod, disk) = (
+            self.pods.get_mut(&ordinal).unwrap(),
+            self.disks.get_mut(&ordinal).unwrap(),
+        );
+        pod.admits_clients = decision == Decision::Serve;
+        match decision {
+            Decision::Serve | Decision::Run(_) if pod.process != Process::Stopped => {}
+            Decision::Serve | Decision::Run(_) => pod.process = Process::Booting(self.second),
+            Decision::Hold(_) => pod.process = Process::Stopped,
+            Decision::Become(role) => disk.record.role = role,
+            Decision::Initialize(record) => {
+                (disk.record, disk.data) = (record, None);
+                disk.cookie.clone_from(&self.secret_cookie);
+                pod.process = Process::Booting(self.second);
+            }
+            Decision::Restart => {
+                (pod.process, disk.record.restart) = (Process::Stopped, false);
+                if let Some(cookie) = disk.record.next_cookie.take() {
+                    disk.cookie = cookie;
+                }
+            }
+        }
+    }
+
+    fn boot(&mut self, ordinal: u32) {
+        let Pod {
+            process: Process::Booting(since),
+            template: (version, tag),
+            ..
+        } = self.pods[&ordinal].clone()
+        else {
+            return;
+        };
+        if self.second < since + BOOT || tag == CRASHING {
+            return;
+        }
+        let Disk { record, data, .. } = self.disks[&ordinal].clone();
+        if let Some(written) = data {
+            let is_forced =
+                record.mode == Mode::Recovering && self.disabled_flags.contains("khepri_db");
+            if !self.members.contains(&ordinal) || !(is_forced || self.has_quorum(ordinal)) {
+                return;
+            }
+            self.forbid(
+                !written.upgrades_to(version),
+                "a node started on data of an incompatible version",
+            );
+            let lacks_flag = self
+                .disabled_flags
+                .iter()
+                .any(|flag| *flag != "khepri_db" || !version.supports_mnesia());
+            self.forbid(
+                written != version && lacks_flag,
+                "a node was upgraded without a required feature flag",
+            );
+        } else if record.role == Role::Founding {
+            let has_survivor = self.members.iter().any(|other| {
+                self.disks
+                    .get(other)
+                    .is_some_and(|disk| disk.data.is_some())
+            });
+            self.forbid(has_survivor, "a second cluster was created");
+            self.members = [ordinal].into();
+            self.definitions = [(Id::Vhost("/".to_owned()), json!({}))].into();
+            if version < Version::V4_2 {
+                self.disabled_flags = ["khepri_db", "stable"].into();
+            }
+        } else {
+            self.forbid(
+                self.members.contains(&ordinal),
+                "a blank node started before it was forgotten",
+            );
+            if !self.has_quorum(ordinal) {
+                return;
+            }
+            let has_vote = self
+                .queues
+                .values()
+                .any(|queue| queue.replicas.contains_key(&ordinal));
+            self.forbid(
+                has_vote,
+                "a blank node joined with the vote of a lost replica",
+            );
+            self.members.insert(ordinal);
+        }
+        self.disks.get_mut(&ordinal).unwrap().data = Some(version);
+        self.pods.get_mut(&ordinal).unwrap().process = Process::Running;
+        for since in self
+            .queues
+            .values_mut()
+            .filter_map(|queue| queue.replicas.get_mut(&ordinal))
+        {
+            *since = self.second + CATCH_UP;
+        }
+    }
+}
