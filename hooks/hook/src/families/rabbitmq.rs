@@ -8,6 +8,8 @@ mod credentials;
 mod nodes;
 mod volume;
 
+use std::path::Path;
+
 use clap::Subcommand;
 use midships_engine::runner::Surveys;
 use midships_engine::step::{Operation, Phase, Problem};
@@ -20,7 +22,7 @@ use self::adapter::Adapter;
 use self::credentials::Credentials;
 use self::nodes::Nodes;
 use crate::arguments::Access;
-use crate::certificates::Presented;
+use crate::certificates::{self, Presented};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::family::Work;
@@ -61,6 +63,20 @@ impl FamilyCommand for RabbitmqCommand {
     }
 }
 
+/// Checks the server certificate, its CA and its private key.
+fn check_tls(directory: &Path) -> Result<(), Problem> {
+    Presented::read(directory)?;
+    if directory.join("tls.key").exists() {
+        // Loading the pair verifies that the key belongs to the certificate.
+        return certificates::of_redis(Some(directory)).map(drop);
+    }
+    Err(Problem {
+        object: "tls.secretName".to_owned(),
+        why: "the Secret has no key `tls.key`".to_owned(),
+        remedy: "add the private key of the certificate in PEM format".to_owned(),
+    })
+}
+
 struct RabbitmqRelease {
     file: rabbitmq::Desired,
     revision: Option<u64>,
@@ -73,7 +89,7 @@ impl Release for RabbitmqRelease {
             .tls
             .as_deref()
             .filter(|directory| credentials::has_keys(directory));
-        tls.map(Presented::read).transpose().map(drop)
+        tls.map(check_tls).transpose().map(drop)
     }
 
     fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
@@ -81,12 +97,7 @@ impl Release for RabbitmqRelease {
         let credentials = Credentials::read(file, credentials::directory(context.access))?;
         // The hook itself does not use TLS, so an expired certificate must not block repairs.
         if context.phase == Some(crate::arguments::Phase::Before) {
-            context
-                .access
-                .tls
-                .as_deref()
-                .map(Presented::read)
-                .transpose()?;
+            context.access.tls.as_deref().map(check_tls).transpose()?;
         }
         let desired = Desired::new(file, self.revision, credentials.cookie_digest.clone());
         let nodes = Nodes::new(desired.names.clone(), credentials)

@@ -15,7 +15,6 @@ log.console: true
 log.console.use_colors: "off"
 log.file: false
 loopback_users.guest: false
-queue_leader_locator: balanced
 total_memory_available_override_value: {{ $memory }}
 vm_memory_high_watermark.absolute: {{ $watermark }}
 disk_free_limit.absolute: {{ $diskFree }}

@@ -27,11 +27,13 @@ kind: Role
 << object(phase, needs, 2) >>
 rules:
 << common_rules(phase) >>
+<% if phase == "after" %>
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
 << pods() >>
     verbs: [create]
+<% endif %>
   # For the CLI commands that have no HTTP equivalent. A WebSocket exec needs get, and from Kubernetes 1.35 also create.
   - apiGroups: [""]
     resources: [pods/exec]
