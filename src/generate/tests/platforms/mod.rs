@@ -121,14 +121,14 @@ fn the_placeholder_is_refused_and_older_releases_keep_their_pods() {
     assert!(
         stateful_sets(&old)[0]
             .to_string()
-            .contains(r#""image":"redis:"#)
+            .contains(r#""image":"library/redis:"#)
     );
     values["platform"] = json!({"legacyDefaults": "Disabled"});
     let current = deploy(&second, values).unwrap();
     assert!(
         stateful_sets(&current)[0]
             .to_string()
-            .contains("mirror.example/redis:")
+            .contains("mirror.example/library/redis:")
     );
 }
 
@@ -178,7 +178,7 @@ fn aliases_need_distinct_names_and_cannot_be_renamed() {
 fn an_offline_render_keeps_the_image_name_of_volatile_data() {
     let values = "persistence: {mode: None, storage: {mode: EmptyDir}}";
     assert!(
-        made("redis", &helms()[0], checkout().path(), values, &[]).contains(r#"image: "redis:"#)
+        made("redis", &helms()[0], checkout().path(), values, &[]).contains(r#"image: "library/redis:"#)
     );
 }
 
