@@ -247,6 +247,12 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         HOST_OR_EMPTY_PATTERN => "a host name or IP address, or empty",
         nfs_storage::SERVER_PATTERN => "a host name or IP address without scheme, port or path",
         midships_console::PREFIX_PATTERN => "a URL path such as `/console`, or empty",
+        midships_console::features::ORIGIN_PATTERN => {
+            "an origin such as https://console.example.org, without a path"
+        }
+        midships_console::features::BASE_URL_PATTERN => {
+            "a URL such as http://prometheus:9090 without credentials or query, or empty"
+        }
         midships_console::HEADER_PATTERN => "an HTTP header name of letters, digits and dashes",
         nfs_storage::EXPORT_PATTERN => "an absolute path with no segment that starts with a dot",
         nfs_storage::MOUNT_OPTION_PATTERN => "an option such as hard or nfsvers=4.1",

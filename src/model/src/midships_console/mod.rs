@@ -1,5 +1,6 @@
 //! The values of the chart `midships-console`: the server that shows releases over HTTP, and the ways to it.
 
+pub mod features;
 pub mod rules;
 
 use std::collections::BTreeMap;
@@ -31,9 +32,9 @@ pub struct ServerLimits {
     #[schemars(title = "Max connections", range(min = 10, max = 100_000))]
     #[schemars(extend("x-title-zh" = "最大连接数", "x-help-zh" = "每个 Pod 同时处理的连接数，超出的连接等待。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub connections: u32,
-    /// Maximum concurrent watch and log streams per pod. Further callers must retry later.
+    /// Maximum concurrent watch, log and terminal streams per pod. Further callers must retry later.
     #[schemars(title = "Max watchers", range(min = 1, max = 100_000))]
-    #[schemars(extend("x-title-zh" = "最大监听数", "x-help-zh" = "每个 Pod 的最大并发监听和日志流数量，超出的调用者须稍后重试。", "x-level" = "expert", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "最大监听数", "x-help-zh" = "每个 Pod 的最大并发监听、日志和终端流数量，超出的调用者须稍后重试。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub watchers: u32,
     /// Requests per second per client address and pod, with a burst of ten times that. Callers behind one proxy share its address.
     #[schemars(title = "Rate limit", range(min = 1, max = 100_000))]
@@ -80,6 +81,14 @@ pub struct Console {
     #[schemars(title = "Offerings ConfigMap", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
     #[schemars(extend("x-title-zh" = "服务目录 ConfigMap", "x-help-zh" = "同一命名空间中保存服务目录文件的 ConfigMap，页面据此显示相应 Release 的表单。键为 NAME.yaml 及其引用的图片。留空表示没有。Pod 启动时读取。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub offerings: String,
+    /// Shell access to a release's pods from the browser.
+    #[schemars(title = "Terminal", extend("x-title-zh" = "终端", "x-help-zh" = "在浏览器中通过 Shell 访问 Release 的 Pod。"))]
+    #[serde(default)]
+    pub terminal: features::Terminal,
+    /// Source of each release's firing alerts and key metrics.
+    #[schemars(title = "Prometheus", extend("x-title-zh" = "Prometheus 数据源", "x-help-zh" = "各 Release 的当前告警和关键指标的来源。"))]
+    #[serde(default)]
+    pub prometheus: features::Prometheus,
     /// Connection and request limits of each pod.
     #[schemars(title = "Request limits", extend("x-title-zh" = "请求限制", "x-help-zh" = "每个 Pod 的连接和请求限制。"))]
     pub limits: ServerLimits,
@@ -231,6 +240,8 @@ impl Default for Values {
                 token_header: String::new(),
                 policies: String::new(),
                 offerings: String::new(),
+                terminal: features::Terminal::default(),
+                prometheus: features::Prometheus::default(),
                 limits: ServerLimits {
                     connections: 2_000,
                     watchers: 1_000,

@@ -5,7 +5,7 @@
 {{- define "midships-console.configuration" -}}
 {{- $console := .Values.console }}
 {{- $limits := $console.limits }}
-{{- dict
+{{- $configuration := dict
   "pathPrefix" $console.pathPrefix
   "namespaces" $console.namespaces
   "tokenHeader" $console.tokenHeader
@@ -14,6 +14,25 @@
     "watchers" (int $limits.watchers)
     "requestsPerSecond" (int $limits.requestsPerSecond)
     "bodyMebibytes" (int $limits.bodyMebibytes)
-    "requestSeconds" (int $limits.requestSeconds))
-  | toJson }}
+    "requestSeconds" (int $limits.requestSeconds)) }}
+{{- /* Unused features are omitted, so that an older console image accepts the file. */}}
+{{- with .Values.console.terminal }}
+{{- if .enabled }}
+{{- $timeout := .idleTimeoutSeconds | default 600 | int }}
+{{- $_ := set $configuration "terminal" (dict "enabled" true "idleTimeoutSeconds" $timeout "allowedOrigins" (default (list) .allowedOrigins)) }}
+{{- end }}
+{{- end }}
+{{- with .Values.console.prometheus }}
+{{- if .url }}
+{{- $prometheus := dict "url" .url }}
+{{- if .tokenSecretName }}
+{{- $_ := set $prometheus "tokenFile" "/etc/midships-prometheus-token/token" }}
+{{- end }}
+{{- if .caSecretName }}
+{{- $_ := set $prometheus "caFile" "/etc/midships-prometheus-ca/ca.crt" }}
+{{- end }}
+{{- $_ := set $configuration "prometheus" $prometheus }}
+{{- end }}
+{{- end }}
+{{- toJson $configuration }}
 {{- end }}

@@ -112,6 +112,18 @@ spec:
             - name: cluster
               mountPath: /etc/midships-cluster
               readOnly: true
+            {{- with .Values.console.prometheus }}
+            {{- if and .url .tokenSecretName }}
+            - name: prometheus-token
+              mountPath: /etc/midships-prometheus-token
+              readOnly: true
+            {{- end }}
+            {{- if and .url .caSecretName }}
+            - name: prometheus-ca
+              mountPath: /etc/midships-prometheus-ca
+              readOnly: true
+            {{- end }}
+            {{- end }}
             {{- if .Values.console.policies }}
             - name: policies
               mountPath: /etc/midships-policies
@@ -136,6 +148,24 @@ spec:
         - name: cluster
           configMap:
             name: kube-root-ca.crt
+        {{- with .Values.console.prometheus }}
+        {{- if and .url .tokenSecretName }}
+        - name: prometheus-token
+          secret:
+            secretName: {{ .tokenSecretName | quote }}
+            items:
+              - key: token
+                path: token
+        {{- end }}
+        {{- if and .url .caSecretName }}
+        - name: prometheus-ca
+          secret:
+            secretName: {{ .caSecretName | quote }}
+            items:
+              - key: ca.crt
+                path: ca.crt
+        {{- end }}
+        {{- end }}
         {{- with .Values.console.policies }}
         - name: policies
           configMap:
