@@ -1,0 +1,282 @@
+//! Queues and streams with their depth, consumers and replicas.
+
+use futures::future::select_ok;
+use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
+use midships_client_rabbitmq::{self as client, Client, QueueType};
+use serde::Serialize;
+
+use crate::scope::{Endpoint, Scope, listed, short};
+
+/// Selects queues.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Filter {
+    /// Only this virtual host.
+    pub vhost: Option<String>,
+    /// Only queues with this name.
+    pub queue: Option<String>,
+    /// Stop, and report a problem, once this many queues have been read.
+    pub limit: Option<usize>,
+}
+
+/// The queues of a cluster.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
+pub struct Queues {
+    /// Sorted by virtual host and name.
+    pub queues: Vec<Queue>,
+    /// Failed requests, unavailable queues and offline replicas.
+    pub problems: Vec<Problem>,
+}
+
+/// A queue or stream. Counts lag by a few seconds, and are absent for a queue that is new or down.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Queue {
+    /// Its virtual host.
+    pub vhost: String,
+    /// Its name.
+    pub name: String,
+    /// Its type.
+    #[serde(rename = "type")]
+    pub kind: QueueType,
+    /// For example `running`, `minority` or `down`.
+    pub state: String,
+    /// Ready and unacknowledged messages.
+    pub messages: Option<u64>,
+    /// Messages that await delivery.
+    pub messages_ready: Option<u64>,
+    /// Delivered messages that await acknowledgement.
+    pub messages_unacknowledged: Option<u64>,
+    /// Consumers.
+    pub consumers: Option<u64>,
+    /// The node of its leader, or its only node.
+    pub leader: String,
+    /// The nodes with a replica. Empty for a classic queue.
+    pub members: Vec<String>,
+    /// The members that are running.
+    pub online: Vec<String>,
+    /// Whether it survives a restart.
+    pub durable: bool,
+}
+
+impl From<client::Queue> for Queue {
+    fn from(queue: client::Queue) -> Self {
+        Self {
+            vhost: queue.vhost,
+            name: queue.name,
+            kind: queue.kind,
+            state: queue.state,
+            messages: queue.messages,
+            messages_ready: queue.messages_ready,
+            messages_unacknowledged: queue.messages_unacknowledged,
+            consumers: queue.consumers,
+            leader: queue.node,
+            members: queue.members,
+            online: queue.online,
+            durable: queue.durable,
+        }
+    }
+}
+
+impl Queue {
+    fn problem(&self) -> Option<Problem> {
+        let offline = listed(
+            self.members
+                .iter()
+                .filter(|member| !self.online.contains(member)),
+        );
+        let why = match self.state.as_str() {
+            state @ ("down" | "crashed" | "stopped" | "minority") => {
+                format!("is unavailable (state `{state}`)")
+            }
+            _ if offline.is_empty() => return None,
+            _ if self.online.len() * 2 <= self.members.len() => {
+                format!("has no quorum; offline replicas: {offline}")
+            }
+            _ => format!("has offline replicas: {offline}"),
+        };
+        Some(Problem::new(
+            format!(
+                "queue {} in vhost {}",
+                self.name.escape_debug(),
+                self.vhost.escape_debug()
+            ),
+            why,
+        ))
+    }
+
+    fn row(&self) -> [String; 9] {
+        let replicas = format!("{}/{}", self.online.len(), self.members.len());
+        [
+            // Any client can put terminal control characters in a name.
+            self.vhost.escape_debug().to_string(),
+            self.name.escape_debug().to_string(),
+            format!("{:?}", self.kind).to_lowercase(),
+            self.state.clone(),
+            or_nothing(self.messages_ready),
+            or_nothing(self.messages_unacknowledged),
+            or_nothing(self.consumers),
+            or_nothing((!self.members.is_empty()).then_some(replicas)),
+            short(&self.leader).to_owned(),
+        ]
+    }
+}
+
+impl Queues {
+    /// Reads the queues, page by page, from the first node that responds.
+    pub async fn ask(client: &Client, scope: &Scope, filter: &Filter) -> Self {
+        let mut found = Self::default();
+        if let Err(problem) = found.read(client, scope, filter).await {
+            found.problems.push(problem);
+        }
+        // A queue declared between two pages shifts another one onto both.
+        found
+            .queues
+            .sort_by(|a, b| (&a.vhost, &a.name).cmp(&(&b.vhost, &b.name)));
+        found
+            .queues
+            .dedup_by(|a, b| (&a.vhost, &a.name) == (&b.vhost, &b.name));
+        found
+            .problems
+            .extend(found.queues.iter().filter_map(Queue::problem));
+        found
+    }
+
+    async fn read(
+        &mut self,
+        client: &Client,
+        scope: &Scope,
+        filter: &Filter,
+    ) -> Result<(), Problem> {
+        let endpoint = responsive(client, &scope.endpoints).await?;
+        if let Some(vhost) = &filter.vhost {
+            let vhosts: Vec<Named> = client
+                .get(&endpoint.address, &["vhosts"], &[("columns", "name")])
+                .await
+                .map_err(|error| failed(endpoint, &error))?;
+            if !vhosts.iter().any(|known| known.name == *vhost) {
+                return Err(Problem::new(format!("vhost {vhost}"), "was not found"));
+            }
+        }
+        let is_wanted = |queue: &client::Queue| {
+            filter
+                .vhost
+                .as_ref()
+                .is_none_or(|vhost| *vhost == queue.vhost)
+                && filter.queue.as_ref().is_none_or(|name| *name == queue.name)
+        };
+        for number in 1..u32::MAX {
+            let page = client
+                .queue_page(&endpoint.address, number)
+                .await
+                .map_err(|error| failed(endpoint, &error))?;
+            self.queues
+                .extend(page.items.into_iter().filter(is_wanted).map(Queue::from));
+            if number >= page.page_count {
+                break;
+            }
+            if filter.limit.is_some_and(|limit| self.queues.len() >= limit) {
+                let why = "is truncated; run `midships-hook rabbitmq queues` to see all queues";
+                return Err(Problem::new("the list", why));
+            }
+        }
+        match &filter.queue {
+            Some(name) if self.queues.is_empty() => {
+                Err(Problem::new(format!("queue {name}"), "was not found"))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+#[derive(serde::Deserialize)]
+struct Named {
+    name: String,
+}
+
+/// Races a cheap request, so that a node that is down costs no timeout.
+async fn responsive<'a>(
+    client: &Client,
+    endpoints: &'a [Endpoint],
+) -> Result<&'a Endpoint, Problem> {
+    if endpoints.is_empty() {
+        return Err(Problem::new("cluster", "has no node to query"));
+    }
+    let requests = endpoints.iter().map(|endpoint| {
+        Box::pin(async move {
+            let user = client
+                .get::<Named>(&endpoint.address, &["whoami"], &[])
+                .await;
+            user.map(|_| endpoint)
+                .map_err(|error| failed(endpoint, &error))
+        })
+    });
+    Ok(select_ok(requests).await?.0)
+}
+
+fn failed(endpoint: &Endpoint, error: &client::Error) -> Problem {
+    Problem::new(&endpoint.name, format!("could not be queried: {error}"))
+}
+
+impl Told for Queues {
+    fn text(&self) -> String {
+        let columns = [
+            Column::Text("VHOST"),
+            Column::Text("QUEUE"),
+            Column::Text("TYPE"),
+            Column::Text("STATE"),
+            Column::Number("READY"),
+            Column::Number("UNACKED"),
+            Column::Number("CONSUMERS"),
+            Column::Number("REPLICAS"),
+            Column::Text("LEADER"),
+        ];
+        let rows: Vec<_> = self.queues.iter().map(Queue::row).collect();
+        with_problems(table(columns, &rows), &self.problems)
+    }
+
+    fn problems(&self) -> &[Problem] {
+        &self.problems
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn queue(state: &str, members: &str, online: &str) -> Queue {
+        Queue::from(client::Queue {
+            name: "订单\u{1b}[2J".to_owned(),
+            state: state.to_owned(),
+            members: members.chars().map(String::from).collect(),
+            online: online.chars().map(String::from).collect(),
+            ..client::Queue::default()
+        })
+    }
+
+    #[test]
+    fn unavailable_queues_and_offline_replicas_are_problems() {
+        for (queue, expected) in [
+            (queue("running", "", ""), None),
+            (queue("running", "abc", "cab"), None),
+            (
+                queue("running", "abc", "ab"),
+                Some("has offline replicas: c"),
+            ),
+            (
+                queue("running", "ab", "a"),
+                Some("has no quorum; offline replicas: b"),
+            ),
+            (queue("down", "", ""), Some("is unavailable (state `down`)")),
+        ] {
+            assert_eq!(
+                queue.problem().map(|problem| problem.why).as_deref(),
+                expected
+            );
+        }
+    }
+
+    #[test]
+    fn control_characters_in_names_are_escaped() {
+        assert_eq!(queue("running", "", "").row()[1], r"订单\u{1b}[2J");
+    }
+}

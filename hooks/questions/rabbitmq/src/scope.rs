@@ -1,0 +1,51 @@
+//! The nodes that a query contacts.
+
+/// The management API of one node.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Endpoint {
+    /// How problems refer to it: a pod name, a node name or the address.
+    pub name: String,
+    /// Its `host:port`.
+    pub address: String,
+}
+
+/// The nodes that a query contacts.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Scope {
+    /// The known nodes.
+    pub endpoints: Vec<Endpoint>,
+    /// Whether to also contact the other members, at the hosts in their node names.
+    pub discover: bool,
+    /// The number of members that the cluster should have, if known.
+    pub expected_members: Option<usize>,
+}
+
+impl Scope {
+    /// The cluster that the nodes at these `host:port` addresses belong to.
+    #[must_use]
+    pub fn from_addresses(addresses: &[String]) -> Self {
+        let endpoints = addresses.iter().map(|address| Endpoint {
+            name: address.clone(),
+            address: address.clone(),
+        });
+        Self {
+            endpoints: endpoints.collect(),
+            discover: true,
+            expected_members: None,
+        }
+    }
+}
+
+/// A node name without the DNS suffix of a Kubernetes pod.
+pub(crate) fn short(node: &str) -> &str {
+    match node.split_once('.') {
+        Some((pod, domain)) if domain.contains(".svc") => pod,
+        _ => node,
+    }
+}
+
+/// Short node names as a list.
+pub(crate) fn listed<'a>(nodes: impl IntoIterator<Item = &'a String>) -> String {
+    let names: Vec<_> = nodes.into_iter().map(|node| short(node)).collect();
+    names.join(", ")
+}
