@@ -5,7 +5,6 @@ pub mod rocketmq;
 
 use midships_answers::Told;
 use midships_engine::step::Problem;
-use midships_questions_redis::Topology;
 use serde::Serialize;
 use tokio::runtime::Runtime;
 
@@ -43,8 +42,8 @@ pub fn print(told: &(impl Told + Serialize), output: Output) -> Exit {
 }
 
 /// Prints a topology as a graph in the language of Graphviz.
-pub fn draw(topology: &Topology) -> Exit {
-    log::say(topology.graph().trim_end());
+pub fn draw(graph: &str, topology: &impl Told) -> Exit {
+    log::say(graph.trim_end());
     for problem in topology.problems() {
         log::complain(&format!("problem: {problem}"));
     }

@@ -3,12 +3,12 @@
 use futures::future::join_all;
 use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
 use midships_client_kubernetes::{Client, Error};
-use midships_questions_redis::Topology;
+use midships_questions_releases::access::Access;
+use midships_questions_releases::families;
+use midships_questions_releases::family::Family;
 use midships_questions_releases::operations::{Counted, Operations};
 use midships_questions_releases::releases::Unknown;
-use midships_questions_releases::servers::{self, Servers};
 use midships_questions_releases::{Api, Place, Refusal, Release, releases};
-use midships_questions_rocketmq::Clusters;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -237,42 +237,57 @@ pub fn operations(arguments: &arguments::Releases) -> Exit {
     })
 }
 
-/// Asks the servers of a release who serves.
-pub fn topology(arguments: &arguments::TopologyOf) -> Exit {
+/// Finds a release and runs a query against its servers.
+pub fn query(
+    namespace: Option<&str>,
+    release: &str,
+    run: impl AsyncFnOnce(&Family, &Access) -> Result<Exit, Refusal>,
+) -> Exit {
     answered(async {
-        let found = clusters::find(arguments.namespace.as_deref(), &arguments.release).await;
+        let found = clusters::find(namespace, release).await;
         let (client, found) = found.map_err(|error| error.to_string())?;
-        let Some(full_name) = clusters::without_asked_for(&found).pop() else {
-            log::complain(&absent(&arguments.release));
+        let mut found = clusters::without_asked_for(&found);
+        if found.len() > 1 {
+            let names: Vec<_> = found
+                .iter()
+                .map(|name| format!("{release}/{name}"))
+                .collect();
+            log::complain(&format!(
+                "release {release} has several clusters; use one of: {}",
+                names.join(", ")
+            ));
+            return Ok(Exit::Usage);
+        }
+        let Some(full_name) = found.pop() else {
+            log::complain(&absent(release));
             return Ok(Exit::Refused);
         };
         let place = Place {
             namespace: client.namespace().to_owned(),
             full_name,
         };
-        let reached = servers::of_release(&Person(client), &place).await;
-        let output = match arguments.output {
-            Drawing::Text => Output::Text,
-            Drawing::Json | Drawing::Graphviz => Output::Json,
-        };
-        match reached.map_err(|refusal| refusal.detail)? {
-            Servers::Redis(pods, scope) => {
-                let topology = Topology::ask(&pods, &scope).await;
-                if arguments.output == Drawing::Graphviz {
-                    return Ok(draw(&topology));
-                }
-                Ok(print(&topology, output))
-            }
-            Servers::Rocketmq(..) if arguments.output == Drawing::Graphviz => {
+        let reached = families::access(&Person(client), &place).await;
+        let (family, access) = reached.map_err(|refusal| refusal.detail)?;
+        run(family, &access).await.map_err(|refusal| refusal.detail)
+    })
+}
+
+/// Asks the servers of a release who serves.
+pub fn topology(arguments: &arguments::TopologyOf) -> Exit {
+    let namespace = arguments.namespace.as_deref();
+    query(namespace, &arguments.release, async |family, access| {
+        let report = (family.topology)(access).await?;
+        Ok(match (arguments.output, &report.graph) {
+            (Drawing::Text, _) => print(&report, Output::Text),
+            (Drawing::Json, _) => print(&report, Output::Json),
+            (Drawing::Graphviz, Some(graph)) => draw(graph, &report),
+            (Drawing::Graphviz, None) => {
                 log::complain(
                     "--output graphviz is supported only for Redis and Valkey; use text or json",
                 );
-                Ok(Exit::Usage)
+                Exit::Usage
             }
-            Servers::Rocketmq(pods, scope) => {
-                Ok(print(&Clusters::ask(&pods, &scope).await, output))
-            }
-        }
+        })
     })
 }
 

@@ -74,7 +74,7 @@ async fn answered(network: &Network, scope: &Scope, question: &Question) -> Exit
             match output {
                 Drawing::Text => print(&topology, Output::Text),
                 Drawing::Json => print(&topology, Output::Json),
-                Drawing::Graphviz => draw(&topology),
+                Drawing::Graphviz => draw(&topology.graph(), &topology),
             }
         }
         Question::Slots {

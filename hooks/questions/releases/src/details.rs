@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use crate::api::{Api, Objects, Place, Refusal, Result, labelled, list, path};
 use crate::operations::{self, Operations};
-use crate::releases::{Ready, Unknown, known};
+use crate::partial::{Unknown, known};
 
 /// The label that names the cluster of an object: the full name from which the names of all its objects are made.
 pub const CLUSTER: &str = "midships/cluster";
@@ -33,6 +33,15 @@ const COMING: &str = "-before";
 pub const TRANSFER: &str = "-transfer";
 /// What follows the name of an operation's Job in that of the Job that only plans it.
 pub const PLAN: &str = "-plan";
+
+/// Pod counts.
+#[derive(Clone, Copy, Debug, Default, Eq, JsonSchema, PartialEq, Serialize)]
+pub struct Ready {
+    /// Number of ready pods.
+    pub ready: u64,
+    /// Desired number of pods.
+    pub wanted: u64,
+}
 
 /// The state of a Job.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
@@ -149,6 +158,8 @@ pub struct PodDetails {
     pub started: Option<String>,
     /// Container names, including init containers.
     pub containers: Vec<String>,
+    /// Names of the running containers, the main container first.
+    pub running_containers: Vec<String>,
 }
 
 /// A PVC.
@@ -261,7 +272,8 @@ pub async fn details(api: &impl Api, place: &Place) -> Result<Details> {
     let standing = standing(&maps, place)?;
     let desired = desired_of(standing)?;
     let own = revision(standing);
-    let has_operations = !name_of(&standing.metadata).ends_with(WITHOUT_OPERATIONS);
+    let has_operations =
+        !name_of(&standing.metadata).ends_with(WITHOUT_OPERATIONS) || operations.is_ok();
     let coming = told(&maps, place, &[COMING]).and_then(revision);
     let mut unknown = Vec::new();
     let sets = known("StatefulSets", sets, &mut unknown);
@@ -291,7 +303,10 @@ pub async fn details(api: &impl Api, place: &Place) -> Result<Details> {
         revision: own,
         offering: part_of(standing, "offering.json"),
         coming_revision: coming.filter(|coming| own.is_none_or(|own| *coming > own)),
-        values: desired.values,
+        values: midships_model::manifest::restore(
+            desired.values,
+            &part_of::<Value>(standing, "manifest.json").unwrap_or_default(),
+        ),
         published: part_of(standing, "defaults.json").unwrap_or_default(),
         workloads,
         pods: known("pods", pods, &mut unknown).map(|pods| pods.iter().map(of_pod).collect()),
@@ -429,6 +444,7 @@ fn of_pod(pod: &Pod) -> PodDetails {
         started: status
             .and_then(|status| status.start_time.as_ref())
             .map(instant),
+        running_containers: running_containers(pod),
         containers: spec
             .into_iter()
             .flat_map(|spec| {
@@ -440,6 +456,31 @@ fn of_pod(pod: &Pod) -> PodDetails {
             .map(|container| container.name.clone())
             .collect(),
     }
+}
+
+/// The names of a pod's running containers, with init containers last.
+#[must_use]
+pub fn running_containers(pod: &Pod) -> Vec<String> {
+    let is_running = |name: &String| {
+        pod.status
+            .iter()
+            .flat_map(|status| [&status.container_statuses, &status.init_container_statuses])
+            .flatten()
+            .flatten()
+            .any(|status| {
+                status.name == *name && status.state.iter().any(|state| state.running.is_some())
+            })
+    };
+    pod.spec
+        .iter()
+        .flat_map(|spec| {
+            spec.containers
+                .iter()
+                .chain(spec.init_containers.iter().flatten())
+        })
+        .map(|container| container.name.clone())
+        .filter(is_running)
+        .collect()
 }
 
 fn of_claim(claim: &PersistentVolumeClaim) -> Volume {

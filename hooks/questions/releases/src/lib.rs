@@ -3,9 +3,14 @@
 //!
 //! Each question asks through [`Api`], which brings the rights: those of a person on a terminal, or of whoever calls the console.
 
+pub mod access;
 pub mod api;
+pub mod backup_jobs;
 pub mod details;
+pub mod families;
+pub mod family;
 pub mod operations;
+mod partial;
 pub mod releases;
 pub mod scheduled;
 pub mod servers;

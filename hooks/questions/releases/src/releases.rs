@@ -2,16 +2,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use futures::{StreamExt, stream};
 use http::{HeaderValue, Request, header};
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use midships_model::rocketmq_topic_transfer as transfer;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::api::{Api, Objects, Result, labelled, list, path};
+use crate::api::{Api, Objects, Place, Result, labelled, list, path};
+use crate::backup_jobs::BackupAction;
+pub use crate::details::Ready;
 use crate::details::{CLUSTER, JobState, OF_HOOKS, PLAN, STANDING, TRANSFER, state_of};
+use crate::families::is_operation_chart;
+use crate::operations::{self, Operations};
+pub use crate::partial::Unknown;
+use crate::partial::known;
 use crate::scheduled::is_scheduled_job;
 
 /// Asks for the columns that `kubectl get` prints: some hundred bytes for an object of many thousand.
@@ -19,21 +25,15 @@ const AS_TABLE: &str = "application/json;as=Table;v=v1;g=meta.k8s.io";
 /// Asks for the metadata of objects alone.
 const AS_METADATA: &str = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
 
-/// Pod counts.
-#[derive(Clone, Copy, Debug, Default, Eq, JsonSchema, PartialEq, Serialize)]
-pub struct Ready {
-    /// Number of ready pods.
-    pub ready: u64,
-    /// Desired number of pods.
-    pub wanted: u64,
-}
+/// How many journals are read at a time.
+const CONCURRENT_JOURNALS: usize = 8;
 
 /// Release health, derived from its pods and hook Jobs.
 #[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
 pub enum Health {
     /// All pods are ready and no operation is running.
     Serving,
-    /// An operation is running. Scheduled self-healing Jobs do not count.
+    /// An operation is running. Scheduled self-healing Jobs and backups do not count.
     Operating,
     /// Pods are missing or not ready.
     Degraded,
@@ -41,6 +41,12 @@ pub enum Health {
     Failed,
     /// The release's workloads or Jobs could not be read.
     Unknown,
+    /// The operation of an operation chart, such as a topic transfer, has finished.
+    Completed,
+    /// The operation of an operation chart was rolled back on request.
+    RolledBack,
+    /// The operation of an operation chart has not started, or had nothing to do.
+    Idle,
 }
 
 /// A release summary.
@@ -57,17 +63,8 @@ pub struct Release {
     pub chart: String,
     /// Release health.
     pub health: Health,
-    /// Pod counts; null if the workloads could not be read.
+    /// Pod counts; null for an operation chart, or if the workloads could not be read.
     pub pods: Option<Ready>,
-}
-
-/// A resource that could not be read, because of missing permissions or an API error.
-#[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
-pub struct Unknown {
-    /// The resource.
-    pub part: String,
-    /// The error message.
-    pub why: String,
 }
 
 /// The releases that the caller can read.
@@ -149,7 +146,7 @@ pub async fn releases(api: &impl Api, namespace: Option<&str>) -> Result<Release
         let job = jobs.as_ref().and_then(|jobs| jobs.get(&key).copied());
         let chart = label("app.kubernetes.io/name")?;
         // One that has lost its workloads has no pod that could be missing.
-        let is_gone = chart != transfer::CHART && pods == Some(Ready::default());
+        let is_gone = !is_operation_chart(&chart) && pods == Some(Ready::default());
         Some(Release {
             namespace,
             full_name,
@@ -162,10 +159,43 @@ pub async fn releases(api: &impl Api, namespace: Option<&str>) -> Result<Release
             pods,
         })
     });
-    Ok(Releases {
-        releases: releases.collect(),
-        unknown,
-    })
+    let releases: Vec<_> = releases
+        .map(|release| with_operation_state(api, release))
+        .collect();
+    let releases = stream::iter(releases)
+        .buffered(CONCURRENT_JOURNALS)
+        .collect()
+        .await;
+    Ok(Releases { releases, unknown })
+}
+
+/// An operation chart serves nothing, and its Job is deleted on success. Its journal has the result.
+async fn with_operation_state(api: &impl Api, mut release: Release) -> Release {
+    if !is_operation_chart(&release.chart) {
+        return release;
+    }
+    release.pods = None;
+    if release.health == Health::Serving {
+        let place = Place {
+            namespace: release.namespace.clone(),
+            full_name: release.full_name.clone(),
+        };
+        let journal = Box::pin(operations::of_release(api, &place)).await;
+        release.health = journal.as_ref().map_or(Health::Unknown, operation_state);
+    }
+    release
+}
+
+/// The state of an operation whose Job is not running.
+fn operation_state(journal: &Operations) -> Health {
+    match journal.finished.first() {
+        _ if journal.unreadable.is_some() => Health::Unknown,
+        _ if journal.open.is_some() => Health::Failed,
+        Some(last) if last.ending == "Done" => Health::Completed,
+        Some(last) if last.problem.is_some() => Health::Failed,
+        Some(_) => Health::RolledBack,
+        None => Health::Idle,
+    }
 }
 
 /// The full names of the releases of a namespace.
@@ -189,20 +219,6 @@ fn listed(objects: &str, labels: &str, form: &'static str) -> Result<Request<Vec
         .headers_mut()
         .insert(header::ACCEPT, HeaderValue::from_static(form));
     Ok(request)
-}
-
-/// What was asked for, or a note about why it is not known.
-pub(crate) fn known<T>(part: &str, answer: Result<T>, unknown: &mut Vec<Unknown>) -> Option<T> {
-    match answer {
-        Ok(answer) => Some(answer),
-        Err(problem) => {
-            unknown.push(Unknown {
-                part: part.to_owned(),
-                why: problem.detail,
-            });
-            None
-        }
-    }
 }
 
 /// The pods of each release, from the column `READY` with cells such as `2/3`.
@@ -243,7 +259,9 @@ fn worst(jobs: &[Job]) -> BTreeMap<Key, Health> {
     let mut by_release: BTreeMap<Key, Vec<&Job>> = BTreeMap::new();
     for job in jobs.iter().filter(|job| !job_name(job).ends_with(PLAN)) {
         let full_name = labelled(&job.metadata, CLUSTER).map(str::to_owned);
-        if let Some(key) = job.metadata.namespace.clone().zip(full_name) {
+        if let Some(key) = job.metadata.namespace.clone().zip(full_name)
+            && BackupAction::of_job(&key.1, job).is_none()
+        {
             by_release.entry(key).or_default().push(job);
         }
     }
@@ -324,6 +342,33 @@ mod tests {
     }
 
     #[test]
+    fn an_operation_chart_has_the_state_of_its_last_plan() {
+        let state = |ending, has_failed: bool| {
+            let last = operations::Past {
+                operation: "transfer_topic".to_owned(),
+                phase: "after".to_owned(),
+                ending,
+                steps: 1,
+                made: String::new(),
+                ended: String::new(),
+                problem: has_failed.then(|| operations::Obstacle {
+                    object: "target".to_owned(),
+                    why: "is down".to_owned(),
+                    remedy: String::new(),
+                }),
+            };
+            operation_state(&Operations {
+                finished: vec![last],
+                ..Operations::default()
+            })
+        };
+        assert_eq!(state("Done", false), Health::Completed);
+        assert_eq!(state("Unwound", true), Health::Failed);
+        assert_eq!(state("Superseded", false), Health::RolledBack);
+        assert_eq!(operation_state(&Operations::default()), Health::Idle);
+    }
+
+    #[test]
     fn health_is_never_guessed() {
         let all = Some(Ready {
             ready: 2,
@@ -377,6 +422,10 @@ mod tests {
                 "{next:?}"
             );
         }
+        assert_eq!(
+            health(&[("backup-list", "Running"), ("backup-verify", "Failed")]),
+            None
+        );
         // A repair does not finish a failed upgrade.
         let jobs = [("after", "Failed"), ("after-29974070", "Complete")];
         assert_eq!(health(&jobs), Some(Health::Failed));

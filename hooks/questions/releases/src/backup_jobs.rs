@@ -1,0 +1,61 @@
+//! The names of a release's backup Jobs.
+
+use k8s_openapi::api::batch::v1::Job;
+use kube::ResourceExt;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The action that a backup Job performs.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+pub enum BackupAction {
+    /// Create a backup.
+    Create,
+    /// List the stored backups.
+    List,
+    /// Download a backup and check its checksums and content.
+    Verify,
+    /// Load the newest backup into a temporary server.
+    Drill,
+}
+
+impl BackupAction {
+    /// All actions.
+    pub const ALL: [Self; 4] = [Self::Create, Self::List, Self::Verify, Self::Drill];
+
+    /// The name of the `CronJob` that the Job is created from.
+    #[must_use]
+    pub fn template(self, full_name: &str) -> String {
+        let kind = if self == Self::Drill {
+            "drill"
+        } else {
+            "backup"
+        };
+        format!("{full_name}-{kind}")
+    }
+
+    /// The name of the on-demand Job. It is fixed, so that only one runs at a time.
+    #[must_use]
+    pub fn job(self, full_name: &str) -> String {
+        let suffix = match self {
+            Self::Create | Self::Drill => "now",
+            Self::List => "list",
+            Self::Verify => "verify",
+        };
+        format!("{}-{suffix}", self.template(full_name))
+    }
+
+    /// The action of a scheduled or on-demand Job. The backup hook of an upgrade is not one of them.
+    #[must_use]
+    pub fn of_job(full_name: &str, job: &Job) -> Option<Self> {
+        // `kubectl create job --from` accepts any name, but sets the owner.
+        let is_owned = |action: &Self| {
+            job.owner_references()
+                .iter()
+                .any(|owner| owner.name == action.template(full_name))
+        };
+        let on_demand = Self::ALL
+            .into_iter()
+            .find(|action| action.job(full_name) == job.name_any());
+        on_demand.or_else(|| [Self::Create, Self::Drill].into_iter().find(is_owned))
+    }
+}

@@ -1,0 +1,108 @@
+//! Registers RabbitMQ.
+
+use std::time::Duration;
+
+use midships_client_rabbitmq::{Client, INTERNAL_USER, MANAGEMENT_PORT};
+use midships_model::desired::Desired;
+use midships_model::rabbitmq::CHART;
+use midships_questions_rabbitmq::queues::Filter;
+use midships_questions_rabbitmq::{Endpoint, Queues, Scope, Status};
+use serde_json::Value;
+
+use crate::access::{Access, text};
+use crate::api::{Refusal, Result};
+use crate::family::{Family, Listing, Report};
+
+/// Time limit of one request. During a partition, a node responds only after its calls to the other side have timed out.
+pub const TIMEOUT: Duration = Duration::from_secs(15);
+/// Bounds the console's memory use.
+const MAX_QUEUES: usize = 10_000;
+
+pub(super) const FAMILY: Family = Family {
+    name: "RabbitMQ",
+    charts: &[CHART],
+    operation_charts: &[],
+    secrets: |desired| vec![secret(desired)],
+    topology: |access| Box::pin(topology(access)),
+    listings: &[Listing {
+        path: "queues",
+        id: "listQueues",
+        summary: "List RabbitMQ queues and streams with their depth, consumers and replicas.",
+        query: |access| Box::pin(queues(access)),
+    }],
+    restart_refusal,
+};
+
+fn secret(desired: &Desired<Value>) -> String {
+    format!("{}-hook", desired.full_name)
+}
+
+/// A client for the internal user, and the release's server pods.
+///
+/// # Errors
+/// When the release is not RabbitMQ, its password is unusable, or no server pod has an IP address.
+pub fn connect(access: &Access) -> Result<(Client, Scope)> {
+    let Desired {
+        chart,
+        release,
+        values,
+        ..
+    } = &access.desired;
+    if chart != CHART {
+        return Err(Refusal::absent(format!(
+            "release {release} uses chart {chart}, not {CHART}"
+        )));
+    }
+    let password = access.secret(&secret(&access.desired), "password")?;
+    let client = Client::new(INTERNAL_USER, password.into(), TIMEOUT)
+        .map_err(|error| Refusal::unusable(error.to_string()))?;
+    let places = access.places();
+    let endpoints: Vec<_> = access
+        .addresses("server", MANAGEMENT_PORT)?
+        .into_iter()
+        .filter_map(|name| {
+            Some(Endpoint {
+                address: places.find(&name).ok()?,
+                name,
+            })
+        })
+        .collect();
+    if endpoints.is_empty() {
+        return Err(Refusal::conflict(
+            "no server pod has started yet; check the release's Events",
+        ));
+    }
+    let expected_members = values["replicas"]
+        .as_u64()
+        .and_then(|count| count.try_into().ok());
+    // Node names come from the servers, so following them could lead outside the release.
+    Ok((
+        client,
+        Scope {
+            endpoints,
+            discover: false,
+            expected_members,
+        },
+    ))
+}
+
+async fn topology(access: &Access) -> Result<Report> {
+    let (client, scope) = connect(access)?;
+    Report::of(&Status::ask(&client, &scope).await)
+}
+
+async fn queues(access: &Access) -> Result<Report> {
+    let (client, scope) = connect(access)?;
+    let filter = Filter {
+        limit: Some(MAX_QUEUES),
+        ..Filter::default()
+    };
+    Report::of(&Queues::ask(&client, &scope, &filter).await)
+}
+
+fn restart_refusal(_chart: &str, values: &Value) -> Option<&'static str> {
+    (text(values, "/persistence/storage/mode") == "EmptyDir").then_some(
+        "a restart would delete all queues and messages because `persistence.storage.mode` is \
+         EmptyDir; to accept the data loss, restart the pod individually",
+    )
+}

@@ -1,0 +1,101 @@
+//! Registers RocketMQ.
+
+use midships_client_rocketmq as rocketmq;
+use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
+use midships_model::rocketmq::{CHART, NAME_SERVER_PORT};
+use midships_model::rocketmq_topic_transfer;
+use midships_questions_rocketmq as of_rocketmq;
+use serde_json::Value;
+
+use crate::access::{Access, Places, TLS_SECRET, text};
+use crate::api::{Refusal, Result};
+use crate::family::{Family, Report};
+
+const ACL_SECRET: &str = "/accessControl/secretName";
+
+pub(crate) const FAMILY: Family = Family {
+    name: "RocketMQ",
+    charts: &[CHART],
+    operation_charts: &[rocketmq_topic_transfer::CHART],
+    secrets: |desired| {
+        [TLS_SECRET, ACL_SECRET]
+            .map(|field| text(&desired.values, field).to_owned())
+            .into()
+    },
+    topology: |access| Box::pin(topology(access)),
+    listings: &[],
+    restart_refusal,
+};
+
+/// Servers of `RocketMQ` that are pods of the release.
+#[derive(Debug)]
+pub struct RocketmqPods {
+    client: rocketmq::Client,
+    places: Places,
+}
+
+impl of_rocketmq::Servers for RocketmqPods {
+    async fn call(
+        &self,
+        address: &str,
+        request: &rocketmq::Request,
+    ) -> std::result::Result<rocketmq::Answer, rocketmq::CallError> {
+        let place =
+            self.places
+                .find(address)
+                .map_err(|source| rocketmq::CallError::Unreachable {
+                    address: address.to_owned(),
+                    request: "a query".to_owned(),
+                    source,
+                })?;
+        self.client.call(&place, request).await
+    }
+}
+
+pub(crate) fn connect(access: &Access) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
+    let name_servers = access
+        .addresses("name-server", NAME_SERVER_PORT)
+        .map_err(|refusal| {
+            Refusal::conflict(format!(
+                "{refusal}; if it uses the name servers of another release, query that release"
+            ))
+        })?;
+    let credentials = match text(&access.desired.values, ACL_SECRET) {
+        "" => None,
+        name => Some(rocketmq::Credentials::new(
+            access.secret(name, ACCESS_KEY)?,
+            access.secret(name, SECRET_KEY)?.into(),
+        )),
+    };
+    let encryption = access
+        .authorities()?
+        .map(|authorities| rocketmq::Encryption::trusting(&authorities, true))
+        .transpose()
+        .map_err(|error| Refusal::conflict(error.to_string()))?;
+    let client = rocketmq::Client::reusing_connections(rocketmq::Timeouts::default())
+        .signing_with(credentials)
+        .encrypting_with(encryption);
+    let places = access.places();
+    let scope = of_rocketmq::Scope {
+        name_servers,
+        ..of_rocketmq::Scope::default()
+    };
+    Ok((RocketmqPods { client, places }, scope))
+}
+
+async fn topology(access: &Access) -> Result<Report> {
+    let (pods, scope) = connect(access)?;
+    Report::of(&of_rocketmq::Clusters::ask(&pods, &scope).await)
+}
+
+fn restart_refusal(_chart: &str, values: &Value) -> Option<&'static str> {
+    if values["brokers"]["allowRestart"] == false {
+        return Some(
+            "`brokers.allowRestart` is false; set it to true with `helm upgrade` before restarting",
+        );
+    }
+    (text(values, "/brokers/storage/mode") == "EmptyDir").then_some(
+        "a restart would delete all messages because `brokers.storage.mode` is EmptyDir; to accept \
+         the data loss, restart the pods individually",
+    )
+}

@@ -1,0 +1,86 @@
+//! What a product family provides to the console and to the release queries.
+
+use futures::future::LocalBoxFuture;
+use midships_answers::{Problem, Told};
+use midships_model::desired::Desired;
+use serde::{Serialize, Serializer};
+use serde_json::Value;
+
+use crate::access::Access;
+use crate::api::{Refusal, Result};
+
+/// Queries a release's servers.
+pub type Query = for<'a> fn(&'a Access) -> LocalBoxFuture<'a, Result<Report>>;
+
+/// One entry of the family registry.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Family {
+    /// The product name, for messages.
+    pub name: &'static str,
+    /// The charts that install servers.
+    pub charts: &'static [&'static str],
+    /// The charts that only run an operation.
+    pub operation_charts: &'static [&'static str],
+    /// Names the Secrets that queries need. Empty names are ignored.
+    pub secrets: fn(&Desired<Value>) -> Vec<String>,
+    /// Reports the servers and their roles.
+    pub topology: Query,
+    /// Further queries without parameters. Each becomes a console endpoint.
+    pub listings: &'static [Listing],
+    /// Given a chart and its values, explains why a rolling restart must be refused.
+    pub restart_refusal: fn(&str, &Value) -> Option<&'static str>,
+}
+
+/// A query with its own console endpoint.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Listing {
+    /// The path below the release, a plural noun.
+    pub path: &'static str,
+    /// The `OpenAPI` operation ID.
+    pub id: &'static str,
+    /// The `OpenAPI` summary.
+    pub summary: &'static str,
+    /// The query.
+    pub query: Query,
+}
+
+/// The result of a query in every output format.
+#[derive(Debug)]
+pub struct Report {
+    /// As JSON.
+    pub json: Value,
+    /// In the Graphviz language, if the query supports it.
+    pub graph: Option<String>,
+    text: String,
+    problems: Vec<Problem>,
+}
+
+impl Report {
+    pub(crate) fn of(result: &(impl Told + Serialize)) -> Result<Self> {
+        Ok(Self {
+            json: serde_json::to_value(result)
+                .map_err(|error| Refusal::unusable(error.to_string()))?,
+            graph: None,
+            text: result.text(),
+            problems: result.problems().to_vec(),
+        })
+    }
+}
+
+impl Serialize for Report {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.json.serialize(serializer)
+    }
+}
+
+impl Told for Report {
+    fn text(&self) -> String {
+        self.text.clone()
+    }
+
+    fn problems(&self) -> &[Problem] {
+        &self.problems
+    }
+}
