@@ -6,7 +6,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 
 pub mod redis;
 
-/// Run, preview and inspect operations on midships releases of Redis, Valkey and RocketMQ.
+/// Run, preview and inspect operations on midships releases of Redis, Valkey, RocketMQ and RabbitMQ.
 ///
 /// In a pod it authenticates with the service account token. Elsewhere it uses $KUBECONFIG or
 /// ~/.kube/config.

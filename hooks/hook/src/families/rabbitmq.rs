@@ -6,6 +6,7 @@ mod background;
 mod check;
 mod credentials;
 mod nodes;
+mod queries;
 mod volume;
 
 use std::path::Path;
@@ -46,6 +47,9 @@ pub const FAMILY: Registration = Registration {
 /// The RabbitMQ subcommands.
 #[derive(Debug, Subcommand)]
 pub enum RabbitmqCommand {
+    /// Query the status and queues of any RabbitMQ cluster (read-only).
+    #[command(subcommand)]
+    Rabbitmq(queries::Query),
     /// Run the sidecar that decides when a RabbitMQ node may start and receive clients.
     #[command(name = "rabbitmq-agent")]
     Agent,
@@ -57,6 +61,7 @@ pub enum RabbitmqCommand {
 impl FamilyCommand for RabbitmqCommand {
     fn run(self) -> Exit {
         match self {
+            Self::Rabbitmq(query) => query.run(),
             Self::Agent => agent::run(),
             Self::Check(arguments) => check::run(&arguments),
         }

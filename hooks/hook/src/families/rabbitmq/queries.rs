@@ -1,0 +1,150 @@
+//! `rabbitmq status|queues`: read-only queries of any RabbitMQ cluster.
+
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use midships_client_rabbitmq::{Client, MANAGEMENT_PORT};
+use midships_questions_rabbitmq::queues::Filter;
+use midships_questions_rabbitmq::{Queues, Scope, Status};
+use midships_questions_releases::families::rabbitmq::{TIMEOUT, connect};
+
+use crate::arguments::Output;
+use crate::exit::Exit;
+use crate::questions::{print, runtime};
+use crate::{log, releases};
+
+/// A RabbitMQ query.
+#[derive(Debug, Subcommand)]
+pub enum Query {
+    /// Query every node, and report stopped nodes, differing member lists, partitions and alarms.
+    Status(Target),
+    /// List queues and streams with type, depth, consumers, replicas and leader.
+    Queues {
+        /// The cluster to query
+        #[command(flatten)]
+        target: Target,
+        /// Show only this virtual host
+        #[arg(long, value_name = "NAME")]
+        vhost: Option<String>,
+        /// Show only queues with this name
+        #[arg(long, value_name = "NAME")]
+        queue: Option<String>,
+    },
+}
+
+/// The cluster to query, and the output format.
+#[derive(Args, Debug)]
+pub struct Target {
+    /// Helm release name. Pod IPs and credentials are read from Kubernetes
+    #[arg(long, value_name = "NAME", required_unless_present = "nodes", conflicts_with_all = ["nodes", "credentials"])]
+    release: Option<String>,
+    /// Namespace of the release [default: from the current kubeconfig context]
+    #[arg(long, short, value_name = "NAMESPACE", conflicts_with = "nodes")]
+    namespace: Option<String>,
+    /// Management API addresses (HTTP; comma-separated or repeated). `status` discovers the other members
+    #[arg(long, value_delimiter = ',', value_parser = address, requires = "credentials", value_name = "HOST[:PORT]")]
+    nodes: Vec<String>,
+    /// Directory with the files `username` and `password` of a user with the `monitoring` tag
+    #[arg(long, value_name = "DIRECTORY")]
+    credentials: Option<PathBuf>,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Output::Text)]
+    output: Output,
+}
+
+impl Query {
+    /// Runs the query and prints the result.
+    pub fn run(&self) -> Exit {
+        let (Self::Status(target) | Self::Queues { target, .. }) = self;
+        if let Some(release) = &target.release {
+            return releases::query(
+                target.namespace.as_deref(),
+                release,
+                async |family, access| {
+                    if !family.charts.contains(&midships_model::rabbitmq::CHART) {
+                        log::complain(&format!(
+                            "--release: {release} runs {}, not RabbitMQ",
+                            family.name
+                        ));
+                        return Ok(Exit::Usage);
+                    }
+                    let (client, scope) = connect(access)?;
+                    Ok(self.ask(&client, &scope).await)
+                },
+            );
+        }
+        let client = match client(&target.credentials.clone().unwrap_or_default()) {
+            Ok(client) => client,
+            Err(why) => {
+                log::complain(&why);
+                return Exit::Usage;
+            }
+        };
+        match runtime() {
+            Ok(runtime) => {
+                runtime.block_on(self.ask(&client, &Scope::from_addresses(&target.nodes)))
+            }
+            Err(exit) => exit,
+        }
+    }
+
+    async fn ask(&self, client: &Client, scope: &Scope) -> Exit {
+        match self {
+            Self::Status(target) => print(&Status::ask(client, scope).await, target.output),
+            Self::Queues {
+                target,
+                vhost,
+                queue,
+            } => {
+                let filter = Filter {
+                    vhost: vhost.clone(),
+                    queue: queue.clone(),
+                    limit: None,
+                };
+                print(&Queues::ask(client, scope, &filter).await, target.output)
+            }
+        }
+    }
+}
+
+fn client(directory: &Path) -> Result<Client, String> {
+    let read = |name: &str| {
+        let path = directory.join(name);
+        let text = std::fs::read_to_string(&path).map_err(|error| {
+            format!("--credentials: cannot read {}: {error}; pass a directory with the files `username` and `password`", path.display())
+        })?;
+        Ok::<_, String>(text.trim_end_matches('\n').to_owned())
+    };
+    Client::new(&read("username")?, read("password")?.into(), TIMEOUT)
+        .map_err(|error| error.to_string())
+}
+
+fn address(text: &str) -> Result<String, &'static str> {
+    let text = text
+        .strip_prefix("http://")
+        .unwrap_or(text)
+        .trim_end_matches('/');
+    let authority = text.parse::<http::uri::Authority>().ok();
+    match authority.filter(|authority| !authority.host().is_empty() && !text.contains(['@', ';'])) {
+        Some(authority) if authority.host() == text => Ok(format!("{text}:{MANAGEMENT_PORT}")),
+        Some(authority) if authority.port_u16().is_some_and(|port| port > 0) => Ok(text.to_owned()),
+        _ => Err("expected HOST[:PORT] of the plain HTTP management API, such as rabbitmq:15672"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_defaults_to_the_management_port() {
+        assert_eq!(address("node").unwrap(), "node:15672");
+        assert_eq!(address("[::1]").unwrap(), "[::1]:15672");
+        assert_eq!(address("http://node:80/").unwrap(), "node:80");
+        for wrong in [
+            "", ":1", "a:0", "a:x", "a:70000", "a;b", "u@a:1", "amqp://a", "a/api",
+        ] {
+            assert!(address(wrong).is_err(), "{wrong}");
+        }
+    }
+}
