@@ -44,6 +44,13 @@ export function order(path, wanted) {
   return ask(path, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(wanted) });
 }
 
+/** Opens a WebSocket. Browsers cannot set headers on one, so the token is sent as a second subprotocol. */
+export function openSocket(path, protocol) {
+  const address = new URL(`api/v1/${path}`, document.baseURI).href.replace(/^http/, "ws");
+  const encoded = btoa(token).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+  return new WebSocket(address, token ? [protocol, `base64url.bearer.authorization.k8s.io.${encoded}`] : [protocol]);
+}
+
 export function preview(chart, old, changed) {
   return order(`charts/${chart}/changes`, { old: JSON.stringify(old), new: JSON.stringify(changed) });
 }

@@ -54,10 +54,13 @@ function Table({ name, rows, onChoose }) {
   );
 }
 
-function Problems({ problems }) {
+export function Problems({ problems }) {
   const word = useWords();
   return problems?.length > 0 && (
-    <Alert severity="warning" sx={{ my: 2 }}>{word("problems")}:{problems.map(({ object, why }) => <div key={object + why}>{object} {why}</div>)}</Alert>
+    <Alert severity="warning" sx={{ my: 2 }}>
+      {word("problems")}:
+      <Box tabIndex={0} sx={{ maxHeight: 200, overflow: "auto" }}>{problems.map(({ object, why }) => <div key={object + why}>{object} {why}</div>)}</Box>
+    </Alert>
   );
 }
 

@@ -3,7 +3,7 @@ import { useContext, useState } from "react";
 import { Alert, Button, Chip, Dialog, DialogActions, DialogContent, DialogContentText, DialogTitle, Paper, Table, TableBody, TableCell, TableContainer, TableHead, TableRow, Typography } from "@mui/material";
 import { Language, useWords } from "./words.js";
 
-const colours = { Serving: "success", Operating: "primary", Degraded: "warning", Failed: "error", Unknown: "default" };
+const colours = { Serving: "success", Operating: "primary", Degraded: "warning", Failed: "error", Unknown: "default", Completed: "success" };
 
 export function Health({ health }) {
   const word = useWords();
@@ -11,7 +11,7 @@ export function Health({ health }) {
 }
 
 /** A table: columns are pairs of a title and what to show of a row. */
-export function Rows({ columns, rows, keyOf, onChoose, label }) {
+export function Rows({ columns, rows, keyOf, onChoose = undefined, label }) {
   const word = useWords();
   if (rows.length === 0) {
     return <Typography color="text.secondary" sx={{ py: 2 }}>{word("none")}</Typography>;
@@ -49,7 +49,7 @@ export function Missing({ unknown }) {
 }
 
 /** What went wrong, and how old that is which is still shown. */
-export function Wrong({ problem, seen }) {
+export function Wrong({ problem, seen = "" }) {
   const word = useWords();
   const language = useContext(Language);
   return problem ? (

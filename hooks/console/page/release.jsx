@@ -2,12 +2,16 @@
 import { useContext, useState } from "react";
 import { Box, Button, Card, CardContent, Chip, Link, Tab, Tabs, Typography } from "@mui/material";
 import { ask, order } from "./api.js";
-import { Data } from "./data.jsx";
+import { Backups } from "./backups.jsx";
 import { Events } from "./events.jsx";
+import { familyOf } from "./families.js";
 import { Logs } from "./logs.jsx";
+import { Monitoring } from "./monitoring.jsx";
 import { Operations } from "./operations.jsx";
 import { Missing, Rows, Sure, Wrong, when } from "./parts.jsx";
+import { useRenewed } from "./releases.jsx";
 import { Settings } from "./settings.jsx";
+import { Terminal } from "./terminal.jsx";
 import { useWatched } from "./watched.js";
 import { Language, useStates, useWords } from "./words.js";
 
@@ -48,7 +52,7 @@ function Section({ title, rows, columns }) {
   );
 }
 
-function Overview({ release, place, onView }) {
+function Overview({ release, family, place, onView }) {
   const word = useWords();
   const state = useStates();
   const language = useContext(Language);
@@ -64,7 +68,7 @@ function Overview({ release, place, onView }) {
       <Wrong problem={problem} />
       {release.pods && <Nodes pods={release.pods} onRestart={restart} />}
       <Box sx={{ display: "flex", flexWrap: "wrap", gap: 1 }}>
-        {release.operations && (
+        {family && release.operations && (
           <Sure variant="outlined" label={word("restartAll")} what={word("restartAllHelp")} onSure={() => asked(order(`${place}/restart`, {}))} />
         )}
         <Button variant="outlined" onClick={() => onView("settings")}>{word("scale")}</Button>
@@ -94,20 +98,24 @@ export function Release({ namespace, fullName }) {
   const word = useWords();
   const language = useContext(Language);
   const { answer: release, seen, problem } = useWatched(`namespaces/${namespace}/releases/${fullName}/events`);
-  const [view, setView] = useState("overview");
-  const isRocketmq = release?.chart === "rocketmq";
-  const isRedis = release?.chart.startsWith("redis");
+  const { answer: features } = useRenewed("features", 60_000);
+  const [selected, setView] = useState();
+  const family = familyOf(release?.chart);
+  // An operation chart has no servers, so it opens on its operation.
+  const first = !family && release?.operations ? "operations" : "overview";
   const views = {
     overview: Overview,
     ...(release?.operations || release?.unknown.length > 0 ? { operations: Operations } : {}),
-    ...(isRocketmq || isRedis ? { servers: Data } : {}),
-    ...(isRocketmq ? { topics: Data, groups: Data } : {}),
-    ...(isRedis ? { keys: Data } : {}),
+    ...family?.views,
+    ...(family && features?.monitoring && { monitoring: Monitoring }),
+    ...(family && { backups: Backups }),
     settings: Settings,
     logs: Logs,
+    ...(family && features?.terminal && { terminal: Terminal }),
     events: Events,
   };
-  const View = views[view] ?? Overview;
+  const view = selected in views ? selected : first;
+  const View = views[view];
   return (
     <>
       <Link href="#/">← {word("back")}</Link>
@@ -125,7 +133,7 @@ export function Release({ namespace, fullName }) {
           <Tabs value={view} onChange={(_, next) => setView(next)} variant="scrollable" allowScrollButtonsMobile sx={{ mb: 2 }}>
             {Object.keys(views).map((name) => <Tab key={name} value={name} label={word(name)} />)}
           </Tabs>
-          <View key={view} release={release} view={view} onView={setView} place={`namespaces/${namespace}/releases/${fullName}`} />
+          <View key={view} release={release} family={family} view={view} onView={setView} place={`namespaces/${namespace}/releases/${fullName}`} />
         </>
       )}
     </>

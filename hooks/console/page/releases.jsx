@@ -8,8 +8,11 @@ import { useWords } from "./words.js";
 const RENEWED_EVERY = 5000;
 const A_PAGE = 50;
 
-/** What is asked for again and again while the view is open; what is known stays when an answer fails. */
-export function useRenewed(path, every) {
+/**
+ * Polls a path while the view is open, and at once when `trigger` changes. The last response is kept when a request fails.
+ * @returns {{ answer?: any, seen?: string, problem?: Error }}
+ */
+export function useRenewed(path, every, trigger) {
   const [found, setFound] = useState({});
   useEffect(() => {
     const ending = new AbortController();
@@ -32,7 +35,7 @@ export function useRenewed(path, every) {
       ending.abort();
       clearTimeout(timer);
     };
-  }, [path, every]);
+  }, [path, every, trigger]);
   return found;
 }
 
@@ -65,7 +68,7 @@ export function Releases() {
             [word("namespace"), (release) => release.namespace],
             [word("chart"), (release) => release.chart],
             [word("health"), (release) => <Health health={release.health} />],
-            [word("pods"), ({ pods }) => (pods ? `${pods.ready}/${pods.wanted}` : "?")],
+            [word("pods"), ({ pods }) => (pods ? `${pods.ready}/${pods.wanted}` : "–")],
           ]}
         />
       )}

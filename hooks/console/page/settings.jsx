@@ -3,6 +3,7 @@ import { useContext, useEffect, useMemo, useState } from "react";
 import { Alert, AlertTitle, Box, Button, Chip, LinearProgress, Paper, Portal, Typography } from "@mui/material";
 import yaml from "js-yaml";
 import { preview, save } from "./api.js";
+import { canonical, rebase } from "./edits.js";
 import { RjsfPage, useForm } from "./form.jsx";
 import { Wrong } from "./parts.jsx";
 import { Language, useStates, useWords } from "./words.js";
@@ -11,12 +12,6 @@ const colours = { refused: "error", online: "success", restart: "warning", rollo
 const severities = { "data-loss": "error", downtime: "warning", precondition: "info" };
 /** So long after the last letter it is asked what a change takes. */
 const PAUSE = 400;
-
-/** Text that is the same for the same value, in whichever order its keys stand. */
-function canonical(value) {
-  const sorted = (_, part) => (part && typeof part === "object" && !Array.isArray(part) ? Object.fromEntries(Object.entries(part).sort()) : part);
-  return JSON.stringify(value, sorted);
-}
 
 /** The values without those that the chart has by itself, or got when it was published. */
 function given(values, schema, published) {
@@ -128,12 +123,21 @@ export function Settings({ release }) {
 function Edited({ release, chart, version, files }) {
   const word = useWords();
   const language = useContext(Language);
-  const old = useMemo(
+  const current = useMemo(
     () => (release.offering ? within({ ...release.values, ...release.offering.values }, files.model) : release.values),
     [release.offering, release.values, files.model],
   );
-  const [values, setValues] = useState(old);
+  // `generation` remounts the form, whose YAML fields keep their own text. `conflicts` is set once the release has changed.
+  const [{ old, values, generation, conflicts }, setDraft] = useState({ old: current, values: current, generation: 0 });
   const [answer, setAnswer] = useState();
+  const restart = (draft) => {
+    setDraft({ old: current, generation: generation + 1, ...draft });
+    setAnswer(undefined);
+  };
+  if (canonical(current) !== canonical(old)) {
+    restart(rebase(old, values, current, files.model));
+  }
+  const setValues = (edited) => setDraft((draft) => (draft.generation === generation ? { ...draft, values: edited } : draft));
   const [problem, setProblem] = useState();
   useEffect(() => {
     // What comes after the next change is of no interest.
@@ -157,9 +161,17 @@ function Edited({ release, chart, version, files }) {
   return (
     <Box sx={{ display: "grid", gridTemplateColumns: { xs: "1fr", lg: "3fr 2fr" }, gap: 3, alignItems: "start" }}>
       <Paper variant="outlined" sx={{ p: 2, minWidth: 0 }}>
-        <RjsfPage files={files} language={language} values={values} onChange={setValues} />
+        <RjsfPage key={generation} files={files} language={language} values={values} onChange={setValues} />
       </Paper>
       <Box sx={{ position: { lg: "sticky" }, top: 16, minWidth: 0 }} id="effect">
+        {release.comingRevision && <Alert severity="warning" sx={{ mb: 2 }}>{word("upgradePending")}</Alert>}
+        {conflicts && (
+          <Alert severity={conflicts.length > 0 ? "warning" : "info"} sx={{ mb: 2, overflowWrap: "anywhere" }}>
+            <AlertTitle>{word("releaseChanged")} ({word("revision")} {release.revision})</AlertTitle>
+            {word("editsKept")}
+            {conflicts.length > 0 && <div>{word("conflicts")} <code>{conflicts.join(", ")}</code></div>}
+          </Alert>
+        )}
         <Typography variant="h6" component="h2">{word("changes")}</Typography>
         <Wrong problem={problem} />
         {answer && <Effect answer={answer} />}
@@ -167,6 +179,7 @@ function Edited({ release, chart, version, files }) {
         <Paper variant="outlined" component="pre" tabIndex={0} sx={{ p: 1.5, fontSize: 12, whiteSpace: "pre-wrap" }}>{command}</Paper>
         <Button onClick={() => navigator.clipboard.writeText(command)}>{word("copy")}</Button>
         <Button onClick={() => save(new Blob([text], { type: "application/yaml" }), "values.yaml")}>{word("download")} values.yaml</Button>
+        <Button onClick={() => restart({ values: current })}>{word("discard")}</Button>
         <Paper variant="outlined" component="pre" tabIndex={0} sx={{ p: 1.5, fontSize: 12, maxHeight: "40vh", overflow: "auto" }}>{text}</Paper>
       </Box>
     </Box>

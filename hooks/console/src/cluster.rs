@@ -9,7 +9,7 @@ use http_body_util::{BodyExt, Limited};
 use k8s_openapi::api::authentication::v1::SelfSubjectReview;
 use k8s_openapi::api::authorization::v1::SelfSubjectRulesReview;
 use kube::api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions, PropagationPolicy};
-use kube::client::Body;
+use kube::client::{Body, Connection};
 use kube::config::Config;
 use midships_questions_releases::{Api, Refusal};
 use rustls::pki_types::CertificateDer;
@@ -133,6 +133,29 @@ impl Cluster {
             .map(http_body_util::Collected::to_bytes)
             .unwrap_or_default();
         Err(refused(object, status, &told))
+    }
+
+    /// Opens a WebSocket connection for a caller.
+    pub(crate) async fn connect(
+        &self,
+        caller: &Caller,
+        object: &str,
+        mut request: Request<Vec<u8>>,
+    ) -> Result<Connection> {
+        request
+            .headers_mut()
+            .insert(header::AUTHORIZATION, caller.authorization());
+        let connected = tokio::time::timeout(TIMEOUT, self.client.connect(request)).await;
+        connected
+            .map_err(|_| late(object))?
+            .map_err(|error| match error {
+                kube::Error::Api(status) => refused(
+                    object,
+                    StatusCode::from_u16(status.code).unwrap_or(StatusCode::BAD_GATEWAY),
+                    &serde_json::to_vec(&status).unwrap_or_default(),
+                ),
+                error => unreached(object, &error),
+            })
     }
 
     /// Asks for an object or a list.

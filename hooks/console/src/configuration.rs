@@ -47,6 +47,44 @@ pub struct Configuration {
     pub token_header: String,
     /// What one server takes on.
     pub limits: Limits,
+    /// The pod terminal.
+    pub terminal: TerminalSettings,
+    /// The source of alerts and metrics.
+    pub prometheus: PrometheusSettings,
+}
+
+/// Settings of the pod terminal.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq)]
+#[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+pub struct TerminalSettings {
+    /// Whether callers may open terminals.
+    pub enabled: bool,
+    /// A session is closed after this long without input.
+    pub idle_timeout_seconds: NonZeroU32,
+    /// Origins that are accepted besides the request's own host.
+    pub allowed_origins: Vec<String>,
+}
+
+impl Default for TerminalSettings {
+    fn default() -> Self {
+        Self {
+            enabled: false,
+            idle_timeout_seconds: NonZeroU32::new(600).unwrap_or(NonZeroU32::MIN),
+            allowed_origins: Vec::new(),
+        }
+    }
+}
+
+/// How to reach Prometheus.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq)]
+#[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+pub struct PrometheusSettings {
+    /// Base URL. Empty disables alerts and metrics.
+    pub url: String,
+    /// File with a bearer token.
+    pub token_file: Option<PathBuf>,
+    /// File with the CA certificates to trust instead of the public ones.
+    pub ca_file: Option<PathBuf>,
 }
 
 /// What one server takes on.

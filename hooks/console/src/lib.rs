@@ -1,18 +1,24 @@
 //! The server of the console: releases of this project's charts and what operations do to them, over HTTP.
 //!
 //! It has no rights of its own. Every call to the Kubernetes API carries the token of whoever asked, so that Kubernetes decides what is
-//! shown; the token is kept for the time of the request alone. Nothing that a caller sends becomes an address, a path of a file or a command.
+//! shown; the token is kept for the time of the request alone. Nothing that a caller sends becomes an address, a path of a file or a command,
+//! except the input of the optional pod terminal.
 
 pub mod archive;
+mod backups;
 pub mod certificate;
 pub mod charts;
 pub mod cluster;
 pub mod configuration;
 pub mod events;
+mod features;
 mod floods;
+mod jobs;
+mod listener;
 pub mod live;
 pub mod logs;
 pub mod measures;
+mod monitoring;
 pub mod mounted;
 pub mod offerings;
 pub mod page;
@@ -20,8 +26,11 @@ pub mod pods;
 pub mod policies;
 pub mod problem;
 pub mod products;
+mod prometheus;
 pub mod releases;
 pub mod request;
 pub mod rotated;
+mod routes;
 pub mod server;
 pub mod starting;
+mod terminal;

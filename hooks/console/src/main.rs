@@ -37,8 +37,8 @@ enum Action {
 
 #[derive(Args, Debug)]
 struct Serve {
-    /// Address to listen on
-    #[arg(long, value_name = "HOST:PORT", default_value = "0.0.0.0:8080")]
+    /// Address to listen on. The default accepts IPv4 and, where available, IPv6
+    #[arg(long, value_name = "HOST:PORT", default_value = "[::]:8080")]
     listen: SocketAddr,
     /// JSON configuration file; omit it to use the defaults
     #[arg(long, value_name = "FILE")]

@@ -9,9 +9,9 @@ use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::policy::v1::Eviction;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{DeleteOptions, ObjectMeta, Preconditions};
 use kube::api::PostParams;
-use midships_model::{redis, redis_cluster, redis_sentinel, rocketmq};
 use midships_questions_releases::api::{get, labelled, path};
 use midships_questions_releases::details::{CLUSTER, desired, objects};
+use midships_questions_releases::families;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -185,39 +185,16 @@ pub async fn restart(
 
 /// Why a release must not be restarted, if so: what an operation would refuse, or data that would go with the pods.
 fn loss(chart: &str, values: &Value) -> Option<String> {
-    let text = |pointer: &str| values.pointer(pointer).and_then(Value::as_str);
-    let number = |pointer: &str| values.pointer(pointer).and_then(Value::as_u64);
-    match chart {
-        rocketmq::CHART => {
-            if values.pointer("/brokers/allowRestart") == Some(&Value::Bool(false)) {
-                return Some("`brokers.allowRestart` is false; set it to true with `helm upgrade` before restarting".to_owned());
-            }
-            (text("/brokers/storage/mode") == Some("EmptyDir")).then(|| {
-                "a restart would delete all messages because `brokers.storage.mode` is EmptyDir; to accept the data loss, \
-                 restart the pods individually"
-                    .to_owned()
-            })
-        }
-        redis::CHART | redis_cluster::CHART | redis_sentinel::CHART => {
-            let is_kept = text("/persistence/mode") != Some("None")
-                && text("/persistence/storage/mode") != Some("EmptyDir");
-            let replicas = match chart {
-                redis_cluster::CHART => number("/shards/replicasPerShard"),
-                redis_sentinel::CHART => number("/servers/replicas"),
-                _ => None,
-            };
-            (!is_kept && replicas.unwrap_or(0) == 0).then(|| {
-                "a restart would delete all keys: there are no replicas, and `persistence.mode` is None or \
-                 `persistence.storage.mode` is EmptyDir; to accept the data loss, restart the pods individually"
-                    .to_owned()
-            })
-        }
-        other => Some(format!("chart {other} does not support rolling restarts")),
+    match families::of_chart(chart) {
+        Some(family) => (family.restart_refusal)(chart, values).map(str::to_owned),
+        None => Some(format!("chart {chart} does not support rolling restarts")),
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use midships_model::{redis, redis_cluster, redis_sentinel, rocketmq};
+
     use super::*;
 
     #[test]

@@ -6,6 +6,9 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use midships_questions_redis as of_redis;
+use midships_questions_releases::access::Access;
+use midships_questions_releases::families;
+use midships_questions_releases::family::{Family, Listing, Query};
 use midships_questions_releases::servers::{RedisPods, RocketmqPods, Servers, of_release};
 use midships_questions_rocketmq as of_rocketmq;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -67,26 +70,30 @@ where
     }
 }
 
-/// Waits for an answer on a thread of its own: questions share what they know between their calls, which stays on one thread.
+/// Runs a query and serializes its response.
 async fn apart<T: Serialize, F: Future<Output = T>>(
     question: impl FnOnce() -> F + Send + 'static,
 ) -> Result<Json<Value>> {
+    let answer = on_own_thread(|| async { serde_json::to_value(question().await) }).await?;
+    answer.map(Json).map_err(Problem::bug)
+}
+
+/// Waits for an answer on a thread of its own: questions share what they know between their calls, which stays on one thread.
+async fn on_own_thread<T: Send + 'static, F: Future<Output = T>>(
+    question: impl FnOnce() -> F + Send + 'static,
+) -> Result<T> {
     let runtime = tokio::runtime::Handle::current();
-    let work = move || {
-        let answer = runtime.block_on(async { tokio::time::timeout(LONGEST, question()).await });
-        answer.map(|answer| serde_json::to_value(answer))
-    };
+    let work = move || runtime.block_on(async { tokio::time::timeout(LONGEST, question()).await });
     let answer = tokio::task::spawn_blocking(work)
         .await
         .map_err(Problem::bug)?;
-    let answer = answer.map_err(|_| {
+    answer.map_err(|_| {
         let seconds = LONGEST.as_secs();
         let detail = format!(
             "the query timed out after {seconds} s; narrow it, or run it with `midships-hook`, which has no overall time limit"
         );
         Problem::new(StatusCode::GATEWAY_TIMEOUT, detail)
-    })?;
-    answer.map(Json).map_err(Problem::bug)
+    })
 }
 
 /// Tells who serves: brokers or servers with role, links, lag and what is wrong, as `midships-hook rocketmq cluster` and
@@ -99,14 +106,33 @@ pub async fn topology(
     caller: Caller,
     At(which): At<Which>,
 ) -> Result<Json<Value>> {
-    match servers(&shared, &caller, &which).await? {
-        Servers::Rocketmq(pods, scope) => {
-            apart(|| async move { of_rocketmq::Clusters::ask(&pods, &scope).await }).await
-        }
-        Servers::Redis(pods, scope) => {
-            apart(|| async move { of_redis::Topology::ask(&pods, &scope).await }).await
-        }
+    let api = shared.cluster().asked_by(&caller);
+    let (family, access) = families::access(&api, &which.place()).await?;
+    report(family.topology, access).await
+}
+
+/// Runs one of a family's listings.
+pub(crate) async fn listing(
+    shared: Shared,
+    caller: Caller,
+    which: Which,
+    family: &'static Family,
+    listing: &'static Listing,
+) -> Result<Json<Value>> {
+    let api = shared.cluster().asked_by(&caller);
+    let (found, access) = families::access(&api, &which.place()).await?;
+    if found.name != family.name {
+        return Err(Problem::absent(format!(
+            "{} require a {} release; this release runs {}",
+            listing.path, family.name, found.name
+        )));
     }
+    report(listing.query, access).await
+}
+
+async fn report(query: Query, access: Access) -> Result<Json<Value>> {
+    let report = on_own_thread(move || async move { query(&access).await }).await??;
+    Ok(Json(report.json))
 }
 
 /// Lists the topics of a release of `RocketMQ`, as `midships-hook rocketmq topics` does.

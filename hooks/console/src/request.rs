@@ -8,6 +8,7 @@ use axum::extract::rejection::{JsonRejection, PathRejection, QueryRejection};
 use axum::extract::{FromRequest, FromRequestParts, Path, Query, Request};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -206,6 +207,7 @@ impl Caller {
         let refused = |detail: &str| Err(Problem::new(StatusCode::UNAUTHORIZED, detail));
         let own = headers.get_all(header::AUTHORIZATION).iter();
         let others = forwarded.map(|name| headers.get_all(name).iter());
+        let subprotocols = subprotocol_tokens(headers);
         let mut found = own
             .map(|value| {
                 let value = value.as_bytes();
@@ -215,7 +217,8 @@ impl Caller {
             .chain(others.into_iter().flatten().map(|value| {
                 let value = value.as_bytes();
                 Some(value.strip_prefix(b"Bearer ").unwrap_or(value))
-            }));
+            }))
+            .chain(subprotocols.iter().map(|token| Some(token.as_slice())));
         let token = match (found.next(), found.next()) {
             (None, _) => {
                 return refused(
@@ -244,6 +247,22 @@ impl Caller {
         value.set_sensitive(true);
         Ok(Self(value))
     }
+}
+
+/// Browsers cannot set `Authorization` on a WebSocket, and URLs end up in access logs. The token therefore travels as a
+/// subprotocol, in the Kubernetes API server's format. One that cannot be decoded is returned empty.
+fn subprotocol_tokens(headers: &HeaderMap) -> Vec<Vec<u8>> {
+    headers
+        .get_all(header::SEC_WEBSOCKET_PROTOCOL)
+        .iter()
+        .flat_map(|value| value.to_str().unwrap_or_default().split(','))
+        .filter_map(|protocol| {
+            protocol
+                .trim()
+                .strip_prefix("base64url.bearer.authorization.k8s.io.")
+        })
+        .map(|token| BASE64_URL_SAFE_NO_PAD.decode(token).unwrap_or_default())
+        .collect()
 }
 
 impl FromRequestParts<Shared> for Caller {

@@ -4,54 +4,33 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aide::axum::ApiRouter;
-use aide::axum::routing::{delete_with, get_with, post_with};
-use aide::openapi::{
-    Info, MediaType, OpenApi, ReferenceOr, Response as Answer, SecurityScheme,
-    StatusCode as DescribedStatus,
-};
-use aide::transform::TransformOperation;
+use aide::openapi::{Info, OpenApi, SecurityScheme};
+use axum::Router;
 use axum::body::Bytes;
-use axum::extract::{ConnectInfo, DefaultBodyLimit, State};
+use axum::extract::{DefaultBodyLimit, State};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use axum::{Extension, Router};
-use hyper_util::rt::{TokioIo, TokioTimer};
-use hyper_util::server::graceful::GracefulShutdown;
-use hyper_util::service::TowerToHyperService;
 use prometheus_client::metrics::gauge::Gauge;
 use rustls::ServerConfig;
-use socket2::{SockRef, TcpKeepalive};
-use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use tokio_rustls::TlsAcceptor;
-use tower::Layer;
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::set_header::SetResponseHeaderLayer;
 use tower_http::timeout::TimeoutLayer;
 
-use crate::charts::{self, Catalogue};
+use crate::charts::Catalogue;
 use crate::cluster::Cluster;
 use crate::configuration::Configuration;
 use crate::floods::{self, Rates};
-use crate::live::{self, Looks};
+use crate::live::Looks;
 use crate::measures::{self, Measures};
-use crate::policies::{self, Policies};
+use crate::policies::Policies;
 use crate::problem::{Problem, Result};
+use crate::prometheus::Prometheus;
 use crate::request::Caller;
-use crate::{archive, events, logs, page, pods, products, releases, rotated, starting};
+use crate::routes::endpoints;
+use crate::{listener, page};
 
-/// How long the head of a request may take to arrive.
-const HEAD: Duration = Duration::from_secs(10);
-/// How long a caller may take nothing of an answer, or not confirm that it is there, before its connection is closed.
-const STALLED: Duration = Duration::from_secs(30);
-/// The largest bodies of an order and of a preview, in bytes. As text of a few numbers a body becomes many times as large in memory, and the
-/// caller of an order is asked for who it is only by what is done with it.
-const ORDER: usize = 64 << 10;
-const PREVIEW: usize = 1 << 20;
-/// How long requests may go on when the server is told to stop.
-const FAREWELL: Duration = Duration::from_secs(15);
 /// What browsers may do with answers: nothing but show them, on no other site's page.
 const SECURITY: [(HeaderName, &str); 5] = [
     (
@@ -76,6 +55,7 @@ struct Parts {
     policies: Policies,
     measures: Measures,
     looks: Looks,
+    prometheus: Option<Prometheus>,
     watchers: Arc<Semaphore>,
     forwarded_token: Option<HeaderName>,
     description: Bytes,
@@ -98,7 +78,7 @@ impl Shared {
     /// What the server works with.
     ///
     /// # Errors
-    /// When the configured header has no name that one can have, or the endpoints cannot be described.
+    /// When the configured header has no name that one can have, the Prometheus settings are invalid, or the endpoints cannot be described.
     pub fn new(
         cluster: Cluster,
         configuration: Configuration,
@@ -113,6 +93,7 @@ impl Shared {
         let description = description().map_err(|error| error.to_string())?;
         let watchers = Arc::new(Semaphore::new(configuration.limits.watchers));
         Ok(Self(Arc::new(Parts {
+            prometheus: Prometheus::new(&configuration.prometheus)?,
             cluster,
             configuration,
             catalogue,
@@ -135,6 +116,11 @@ impl Shared {
     #[must_use]
     pub fn configuration(&self) -> &Configuration {
         &self.0.configuration
+    }
+
+    /// The Prometheus server, if one is configured.
+    pub(crate) fn prometheus(&self) -> Option<&Prometheus> {
+        self.0.prometheus.as_ref()
     }
 
     /// The charts.
@@ -173,7 +159,7 @@ impl Shared {
     /// When all are taken.
     pub fn watcher(&self) -> Result<Watcher> {
         let place = self.0.watchers.clone().try_acquire_owned().map_err(|_| {
-            let detail = "too many open watch and log streams; try again later, or raise `console.limits.watchers`";
+            let detail = "too many open watch, log and terminal streams; try again later, or raise `console.limits.watchers`";
             Problem::new(StatusCode::SERVICE_UNAVAILABLE, detail)
         })?;
         let count = self.measures().watchers().clone();
@@ -183,283 +169,6 @@ impl Shared {
             count,
         })
     }
-}
-
-/// An endpoint's description: its name for programs, and a sentence.
-fn told(
-    id: &'static str,
-    about: &'static str,
-) -> impl FnOnce(TransformOperation) -> TransformOperation {
-    move |operation| operation.id(id).summary(about)
-}
-
-/// The same of one that answers with something else than an object of this API.
-fn written(
-    id: &'static str,
-    about: &'static str,
-    media: &'static str,
-) -> impl FnOnce(TransformOperation) -> TransformOperation {
-    move |operation| {
-        let mut operation = told(id, about)(operation);
-        let answer = Answer {
-            description: "Successful response.".to_owned(),
-            content: std::iter::once((media.to_owned(), MediaType::default())).collect(),
-            ..Answer::default()
-        };
-        let described = operation.inner_mut();
-        let responses = described.responses.get_or_insert_default();
-        responses
-            .responses
-            .insert(DescribedStatus::Code(200), ReferenceOr::Item(answer));
-        // No manifests at all are fine manifests.
-        if let Some(ReferenceOr::Item(body)) = &mut described.request_body {
-            body.required = false;
-        }
-        operation
-    }
-}
-
-/// The endpoints of the API.
-fn endpoints() -> ApiRouter<Shared> {
-    of_releases()
-        .merge(of_pods())
-        .merge(of_products())
-        .api_route(
-            "/api/v1/charts",
-            get_with(
-                charts::charts,
-                told("listCharts", "List charts and offerings."),
-            ),
-        )
-        .api_route(
-            "/api/v1/forms/{file}",
-            get_with(
-                charts::file,
-                written(
-                    "getForm",
-                    "Get a form's JSON Schema, UI schema or translations.",
-                    "application/json",
-                ),
-            ),
-        )
-        .api_route(
-            "/api/v1/charts/{chart}/changes",
-            post_with(
-                charts::changes,
-                told("previewChange", "Preview the impact of a values change."),
-            )
-            .layer(DefaultBodyLimit::max(PREVIEW)),
-        )
-        .api_route(
-            "/api/v1/releases",
-            get_with(
-                releases::releases,
-                told(
-                    "listReleases",
-                    "List the releases that the caller can read.",
-                ),
-            ),
-        )
-        .api_route(
-            "/api/v1/post-render/{policy}",
-            post_with(
-                policies::render,
-                written(
-                    "postRender",
-                    "Apply a post-render policy to manifests.",
-                    "application/yaml",
-                ),
-            ),
-        )
-}
-
-/// Those that tell of a release and do something with it.
-fn of_releases() -> ApiRouter<Shared> {
-    ApiRouter::new()
-        .api_route(
-            "/api/v1/namespaces/{namespace}/releases/{release}",
-            get_with(
-                releases::release,
-                told(
-                    "getRelease",
-                    "Get the desired and current state of a release.",
-                ),
-            ),
-        )
-        .api_route(
-            "/api/v1/namespaces/{namespace}/releases/{release}/events",
-            get_with(
-                live::watch,
-                written(
-                    "watchRelease",
-                    "Watch a release for changes, as server-sent events.",
-                    "text/event-stream",
-                ),
-            ),
-        )
-        .api_route(
-            "/api/v1/namespaces/{namespace}/releases/{release}/operations",
-            get_with(
-                starting::offers,
-                told(
-                    "listOperations",
-                    "List the operations that can be started manually.",
-                ),
-            ),
-        )
-        .api_route(
-            "/api/v1/namespaces/{namespace}/releases/{release}/operations/{operation}",
-            post_with(
-                starting::order,
-                told(
-                    "orderOperation",
-                    "Dry-run, start, stop or roll back an operation.",
-                ),
-            )
-            .layer(DefaultBodyLimit::max(ORDER)),
-        )
-        .api_route(
-            "/api/v1/namespaces/{namespace}/releases/{release}/restart",
-            post_with(
-                pods::restart,
-                told(
-                    "restartRelease",
-                    "Start a rolling restart of a release.",
-                ),
-            )
-            .layer(DefaultBodyLimit::max(ORDER)),
-        )
-        .api_route(
-            "/api/v1/namespaces/{namespace}/releases/{release}/kubernetes-events",
-            get_with(
-                events::events,
-                |operation| {
-                    let about = "List a release's Kubernetes Events, newest first, omitting routine Events of self-healing Jobs. \
-                                 Send `Accept: text/event-stream` to watch for changes.";
-                    told("listKubernetesEvents", about)(operation).response::<200, axum::Json<Vec<events::Told>>>()
-                },
-            ),
-        )
-        .api_route(
-            "/api/v1/namespaces/{namespace}/releases/{release}/logs",
-            get_with(
-                archive::archive,
-                written(
-                    "getLogs",
-                    "Download an archive of a release's state and all container logs.",
-                    "application/gzip",
-                ),
-            ),
-        )
-}
-
-/// Those of a pod and of what it has written.
-fn of_pods() -> ApiRouter<Shared> {
-    ApiRouter::new()
-        .api_route(
-            "/api/v1/namespaces/{namespace}/pods/{pod}",
-            delete_with(
-                pods::evict,
-                told(
-                    "evictPod",
-                    "Evict a pod gracefully.",
-                ),
-            ),
-        )
-        .api_route(
-            "/api/v1/namespaces/{namespace}/pods/{pod}/log",
-            get_with(
-                logs::log,
-                written(
-                    "getLog",
-                    "Get or follow a container log. Send `Accept: text/event-stream` for server-sent events.",
-                    "text/plain",
-                ),
-            ),
-        )
-        .api_route(
-            "/api/v1/namespaces/{namespace}/pods/{pod}/rotated-logs/{container}",
-            get_with(
-                rotated::list,
-                told(
-                    "listRotatedLogs",
-                    "List a container's rotated log files. Requires `get` permission on `nodes/proxy`.",
-                ),
-            ),
-        )
-        .api_route(
-            "/api/v1/namespaces/{namespace}/pods/{pod}/rotated-logs/{container}/{log}",
-            get_with(
-                rotated::log,
-                written(
-                    "getRotatedLog",
-                    "Get a rotated log file as stored on the node, usually compressed.",
-                    "text/plain",
-                ),
-            ),
-        )
-}
-
-/// Those that ask the servers of a release.
-fn of_products() -> ApiRouter<Shared> {
-    ApiRouter::new()
-        .api_route(
-            "/api/v1/namespaces/{namespace}/releases/{release}/topology",
-            get_with(
-                products::topology,
-                told(
-                    "getTopology",
-                    "Get the topology that the servers report: roles, replication links, lag and slots.",
-                ),
-            ),
-        )
-        .api_route(
-            "/api/v1/namespaces/{namespace}/releases/{release}/topics",
-            get_with(
-                products::topics,
-                told("listTopics", "List RocketMQ topics."),
-            ),
-        )
-        .api_route(
-            "/api/v1/namespaces/{namespace}/releases/{release}/groups",
-            get_with(
-                products::groups,
-                told(
-                    "listGroups",
-                    "List RocketMQ consumer groups with their members and lag.",
-                ),
-            ),
-        )
-        .api_route(
-            "/api/v1/namespaces/{namespace}/releases/{release}/offsets",
-            get_with(
-                products::offsets,
-                told(
-                    "listOffsets",
-                    "List RocketMQ consumer offsets for each queue.",
-                ),
-            ),
-        )
-        .api_route(
-            "/api/v1/namespaces/{namespace}/releases/{release}/keys",
-            get_with(
-                products::keys,
-                told(
-                    "listKeys",
-                    "Search Redis or Valkey keys.",
-                ),
-            ),
-        )
-        .api_route(
-            "/api/v1/namespaces/{namespace}/releases/{release}/value",
-            get_with(
-                products::value,
-                told(
-                    "getValue",
-                    "Get a key's type, TTL, memory usage and a preview of its value.",
-                ),
-            ),
-        )
 }
 
 /// The description of the API as `OpenAPI` 3.1 has it.
@@ -571,14 +280,6 @@ async fn openapi(State(shared): State<Shared>) -> Response {
     ([(header::CONTENT_TYPE, "application/json")], description).into_response()
 }
 
-/// Has the system close a connection whose caller has vanished, or takes nothing of what it asked for.
-fn guard_stall(stream: &TcpStream) -> std::io::Result<()> {
-    let socket = SockRef::from(stream);
-    let looks = TcpKeepalive::new().with_time(STALLED);
-    socket.set_tcp_keepalive(&looks.with_interval(STALLED / 3))?;
-    socket.set_tcp_user_timeout(Some(STALLED))
-}
-
 /// Serves until it is told to stop, and then lets requests come to their end. Without `tls` it speaks plain HTTP.
 ///
 /// # Errors
@@ -589,49 +290,8 @@ pub async fn serve(
     shared: Shared,
     stop: impl Future<Output = ()>,
 ) -> std::io::Result<()> {
-    let connections = Arc::new(Semaphore::new(shared.configuration().limits.connections));
-    let listener = TcpListener::bind(address).await?;
-    let application = application(shared);
-    let mut server = hyper::server::conn::http1::Builder::new();
-    server.timer(TokioTimer::new()).header_read_timeout(HEAD);
-    let graceful = GracefulShutdown::new();
-    let mut stop = std::pin::pin!(stop);
-    loop {
-        let next = async {
-            let place = connections.clone().acquire_owned().await;
-            (place, listener.accept().await)
-        };
-        let next = tokio::select! {
-            next = next => next,
-            () = &mut stop => break,
-        };
-        let (Ok(place), Ok((stream, peer))) = next else {
-            // The caller has gone, or files are short: the next one may have more luck.
-            tokio::time::sleep(Duration::from_millis(10)).await;
-            continue;
-        };
-        // A connection that is gone already cannot be guarded, and ends by itself.
-        let _ = guard_stall(&stream);
-        let service = Extension(ConnectInfo(peer)).layer(application.clone());
-        let service = TowerToHyperService::new(service);
-        let (server, watcher) = (server.clone(), graceful.watcher());
-        let tls = tls.clone().map(TlsAcceptor::from);
-        tokio::spawn(async move {
-            // Whoever breaks off a connection knows it.
-            if let Some(tls) = tls {
-                if let Ok(Ok(stream)) = tokio::time::timeout(HEAD, tls.accept(stream)).await {
-                    let connection = server.serve_connection(TokioIo::new(stream), service);
-                    let _ = watcher.watch(connection).await;
-                }
-            } else {
-                let connection = server.serve_connection(TokioIo::new(stream), service);
-                let _ = watcher.watch(connection).await;
-            }
-            drop(place);
-        });
-    }
-    drop(listener);
-    // Those who watch would never end by themselves.
-    let _ = tokio::time::timeout(FAREWELL, graceful.shutdown()).await;
+    let connections = shared.configuration().limits.connections;
+    let socket = listener::bind(address).await?;
+    listener::accept(socket, tls, application(shared), connections, stop).await;
     Ok(())
 }

@@ -12,10 +12,11 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::Pod;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::LogParams;
 use midships_generate::Release;
 use midships_model::desired::{ANNOTATION, Desired, FORMAT};
+use midships_model::model::release_reference;
 use midships_model::rocketmq::names::Names;
 use midships_model::{rocketmq, rocketmq_topic_transfer as transfer};
 use midships_questions_releases::Place;
@@ -29,13 +30,12 @@ use serde_json::{Map, Value, json};
 use tokio::time::{Instant, sleep};
 
 use crate::cluster::{self, Cluster};
+use crate::jobs::{self, BATCH};
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
 use crate::request::{At, Caller, Given, Label};
 use crate::server::Shared;
 
-/// Where Jobs are made.
-const BATCH: &str = "/apis/batch/v1";
 /// How long a plan is waited for: most of the time goes into the start of its pod.
 const LONGEST_PLAN: Duration = Duration::from_secs(25);
 /// How often it is looked whether there is a plan.
@@ -407,13 +407,9 @@ impl<'a> Work<'a> {
     async fn planned(&self, job: &Job) -> Result<Plan> {
         let pods = path("/api/v1", Some(&self.place.namespace), "pods");
         let api = self.cluster.asked_by(self.caller);
-        // Pods of the Job before may still be there under the same name.
-        let uid = job.metadata.uid.as_deref().unwrap_or_default();
-        let labels = format!("batch.kubernetes.io/controller-uid={uid}");
         let until = Instant::now() + LONGEST_PLAN;
         loop {
-            let found = objects::<Pod>(&api, ("/api/v1", "pods"), &self.place.namespace, &labels);
-            let found = found.await?;
+            let found = jobs::pods(&api, &self.place.namespace, job).await?;
             if let Some((pod, code)) = found.iter().find_map(ended) {
                 let parameters = LogParams {
                     limit_bytes: Some(LONGEST_TEXT),
@@ -446,8 +442,10 @@ impl<'a> Work<'a> {
 
     /// A Job as the `CronJob` describes it, as `kubectl create job --from` makes it.
     fn of_template(&self, name: String, told: Option<Told>) -> Job {
-        let template = self.template.spec.clone().unwrap_or_default().job_template;
-        let mut spec = template.spec.unwrap_or_default();
+        // Not controlled: the CronJob's history limits would delete this Job, with its log or its failure, whenever a
+        // self-healing Job finishes.
+        let mut job = jobs::from_template(&self.template, name, false);
+        let spec = job.spec.get_or_insert_default();
         if let Some(Told { desired, seconds }) = told {
             spec.active_deadline_seconds = Some(seconds.into());
             let metadata = spec.template.metadata.get_or_insert_default();
@@ -456,29 +454,7 @@ impl<'a> Work<'a> {
             let text = serde_json::to_string(&desired).unwrap_or_default();
             annotations.insert(ANNOTATION.to_owned(), text);
         }
-        let annotations = [("cronjob.kubernetes.io/instantiate", "manual")];
-        let annotations = annotations.map(|(key, value)| (key.to_owned(), value.to_owned()));
-        let owner = OwnerReference {
-            api_version: "batch/v1".to_owned(),
-            kind: "CronJob".to_owned(),
-            name: self.template.metadata.name.clone().unwrap_or_default(),
-            uid: self.template.metadata.uid.clone().unwrap_or_default(),
-            // Not the controller: the CronJob's history limits would delete this Job, with its log or its failure, whenever a
-            // self-healing Job finishes. An ordinary owner still gets it deleted on uninstall.
-            controller: Some(false),
-            block_owner_deletion: None,
-        };
-        Job {
-            metadata: ObjectMeta {
-                name: Some(name),
-                labels: template.metadata.and_then(|metadata| metadata.labels),
-                annotations: Some(BTreeMap::from(annotations)),
-                owner_references: Some(vec![owner]),
-                ..ObjectMeta::default()
-            },
-            spec: Some(spec),
-            status: None,
-        }
+        job
     }
 }
 
@@ -513,11 +489,12 @@ fn given(release: &Desired<Value>) -> Result<Value> {
         namespace: release.namespace.clone(),
         cluster_domain: values.cluster_domain.clone(),
     };
+    let source = release_reference(rocketmq::CHART, &release.release, &release.full_name);
     let refresh = values.brokers.client_route_refresh_seconds;
     Ok(json!({
         "action": transfer::Action::Transfer,
         "clientRouteRefreshSeconds": refresh.max(transfer::LEAST_ROUTE_REFRESH_SECONDS),
-        "source": {"release": release.release, "namespace": release.namespace, "cluster": ""},
+        "source": {"release": source, "namespace": release.namespace, "cluster": ""},
         "nameServers": {"addresses": values.name_server_addresses(&names)},
         "accessControl": {"secretName": values.access_control.secret_name},
         "tls": {"secretName": values.tls.secret_name},

@@ -2,6 +2,8 @@
 
 #![cfg(test)]
 
+mod features;
+
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::sync::Arc;

@@ -1,0 +1,17 @@
+// The tabs that each product family adds to a release.
+import { Data } from "./data.jsx";
+import { Members, Queues } from "./rabbitmq.jsx";
+
+const FAMILIES = [
+  { charts: ["rocketmq"], views: { servers: Data, topics: Data, groups: Data }, backsUpData: false },
+  { charts: ["redis", "redis-sentinel", "redis-cluster"], views: { servers: Data, keys: Data }, backsUpData: true },
+  { charts: ["rabbitmq"], views: { servers: Members, queues: Queues }, backsUpData: false },
+];
+
+/**
+ * The family of a chart that installs servers.
+ * @param {string} chart
+ */
+export function familyOf(chart) {
+  return FAMILIES.find((family) => family.charts.includes(chart));
+}

@@ -1,0 +1,25 @@
+//! Reports the optional features, so that the page shows only the tabs that work.
+
+use axum::Json;
+use axum::extract::State;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::request::Known;
+use crate::server::Shared;
+
+/// The optional features of this console.
+#[derive(Debug, JsonSchema, Serialize)]
+pub(crate) struct Features {
+    /// Whether the pod terminal is enabled.
+    terminal: bool,
+    /// Whether a Prometheus URL is configured.
+    monitoring: bool,
+}
+
+pub(crate) async fn features(State(shared): State<Shared>, _: Known) -> Json<Features> {
+    Json(Features {
+        terminal: shared.configuration().terminal.enabled,
+        monitoring: shared.prometheus().is_some(),
+    })
+}

@@ -1,0 +1,374 @@
+//! The API's routes and their `OpenAPI` summaries.
+
+use aide::axum::ApiRouter;
+use aide::axum::routing::{delete_with, get_with, post_with};
+use aide::openapi::{MediaType, ReferenceOr, Response as Answer, StatusCode as DescribedStatus};
+use aide::transform::TransformOperation;
+use axum::extract::{DefaultBodyLimit, State};
+use midships_questions_releases::families::FAMILIES;
+
+use crate::releases::Which;
+use crate::request::{At, Caller};
+use crate::server::Shared;
+use crate::{
+    archive, backups, charts, events, features, live, logs, monitoring, pods, policies, products,
+    releases, rotated, starting, terminal,
+};
+
+const RELEASE: &str = "/api/v1/namespaces/{namespace}/releases/{release}";
+/// The largest bodies of an order and of a preview, in bytes. As text of a few numbers a body becomes many times as large in memory, and the
+/// caller of an order is asked for who it is only by what is done with it.
+const ORDER: usize = 64 << 10;
+const PREVIEW: usize = 1 << 20;
+
+/// An endpoint's description: its name for programs, and a sentence.
+fn told(
+    id: &'static str,
+    about: &'static str,
+) -> impl FnOnce(TransformOperation) -> TransformOperation {
+    move |operation| operation.id(id).summary(about)
+}
+
+/// The same of one that answers with something else than an object of this API.
+fn written(
+    id: &'static str,
+    about: &'static str,
+    media: &'static str,
+) -> impl FnOnce(TransformOperation) -> TransformOperation {
+    move |operation| {
+        let mut operation = told(id, about)(operation);
+        let answer = Answer {
+            description: "Successful response.".to_owned(),
+            content: std::iter::once((media.to_owned(), MediaType::default())).collect(),
+            ..Answer::default()
+        };
+        let described = operation.inner_mut();
+        let responses = described.responses.get_or_insert_default();
+        responses
+            .responses
+            .insert(DescribedStatus::Code(200), ReferenceOr::Item(answer));
+        // No manifests at all are fine manifests.
+        if let Some(ReferenceOr::Item(body)) = &mut described.request_body {
+            body.required = false;
+        }
+        operation
+    }
+}
+
+/// The endpoints of the API.
+pub(crate) fn endpoints() -> ApiRouter<Shared> {
+    of_releases()
+        .merge(of_pods())
+        .merge(of_products())
+        .merge(of_families())
+        .merge(optional())
+        .api_route(
+            "/api/v1/charts",
+            get_with(
+                charts::charts,
+                told("listCharts", "List charts and offerings."),
+            ),
+        )
+        .api_route(
+            "/api/v1/forms/{file}",
+            get_with(
+                charts::file,
+                written(
+                    "getForm",
+                    "Get a form's JSON Schema, UI schema or translations.",
+                    "application/json",
+                ),
+            ),
+        )
+        .api_route(
+            "/api/v1/charts/{chart}/changes",
+            post_with(
+                charts::changes,
+                told("previewChange", "Preview the impact of a values change."),
+            )
+            .layer(DefaultBodyLimit::max(PREVIEW)),
+        )
+        .api_route(
+            "/api/v1/releases",
+            get_with(
+                releases::releases,
+                told(
+                    "listReleases",
+                    "List the releases that the caller can read.",
+                ),
+            ),
+        )
+        .api_route(
+            "/api/v1/post-render/{policy}",
+            post_with(
+                policies::render,
+                written(
+                    "postRender",
+                    "Apply a post-render policy to manifests.",
+                    "application/yaml",
+                ),
+            ),
+        )
+}
+
+/// Those that tell of a release and do something with it.
+fn of_releases() -> ApiRouter<Shared> {
+    ApiRouter::new()
+        .api_route(
+            "/api/v1/namespaces/{namespace}/releases/{release}",
+            get_with(
+                releases::release,
+                told(
+                    "getRelease",
+                    "Get the desired and current state of a release.",
+                ),
+            ),
+        )
+        .api_route(
+            "/api/v1/namespaces/{namespace}/releases/{release}/events",
+            get_with(
+                live::watch,
+                written(
+                    "watchRelease",
+                    "Watch a release for changes, as server-sent events.",
+                    "text/event-stream",
+                ),
+            ),
+        )
+        .api_route(
+            "/api/v1/namespaces/{namespace}/releases/{release}/operations",
+            get_with(
+                starting::offers,
+                told(
+                    "listOperations",
+                    "List the operations that can be started manually.",
+                ),
+            ),
+        )
+        .api_route(
+            "/api/v1/namespaces/{namespace}/releases/{release}/operations/{operation}",
+            post_with(
+                starting::order,
+                told(
+                    "orderOperation",
+                    "Dry-run, start, stop or roll back an operation.",
+                ),
+            )
+            .layer(DefaultBodyLimit::max(ORDER)),
+        )
+        .api_route(
+            "/api/v1/namespaces/{namespace}/releases/{release}/restart",
+            post_with(
+                pods::restart,
+                told(
+                    "restartRelease",
+                    "Start a rolling restart of a release.",
+                ),
+            )
+            .layer(DefaultBodyLimit::max(ORDER)),
+        )
+        .api_route(
+            "/api/v1/namespaces/{namespace}/releases/{release}/kubernetes-events",
+            get_with(
+                events::events,
+                |operation| {
+                    let about = "List a release's Kubernetes Events, newest first, omitting routine Events of self-healing Jobs. \
+                                 Send `Accept: text/event-stream` to watch for changes.";
+                    told("listKubernetesEvents", about)(operation).response::<200, axum::Json<Vec<events::Told>>>()
+                },
+            ),
+        )
+        .api_route(
+            "/api/v1/namespaces/{namespace}/releases/{release}/logs",
+            get_with(
+                archive::archive,
+                written(
+                    "getLogs",
+                    "Download an archive of a release's state and all container logs.",
+                    "application/gzip",
+                ),
+            ),
+        )
+}
+
+/// Those of a pod and of what it has written.
+fn of_pods() -> ApiRouter<Shared> {
+    ApiRouter::new()
+        .api_route(
+            "/api/v1/namespaces/{namespace}/pods/{pod}",
+            delete_with(
+                pods::evict,
+                told(
+                    "evictPod",
+                    "Evict a pod gracefully.",
+                ),
+            ),
+        )
+        .api_route(
+            "/api/v1/namespaces/{namespace}/pods/{pod}/log",
+            get_with(
+                logs::log,
+                written(
+                    "getLog",
+                    "Get or follow a container log. Send `Accept: text/event-stream` for server-sent events.",
+                    "text/plain",
+                ),
+            ),
+        )
+        .api_route(
+            "/api/v1/namespaces/{namespace}/pods/{pod}/rotated-logs/{container}",
+            get_with(
+                rotated::list,
+                told(
+                    "listRotatedLogs",
+                    "List a container's rotated log files. Requires `get` permission on `nodes/proxy`.",
+                ),
+            ),
+        )
+        .api_route(
+            "/api/v1/namespaces/{namespace}/pods/{pod}/rotated-logs/{container}/{log}",
+            get_with(
+                rotated::log,
+                written(
+                    "getRotatedLog",
+                    "Get a rotated log file as stored on the node, usually compressed.",
+                    "text/plain",
+                ),
+            ),
+        )
+}
+
+/// Those that ask the servers of a release.
+fn of_products() -> ApiRouter<Shared> {
+    ApiRouter::new()
+        .api_route(
+            "/api/v1/namespaces/{namespace}/releases/{release}/topology",
+            get_with(
+                products::topology,
+                told(
+                    "getTopology",
+                    "Get the topology that the servers report: roles, replication links, lag and slots.",
+                ),
+            ),
+        )
+        .api_route(
+            "/api/v1/namespaces/{namespace}/releases/{release}/topics",
+            get_with(
+                products::topics,
+                told("listTopics", "List RocketMQ topics."),
+            ),
+        )
+        .api_route(
+            "/api/v1/namespaces/{namespace}/releases/{release}/groups",
+            get_with(
+                products::groups,
+                told(
+                    "listGroups",
+                    "List RocketMQ consumer groups with their members and lag.",
+                ),
+            ),
+        )
+        .api_route(
+            "/api/v1/namespaces/{namespace}/releases/{release}/offsets",
+            get_with(
+                products::offsets,
+                told(
+                    "listOffsets",
+                    "List RocketMQ consumer offsets for each queue.",
+                ),
+            ),
+        )
+        .api_route(
+            "/api/v1/namespaces/{namespace}/releases/{release}/keys",
+            get_with(
+                products::keys,
+                told(
+                    "listKeys",
+                    "Search Redis or Valkey keys.",
+                ),
+            ),
+        )
+        .api_route(
+            "/api/v1/namespaces/{namespace}/releases/{release}/value",
+            get_with(
+                products::value,
+                told(
+                    "getValue",
+                    "Get a key's type, TTL, memory usage and a preview of its value.",
+                ),
+            ),
+        )
+}
+
+/// The listings that the family registry declares.
+fn of_families() -> ApiRouter<Shared> {
+    let mut router = ApiRouter::new();
+    for family in FAMILIES {
+        for listing in family.listings {
+            let handler =
+                move |State(shared): State<Shared>, caller: Caller, At(which): At<Which>| {
+                    products::listing(shared, caller, which, family, listing)
+                };
+            router = router.api_route(
+                &format!("{RELEASE}/{}", listing.path),
+                get_with(handler, told(listing.id, listing.summary)),
+            );
+        }
+    }
+    router
+}
+
+/// The endpoints of features that the console or the release must enable.
+fn optional() -> ApiRouter<Shared> {
+    ApiRouter::new()
+        .api_route(
+            "/api/v1/features",
+            get_with(
+                features::features,
+                told("getFeatures", "Get the console's optional features."),
+            ),
+        )
+        .api_route(
+            &format!("{RELEASE}/alerts"),
+            get_with(
+                monitoring::alerts,
+                told("listAlerts", "List a release's firing alerts."),
+            ),
+        )
+        .api_route(
+            &format!("{RELEASE}/metrics"),
+            get_with(
+                monitoring::metrics,
+                told(
+                    "getMetrics",
+                    "Get the last hour of a release's key metrics.",
+                ),
+            ),
+        )
+        .api_route(
+            &format!("{RELEASE}/backups"),
+            get_with(
+                backups::status,
+                told(
+                    "getBackups",
+                    "Get the backup schedule and the results of recent backup Jobs.",
+                ),
+            )
+            .post_with(
+                backups::start,
+                told(
+                    "startBackupJob",
+                    "Start a Job that creates, lists, verifies or test-restores backups.",
+                ),
+            )
+            .layer(DefaultBodyLimit::max(ORDER)),
+        )
+        .api_route(
+            &format!("{RELEASE}/pods/{{pod}}/terminal"),
+            get_with(terminal::open, |operation| {
+                let about = "Open a shell over WebSocket. Without `Upgrade`, only check access.";
+                told("openTerminal", about)(operation)
+                    .response::<200, axum::Json<terminal::TerminalAccess>>()
+            }),
+        )
+}
