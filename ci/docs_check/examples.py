@@ -80,5 +80,8 @@ def validate(example: Example, midships: Path, offerings: Path) -> list[Problem]
     except json.JSONDecodeError:
         errors = [f"midships check exited with code {result.returncode}: {result.stderr.strip()}"]
     else:
+        # An example of a change leaves the version alone, and so inherits the chart's unmaintained default.
+        if not re.search(r'(^|")version"?:', example.values, re.MULTILINE):
+            report["warnings"] = [item for item in report["warnings"] if item["rule"] != "version-is-maintained"]
         errors = [f"{item['path']}: {item['found']} [{item['rule']}]" for item in report["findings"] + report["warnings"]]
     return [Problem(example.path, example.line, f"{example.chart}: {error}") for error in errors]

@@ -56,6 +56,8 @@ SAMPLES: dict[str, list[object]] = {
     "memory.policy": ["noeviction", "allkeys-lru"],
     "plugins": [[], ["rabbitmq_stream", "rabbitmq_web_mqtt"]],
     "topology.users": [[], [{"name": "shop", "secretName": "shop"}]],
+    "authentication.users": [[], [{"name": "shop", "secretName": "shop", "rules": "~* +@read"}]],
+    "zones.count": [3],
     "servers.replicas": [2],
     "servers.minReplicas": [0, 1],
     "sentinels.count": [3],
@@ -76,6 +78,11 @@ TOGETHER: dict[str, list[dict]] = {
         {"source": "Addresses", "addresses": ["names-0.example:9876", "names-1.example:9876"]},
     ],
     "authentication": [{"source": "Generated"}, {"source": "Secret", "secretName": "password"}, {"source": "None"}],
+    "replication": [
+        {"role": "None"},
+        {"role": "Primary", "forcePromotion": True},
+        {"role": "Standby", "primaryHost": "east.example", "discardLocalData": True},
+    ],
     "cookie": [{"source": "Generated"}, {"source": "Secret", "secretName": "cookie"}],
     "persistence": [
         {"mode": "None", "storage": {"mode": "EmptyDir"}},

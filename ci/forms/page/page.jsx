@@ -43,19 +43,19 @@ function given(values, defaults) {
   return Object.fromEntries(entries);
 }
 
-function defaultsOf(schema) {
+function defaultsOf(schema, key = "default") {
   if (!schema.properties) {
-    return schema.default;
+    return schema[key] ?? schema.default;
   }
   const entries = Object.entries(schema.properties).filter(([, property]) => !property["x-hidden"]);
-  return Object.fromEntries(entries.map(([name, property]) => [name, defaultsOf(property)]));
+  return Object.fromEntries(entries.map(([name, property]) => [name, defaultsOf(property, key)]));
 }
 
 function App({ files }) {
   const defaults = defaultsOf(files.model);
-  const [values, setValues] = useState(defaults);
+  const [values, setValues] = useState(() => defaultsOf(files.model, "x-recommended"));
   // What a library begins with that keeps the values itself: handing its own, perhaps older ones back to it would undo edits.
-  const [shown, setShown] = useState(defaults);
+  const [shown, setShown] = useState(values);
   useEffect(() => {
     window.midships = {
       values: () => given(values, defaults),

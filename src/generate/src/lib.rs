@@ -33,6 +33,7 @@ pub use midships_model::rules::{Finding, Place, Related, Release, Severity, Sugg
 pub use offering::{Icon, Offering, OfferingError, Reading, icon_of, offering_schema};
 pub use registry::models;
 pub use report::{Report, render, report_schema};
+pub use validate::advisories::end_of_life;
 pub use validate::{
     CHECKS, ValidateError, decode, forbidden_changes, merged, validate, without_effect,
 };

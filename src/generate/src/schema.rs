@@ -262,7 +262,9 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         pattern if pattern.starts_with("^[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?:(") => {
             "host:port with a port from 1 to 65535"
         }
-        other => midships_model::rabbitmq::describe_pattern(other).unwrap_or(other),
+        other => midships_model::rabbitmq::describe_pattern(other)
+            .or(midships_model::redis::patterns::describe(other))
+            .unwrap_or(other),
     }
 }
 

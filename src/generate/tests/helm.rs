@@ -13,6 +13,7 @@ mod ordinary_values;
 mod platforms;
 mod rabbitmq_chart;
 mod trees;
+mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

@@ -111,6 +111,23 @@ fn a_conversion_keeps_high_databases_despite_expired_keys_and_low_maxmemory() {
 
 #[test]
 #[ignore = "needs redis-server"]
+fn a_command_that_is_now_disabled_is_removed_from_the_aof_once() {
+    let volume = Volume::with(&["SET old 1", "FLUSHDB", "SET owner zero"]);
+    let settings = "databases 16\nrename-command FLUSHDB \"\"\nrename-command SAVE \"\"";
+    for converts in [true, false] {
+        let output = volume.run(
+            "append-only",
+            settings,
+            "prepare_data; ! grep -q FLUSHDB appendonly.aof",
+        );
+        assert!(output.status.success(), "{output:?}");
+        assert_eq!(output.stdout.starts_with(b"converting"), converts);
+    }
+    assert_eq!(volume.after_start(settings, "keys '*'"), "owner");
+}
+
+#[test]
+#[ignore = "needs redis-server"]
 fn the_aof_is_kept_if_the_key_counts_differ() {
     let volume = Volume::with(&["SET owner zero"]);
     let losing =

@@ -139,3 +139,69 @@ fn damage_before_sound_writes_is_no_end() {
         assert!(!is_end(snapshot.as_bytes(), 0), "{snapshot:?}");
     }
 }
+
+/// Runs a program with the functions of a script, in a directory that stands in for a pod with these files.
+fn in_pod(script: &str, files: &[(&str, &str)], program: &str) -> String {
+    let root = tempfile::tempdir().unwrap();
+    for (name, text) in files {
+        std::fs::write(root.path().join(name), text).unwrap();
+    }
+    let places = ["/config/server/", "/data/", "/usr/local/lib/redis/modules"];
+    let script = places
+        .iter()
+        .fold(script.to_owned(), |text, place| text.replace(place, "./"));
+    let text = format!("configuration=running.conf\n{script}\n{program}");
+    let output = Command::new("sh")
+        .args(["-euc", &text])
+        .current_dir(root.path())
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout)
+        .unwrap()
+        .trim()
+        .replace(".//", "")
+}
+
+#[test]
+fn bundled_modules_are_loaded_on_request_and_only_once() {
+    let script = include_str!("../src/templates/redis/scripts/modules.sh");
+    let lines = |settings, module| {
+        in_pod(
+            script,
+            &[("redis.conf", settings), (module, "")],
+            "module_lines <redis.conf",
+        )
+    };
+    assert_eq!(
+        lines("# bundled modules\n", "rejson.so"),
+        "loadmodule rejson.so"
+    );
+    assert_eq!(lines("# bundled modules\n", "README"), "");
+    assert_eq!(lines("port 6379\n", "rejson.so"), "");
+    assert_eq!(
+        lines(
+            "# bundled modules\nloadmodule .//rejson.so A 1\n",
+            "rejson.so"
+        ),
+        ""
+    );
+}
+
+#[test]
+fn a_standby_never_replaces_unknown_data_and_a_restart_keeps_the_role() {
+    let script = include_str!("../src/templates/redis/scripts/standby.sh");
+    let upstream = |files: &[(&str, &str)]| in_pod(script, files, "standby_upstream");
+    let (primary, data) = (("primary", "east 6379"), ("dump.rdb", "REDIS"));
+    assert_eq!(upstream(&[data]), "");
+    assert_eq!(upstream(&[primary]), "east 6379");
+    assert_eq!(upstream(&[primary, data]), "127.0.0.1 1");
+    assert_eq!(
+        upstream(&[primary, data, ("midships-standby", "")]),
+        "east 6379"
+    );
+    // The hook has changed the role, but the mounted ConfigMap is out of date.
+    assert_eq!(upstream(&[primary, ("running.conf", "port 6379\n")]), "");
+    let demoted = "replicaof west 6379\nreplica-announce-ip \"127.0.0.1\"\n";
+    assert_eq!(upstream(&[("running.conf", demoted)]), "west 6379");
+}

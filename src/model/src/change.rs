@@ -257,6 +257,12 @@ pub fn words(mutability: &str) -> (&'static str, &'static str) {
              removed pod is a master.",
             "更改会增加或移除副本（change_replicas）；被移除的 Pod 若为主节点，会先进行主从切换。",
         ),
+        "change_role" => (
+            "Changing this promotes or demotes the site (change_role); a standby rejects writes. \
+             With Sentinel, changing the role from or to None triggers a rolling restart.",
+            "更改会提升或降级站点（change_role），备站点拒绝写入。使用 Sentinel 时，角色在 None \
+             与其他值之间更改会触发滚动重启。",
+        ),
         "change_sentinels" => (
             "Changing this adds or removes Sentinels (change_sentinels) without a failover.",
             "更改会增加或移除 Sentinel（change_sentinels），不触发故障转移。",

@@ -16,6 +16,7 @@
 //! | `x-required` | whether the field must not be empty while it matters |
 //! | `x-widget` | how a form shows it: `storage-class`, `secret`, `namespace` (pickers) or `yaml` |
 //! | `x-enum-help`, `x-enum-help-zh` | what each choice means |
+//! | `x-recommended` | the value that install forms preselect instead of the default |
 //! | `x-since` | the version of the chart that brought the field |
 //! | `x-deprecated` | the version that will drop the field and the path of its replacement: `{"since", "replacement"}` |
 //! | `x-manifest` | read only by templates: see [`crate::manifest`] |

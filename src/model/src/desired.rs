@@ -48,6 +48,7 @@ impl<V: Serialize> Desired<V> {
             ("/values", "alerts", false),
             ("/values", "grafanaDashboard", false),
             ("/values/sentinels", "metrics", false),
+            ("/values", "zones", false),
             ("/values/hook", "outputLogs", false),
             ("/values", "discardUnreadMessages", true),
             ("/values/brokers", "discardUnreadMessages", true),
@@ -100,6 +101,7 @@ mod tests {
             .replace(r#""jvmOptions":[],"#, "")
             .replace(r#""advertise":"ClusterDNS","host":"","#, "")
             .replace(r#"Namespaces":[],"configuration":{}"#, r#"Namespaces":[]"#)
+            .replace(r#""zones":{"enabled":false,"count":3},"#, "")
             .replace(r#""lostNodes":[],"#, "")
             .replace(r#""outputLogs":"Auto","#, "")
             .replace(r#""discardUnreadMessages":false,"#, "");

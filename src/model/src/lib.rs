@@ -23,3 +23,4 @@ pub mod risk;
 pub mod rocketmq;
 pub mod rocketmq_topic_transfer;
 pub mod rules;
+pub mod zones;

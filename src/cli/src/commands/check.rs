@@ -183,6 +183,7 @@ fn found(
         findings = target.forbidden_changes(before, text)?;
     }
     let mut warnings = target.without_effect(text)?;
+    warnings.extend(target.end_of_life(text)?);
     warnings.retain(|warning| {
         !findings
             .iter()

@@ -69,6 +69,14 @@ impl Target {
         }
     }
 
+    /// The warning about a version without security fixes.
+    pub fn end_of_life(&self, text: &str) -> Result<Vec<Finding>, Error> {
+        match self {
+            Self::Chart(chart) => generate::end_of_life(chart, text).context(ValidateSnafu),
+            Self::Offering(offering) => Ok(offering.end_of_life(text)),
+        }
+    }
+
     /// Which changes from good values to other good values would be refused.
     ///
     /// # Errors

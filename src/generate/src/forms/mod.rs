@@ -94,6 +94,7 @@ fn plain(schema: &Value) -> Value {
                 Value::Object(shown.collect())
             }
             ("items" | "additionalProperties", inner) => plain(inner),
+            ("default", _) => object.get("x-recommended").unwrap_or(value).clone(),
             _ => value.clone(),
         };
         (key.clone(), value)

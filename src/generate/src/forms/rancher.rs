@@ -55,6 +55,9 @@ fn question(text: &mut String, description: &Description, language: Language, fi
     if schema["enum"].is_array() {
         lines.push(("options", schema["enum"].clone()));
     }
+    if let Some(recommended) = schema.get("x-recommended") {
+        lines.push(("default", recommended.clone()));
+    }
     let bounds = [
         ("minimum", "min"),
         ("maximum", "max"),

@@ -278,6 +278,12 @@ impl Offering {
         Ok(told.collect())
     }
 
+    /// Warns about a version without security fixes, as [`crate::end_of_life`] does.
+    #[must_use]
+    pub fn end_of_life(&self, text: &str) -> Vec<Finding> {
+        validate::advisories::end_of_life_of(&self.target(), text)
+    }
+
     /// Finds the values of a file that have no effect, as [`crate::without_effect`] does.
     #[must_use]
     pub fn without_effect(&self, text: &str) -> Vec<Finding> {

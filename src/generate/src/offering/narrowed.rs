@@ -215,6 +215,8 @@ impl Narrowing<'_> {
         self.mutability(path, &mut schema);
         let default = self.states.default_of(path)?;
         schema["default"] = default.clone();
+        // An offering chooses what its forms preselect.
+        schema.as_object_mut()?.shift_remove("x-recommended");
         put(defaults, path, default);
         Some(schema)
     }

@@ -147,6 +147,15 @@ pub(crate) const SHARED: &[Source] = &[
         "shared/advisories",
         include_str!("../templates/shared/advisories"),
     ),
+    (
+        "shared/redis-access",
+        include_str!("../templates/shared/redis-access"),
+    ),
+    (
+        "shared/redis-standby",
+        include_str!("../templates/shared/redis-standby"),
+    ),
+    ("shared/zones", include_str!("../templates/shared/zones")),
     ("shared/notes", include_str!("../templates/shared/notes")),
     ("shared/rules", include_str!("../templates/shared/rules")),
     (

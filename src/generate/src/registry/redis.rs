@@ -3,6 +3,7 @@
 use midships_model::fields::{Image, Resources};
 use midships_model::model::Model;
 use midships_model::redis::servers::{Groups, Servers};
+use midships_model::redis::tuning::BundledModules;
 use midships_model::redis::version::Version;
 use midships_model::redis::{
     self, Values, authentication, haproxy, metrics, rules_of_servers, server, settings,
@@ -42,6 +43,9 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/repair.sh",
         "scripts/server.sh",
         "scripts/start.sh",
+        "scripts/modules.sh",
+        "scripts/standby.sh",
+        "scripts/users.sh",
         "templates/NOTES.txt",
         "templates/_names.tpl",
         "templates/_rules.tpl",
@@ -78,6 +82,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": false,
         "isSentinel": false,
         "scripts": [
+            "modules.sh", "standby.sh", "users.sh",
             "certificates.sh", "data.sh", "exporter.sh", "haproxy.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
     })))
@@ -194,6 +199,11 @@ fn implied(version: Version) -> Value {
         "name": version.name(),
         "repository": version.repository(),
         "tag": version.tag(),
+        "hasUsers": version.has_users(),
+        "hasFunctions": version.number() >= (7, 0),
+        "hasBundledModules": version.has_bundled_modules(),
+        "loadsBundledModules": BundledModules::Auto.are_loaded_by(version),
+        "warning": version.end_of_life_warning().map(|one| format!("this release runs {}. To get them, {}.", one.found, one.hint)),
         "hasTls": version.has_tls(),
         "hasThreads": version.has_threads(),
         "hasLazyDeletes": version.has_lazy_deletes(),

@@ -43,6 +43,8 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/repair.sh",
         "scripts/server.sh",
         "scripts/start.sh",
+        "scripts/modules.sh",
+        "scripts/users.sh",
         "templates/_names.tpl",
         "templates/_rules.tpl",
         "templates/backup.yaml",
@@ -76,6 +78,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": true,
         "isSentinel": false,
         "scripts": [
+            "modules.sh", "users.sh",
             "certificates.sh", "cluster.sh", "data.sh", "exporter.sh", "leave.sh", "meet.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
         "busAbove": redis_cluster::BUS_ABOVE,

@@ -53,6 +53,9 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/repair.sh",
         "scripts/server.sh",
         "scripts/start.sh",
+        "scripts/modules.sh",
+        "scripts/standby.sh",
+        "scripts/users.sh",
         "templates/_names.tpl",
         "templates/_rules.tpl",
         "templates/backup.yaml",
@@ -95,6 +98,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": false,
         "isSentinel": true,
         "scripts": [
+            "modules.sh", "standby.sh", "users.sh",
             "certificates.sh", "data.sh", "exporter.sh", "haproxy.sh", "join.sh", "leave.sh", "probe.sh", "repair.sh", "sentinel-probe.sh",
             "sentinel.sh", "sentinels.sh",
             "server-of-set.sh", "server.sh", "start.sh", "this-sentinel.sh", "watch.sh",

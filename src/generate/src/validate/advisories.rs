@@ -1,5 +1,6 @@
 //! Applies a chart's advisories to a values file: warnings for an existing release, errors when an upgrade introduces them.
 
+use midships_model::redis::version::Version;
 use midships_model::rocketmq::properties;
 use midships_model::rules::{Finding, Suggestion};
 use serde_json::Value;
@@ -22,6 +23,25 @@ pub(super) fn warnings(target: &Target<'_>, text: &str) -> Vec<Finding> {
 pub(crate) fn introduced(target: &Target<'_>, old: &Value, text: &str) -> Vec<Finding> {
     locate(target, text, |new| {
         target.entry.model.new_violations(old, new, target.base)
+    })
+}
+
+/// Warns if a values file selects a Redis version that gets no security fixes, as the default does.
+///
+/// # Errors
+/// When no chart has that name.
+pub fn end_of_life(chart: &str, text: &str) -> Result<Vec<Finding>, super::ValidateError> {
+    Ok(end_of_life_of(&Target::named(chart)?, text))
+}
+
+/// The same, unless an offering leaves the user no choice of version.
+pub(crate) fn end_of_life_of(target: &Target<'_>, text: &str) -> Vec<Finding> {
+    if target.described().schema_at("version").is_none() {
+        return Vec::new();
+    }
+    locate(target, text, |values| {
+        let version = serde_json::from_value(values["version"].clone()).ok();
+        Vec::from_iter(version.and_then(Version::end_of_life_warning))
     })
 }
 
@@ -52,4 +72,31 @@ fn locate(target: &Target<'_>, text: &str, find: impl Fn(&Value) -> Vec<Finding>
         finding
     });
     located.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use midships_model::rules::Severity;
+
+    use super::*;
+
+    #[test]
+    fn the_default_redis_version_gets_a_warning_and_forms_preselect_another() {
+        let warnings = end_of_life("redis", "").unwrap();
+        assert_eq!(
+            (warnings[0].path.as_str(), warnings[0].severity),
+            ("version", Severity::Warning)
+        );
+        assert_eq!(end_of_life("redis", "version: Redis 7.4").unwrap(), []);
+
+        let target = Target::named("redis").unwrap();
+        assert_eq!(target.described().defaults()["version"], "Redis 7.0");
+        let forms = crate::forms::schemas(target.described());
+        for name in ["rjsf.schema.json", "json-forms.schema.json"] {
+            assert_eq!(
+                forms[name]["properties"]["version"]["default"],
+                Version::RECOMMENDED.name()
+            );
+        }
+    }
 }

@@ -26,6 +26,7 @@ use crate::redis::server::ServerImage;
 use crate::redis::{
     DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, OPERATION_SECONDS, hook, resources,
 };
+use crate::zones::Zones;
 
 /// The chart's name.
 pub const CHART: &str = "rabbitmq";
@@ -145,6 +146,10 @@ pub struct Values {
     #[serde(default)]
     #[schemars(title = "Grafana dashboard", extend("x-title-zh" = "Grafana 仪表盘", "x-help-zh" = "供 Grafana 使用的仪表盘。"))]
     pub grafana_dashboard: GrafanaDashboard,
+    /// Placement that survives the loss of an availability zone.
+    #[serde(default)]
+    #[schemars(title = "Availability zones", extend("x-title-zh" = "可用区", "x-help-zh" = "可承受单个可用区故障的部署方式。"))]
+    pub zones: Zones,
     /// Scheduled repairs that need no Helm command.
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
@@ -277,6 +282,7 @@ impl Default for Values {
             },
             alerts: RabbitmqAlerts::default(),
             grafana_dashboard: GrafanaDashboard::default(),
+            zones: Zones::default(),
             self_healing: SelfHealing::default(),
             agent: Agent {
                 resources: resources("10m", "16Mi", "64Mi"),

@@ -3,7 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::fields::NAME_OR_EMPTY_PATTERN;
+use super::patterns;
+use crate::fields::{NAME_OR_EMPTY_PATTERN, NAME_PATTERN};
 
 /// The key with the password in a Secret that the chart has made, and the name of the file in pods.
 pub const PASSWORD_KEY: &str = "password";
@@ -45,6 +46,42 @@ pub struct Authentication {
     #[schemars(title = "Password key", regex(pattern = SECRET_KEY_PATTERN), length(max = 244))]
     #[schemars(extend("x-visible-if" = ".source == Secret", "x-title-zh" = "密码键名", "x-help-zh" = "Secret 中存有密码的键，内容为非空的一行。自 6.0 起，名称前加 previous- 的键中的旧密码仍可使用。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub secret_key: String,
+    /// Additional ACL users, each with a password from a Secret (version 6.0 or later). A changed password applies without a restart.
+    #[serde(default)]
+    #[schemars(title = "ACL users", length(max = 64))]
+    #[schemars(extend("x-title-zh" = "ACL 用户", "x-help-zh" = "附加的 ACL 用户，密码来自 Secret（6.0 或更高版本）。更改密码无需重启。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    pub users: Vec<User>,
+}
+
+/// An ACL user.
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct User {
+    /// User name for `AUTH`.
+    #[schemars(
+        title = "Name",
+        regex(pattern = patterns::USER),
+        length(max = 64)
+    )]
+    #[schemars(extend("x-title-zh" = "用户名", "x-help-zh" = "AUTH 使用的用户名。"))]
+    pub name: String,
+    /// Permissions in `ACL SETUSER` syntax, such as `~orders:* +@all -@dangerous`, without quotes, backslashes or passwords.
+    #[schemars(
+        title = "ACL rules",
+        regex(pattern = patterns::ACL_RULES),
+        length(max = 900)
+    )]
+    #[schemars(extend("x-title-zh" = "ACL 规则", "x-help-zh" = "ACL SETUSER 语法的权限，如 ~orders:* +@all -@dangerous，不能包含引号、反斜杠或密码。"))]
+    pub rules: String,
+    /// Name of the existing Secret that holds the user's password.
+    #[schemars(title = "Password Secret", regex(pattern = NAME_PATTERN), length(max = 253))]
+    #[schemars(extend("x-title-zh" = "密码 Secret", "x-help-zh" = "存有该用户密码的 Secret 的名称。"))]
+    pub secret_name: String,
+    /// Key of the password in the Secret, `password` by default. A password under `previous-KEY` is also accepted, for rotation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String", title = "Password key", regex(pattern = SECRET_KEY_PATTERN), length(max = 244))]
+    #[schemars(extend("x-title-zh" = "密码键名", "x-help-zh" = "Secret 中存有密码的键，默认为 password。轮换期间 previous-KEY 键中的密码也可使用。"))]
+    pub secret_key: Option<String>,
 }
 
 impl Default for Authentication {
@@ -53,6 +90,7 @@ impl Default for Authentication {
             source: PasswordSource::Generated,
             secret_name: String::new(),
             secret_key: PASSWORD_KEY.to_owned(),
+            users: Vec::new(),
         }
     }
 }

@@ -1,13 +1,16 @@
 //! The values of the chart `redis`: one server of Redis or Valkey. What charts of several servers need as well stands in modules of
 //! its own.
 
+pub(crate) mod access_rules;
 pub mod authentication;
 pub mod backup;
 pub mod haproxy;
 pub(crate) mod image_rules;
 pub mod metrics;
 pub mod outside;
+pub mod patterns;
 pub mod persistence;
+pub mod replication;
 pub(crate) mod risks;
 pub mod rules;
 pub mod rules_of_servers;
@@ -50,6 +53,7 @@ use crate::fields::{
 use crate::model::ChartValues;
 use crate::monitoring::redis::RedisAlerts;
 use crate::monitoring::values::GrafanaDashboard;
+use crate::redis::replication::Replication;
 use crate::risk::Assessment;
 use crate::rules::Rule;
 
@@ -139,6 +143,10 @@ pub struct Values {
     #[serde(default)]
     #[schemars(title = "Grafana dashboard", extend("x-title-zh" = "Grafana 仪表盘", "x-help-zh" = "供 Grafana 使用的仪表盘。"))]
     pub grafana_dashboard: GrafanaDashboard,
+    /// A standby at another site, for disaster recovery.
+    #[serde(default)]
+    #[schemars(title = "Cross-site replication", extend("x-title-zh" = "跨站点复制", "x-help-zh" = "用于容灾的异地备站点。"))]
+    pub replication: Replication,
     /// Scheduled repairs that need no Helm command.
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
@@ -326,6 +334,7 @@ impl Default for Values {
             metrics: Metrics::default(),
             alerts: RedisAlerts::default(),
             grafana_dashboard: GrafanaDashboard::default(),
+            replication: Replication::default(),
             self_healing: SelfHealing::default(),
             backup: RedisBackup::default(),
             restore: Restore::default(),

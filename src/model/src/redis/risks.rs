@@ -10,6 +10,11 @@ use crate::fields::StorageMode;
 use crate::risk::Assessment;
 use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
 
+const PASSWORD: [&str; 3] = [
+    "authentication.source",
+    "authentication.secretName",
+    "authentication.secretKey",
+];
 const MEMORY_LIMIT: &str = "server.resources.limits.memory";
 
 /// Assesses the servers. `replicas` is the number of replicas that each master has throughout the upgrade.
@@ -102,6 +107,35 @@ pub(crate) fn servers<V: Servers>(old: &V, new: &V, replicas: u32, assessment: &
         );
     }
     memory(old, new, assessment);
+    modules(old, new, assessment);
+}
+
+fn modules<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
+    let has_bundled = |values: &V| {
+        values
+            .groups()
+            .tuning
+            .bundled_modules
+            .are_loaded_by(values.groups().version)
+    };
+    let is_kept = |module: &String| {
+        new.groups()
+            .tuning
+            .modules
+            .iter()
+            .any(|kept| kept.split(' ').next() == module.split(' ').next())
+    };
+    if (has_bundled(old) && !has_bundled(new)) || !old.groups().tuning.modules.iter().all(is_kept) {
+        assessment.warn(
+            Downtime,
+            &["version", "tuning.bundledModules", "tuning.modules"],
+            (
+                "A module is removed. Servers whose files hold its data do not start until you \
+                 add it again.",
+                "将移除模块。文件中存有该模块数据的服务器在重新添加模块之前无法启动。",
+            ),
+        );
+    }
 }
 
 fn memory<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
@@ -134,6 +168,7 @@ fn memory<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
 
 /// Assesses a standalone server.
 pub(super) fn standalone(old: &Values, new: &Values, assessment: &mut Assessment) {
+    old.replication.assess(&new.replication, false, assessment);
     servers(old, new, 0, assessment);
     let changes_login = old.authentication != new.authentication || old.tls != new.tls;
     let shrinks =
@@ -152,7 +187,7 @@ pub(super) fn standalone(old: &Values, new: &Values, assessment: &mut Assessment
     if new.authentication.source != PasswordSource::None {
         assessment.warn(
             Downtime,
-            &["authentication"],
+            &PASSWORD,
             (
                 "Clients that do not have the new password are rejected.",
                 "没有新密码的客户端将被拒绝。",
@@ -181,7 +216,7 @@ pub(crate) fn shared_password(
     } else if old.source != PasswordSource::None {
         assessment.warn(
             Precondition,
-            &["authentication"],
+            &PASSWORD,
             (
                 "If the password differs, the upgrade is refused unless the Secret also has the \
                  current one under previous-KEY.",

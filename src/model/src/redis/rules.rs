@@ -11,6 +11,7 @@ use crate::fields::network::{FIRST_NODE_PORT, ServiceType};
 use crate::model::full_name;
 use crate::monitoring::rules as alerts;
 use crate::redis::backup::drill_can_decrypt;
+use crate::redis::{access_rules, replication};
 use crate::rules::Rule;
 use crate::rules::schedule;
 use crate::rules::shared::{
@@ -324,6 +325,14 @@ Release.Name|{{ $name }} with {{ len $name }} characters
         alerts::without_metrics(&subject.values.alerts, subject.values.metrics.enabled)
     }),
     alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
+    access_rules::bundled_modules_exist(),
+    access_rules::disabled_commands_are_optional(),
+    access_rules::users_are_valid(|subject| {
+        access_rules::invalid_users(&subject.values.authentication, subject.values.version)
+    }),
+    replication::confirmations_match_role(|subject| {
+        subject.values.replication.stale_confirmations()
+    }),
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
     backup_rules::ranges_ascend(|subject| {
         let backup = &subject.values.backup;

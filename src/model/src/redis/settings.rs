@@ -84,17 +84,21 @@ pub fn field(setting: &str) -> String {
 /// For each directive that the chart derives from a field: its path in `tuning.configuration`, and that field.
 pub(crate) fn managed_keys(online: BTreeMap<String, String>) -> Vec<(String, String)> {
     let at_startup = [
+        ("aclfile", "authentication.users"),
         ("appendonly", "persistence.mode"),
         ("databases", "tuning.databases"),
         ("dir", "persistence.storage"),
         ("io-threads", "tuning.threads"),
+        ("loadmodule", "tuning.modules"),
         ("masterauth", "authentication.source"),
         ("primaryauth", "authentication.source"),
+        ("rename-command", "tuning.disabledCommands"),
         ("requirepass", "authentication.source"),
         ("tls-ca-cert-file", "tls.secretName"),
         ("tls-cert-file", "tls.secretName"),
         ("tls-key-file", "tls.secretName"),
         ("tls-port", "tls.secretName"),
+        ("user", "authentication.users"),
     ];
     let mut fields: BTreeMap<_, _> = at_startup
         .map(|(key, field)| (key.to_owned(), field.to_owned()))

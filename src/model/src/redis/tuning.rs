@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 
-use super::settings;
+use super::version::Version;
+use super::{patterns, settings};
 use crate::fields::configuration::ConfigurationValue;
 
 /// Classes of events about keys, by the product's letters, that every version knows.
@@ -14,6 +15,33 @@ pub const EVENTS_PATTERN: &str = r"^[KEg$lshzxetA]*$";
 /// The schema of keys in the server's configuration file.
 fn configuration_schema(_: &mut SchemaGenerator) -> Schema {
     ConfigurationValue::by_keys("^[a-z][a-z0-9-]*$")
+}
+
+/// Whether to load the modules of the official Redis 8 images.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+pub enum BundledModules {
+    /// On Redis 8.2 and later, load those that the image has.
+    #[default]
+    #[schemars(extend("x-help-zh" = "在 Redis 8.2 及更高版本上加载镜像自带的模块"))]
+    Auto,
+    /// Load them, also on Redis 8.0; an image without them is refused.
+    #[schemars(extend("x-help-zh" = "加载（包括 Redis 8.0）；镜像中没有模块时拒绝"))]
+    Enabled,
+    /// Do not load them.
+    #[schemars(extend("x-help-zh" = "不加载"))]
+    Disabled,
+}
+
+impl BundledModules {
+    /// Whether a server of this version loads them. Existing releases run 8.0 without modules, so `Auto` leaves that version alone.
+    #[must_use]
+    pub fn are_loaded_by(self, version: Version) -> bool {
+        match self {
+            Self::Auto => version.has_bundled_modules() && version != Version::Redis8_0,
+            Self::Enabled => true,
+            Self::Disabled => false,
+        }
+    }
 }
 
 /// What people change in the server's configuration.
@@ -86,6 +114,22 @@ pub struct Tuning {
     )]
     #[schemars(extend("x-title-zh" = "紧凑有序集合的成员长度", "x-help-zh" = "紧凑编码有序集合的成员的最大长度（zset-max-ziplist-value）。", "x-unit" = "B", "x-level" = "expert", "x-mutability" = "online"))]
     pub compact_sorted_set_bytes: u32,
+    /// Load the JSON, Search, time series and Bloom filter modules of the official Redis 8 image. A server cannot load data that was
+    /// written with a module it lacks.
+    #[serde(default)]
+    #[schemars(title = "Bundled modules")]
+    #[schemars(extend("x-title-zh" = "内置模块", "x-help-zh" = "加载 Redis 8 官方镜像中的 JSON、Search、时间序列和布隆过滤器模块。缺少某个模块的服务器无法加载该模块写入的数据。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    pub bundled_modules: BundledModules,
+    /// Other modules to load: an absolute path in the container, optionally followed by arguments (`loadmodule`).
+    #[serde(default)]
+    #[schemars(title = "Extra modules", inner(regex(pattern = patterns::MODULE), length(max = 512)), extend("uniqueItems" = true))]
+    #[schemars(extend("x-title-zh" = "附加模块", "x-help-zh" = "要加载的其他模块：容器内的绝对路径，其后可带参数（loadmodule）。", "x-level" = "expert", "x-mutability" = "restart"))]
+    pub modules: Vec<String>,
+    /// Commands that no client can run, such as `FLUSHALL`, `FLUSHDB` and `KEYS` (`rename-command`).
+    #[serde(default)]
+    #[schemars(title = "Disabled commands", inner(regex(pattern = patterns::COMMAND), length(max = 32)), extend("uniqueItems" = true))]
+    #[schemars(extend("x-title-zh" = "禁用的命令", "x-help-zh" = "任何客户端都不能执行的命令，如 FLUSHALL、FLUSHDB 和 KEYS（rename-command）。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    pub disabled_commands: Vec<String>,
     /// Additional `redis.conf` directives, such as `maxmemory-samples: 10`; booleans become `yes` and `no`, and directives managed
     /// by the chart are rejected. Common runtime settings, such as `lfu-decay-time`, apply without a restart.
     #[schemars(title = "Extra configuration", schema_with = "configuration_schema")]
@@ -112,6 +156,9 @@ impl Default for Tuning {
             compact_hash_bytes: 64,
             compact_sorted_set_members: 128,
             compact_sorted_set_bytes: 64,
+            bundled_modules: BundledModules::Auto,
+            modules: Vec::new(),
+            disabled_commands: Vec::new(),
             configuration: BTreeMap::new(),
         }
     }

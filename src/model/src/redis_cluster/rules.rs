@@ -11,6 +11,7 @@ use crate::fields::network::LAST_NODE_PORT;
 use crate::fields::{AntiAffinity, StorageMode};
 use crate::model::full_name;
 use crate::monitoring::rules as alerts;
+use crate::redis::access_rules;
 use crate::redis::backup::{drill_can_decrypt, write_pause_is_possible};
 use crate::redis::rules_of_servers;
 use crate::rules::Rule;
@@ -385,6 +386,13 @@ Release.Name|{{ $name }} with {{ len $name }} characters
         alerts::without_metrics(&subject.values.alerts, subject.values.metrics.enabled)
     }),
     alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
+    access_rules::bundled_modules_exist(),
+    access_rules::disabled_commands_are_optional(),
+    access_rules::users_are_valid(|subject| {
+        access_rules::invalid_users(&subject.values.authentication, subject.values.version)
+    }),
+    super::zone_rules::MAJORITY_SURVIVES,
+    super::zone_rules::SHARDS_SURVIVE,
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
     backup_rules::ranges_ascend(|subject| {
         let backup = &subject.values.backup;

@@ -7,6 +7,7 @@ mod risks;
 pub mod rules;
 pub mod sentinels;
 pub mod servers;
+mod site_rules;
 
 use std::collections::BTreeMap;
 
@@ -34,6 +35,7 @@ use crate::redis::haproxy::Haproxy;
 use crate::redis::image_rules::image_matches_version;
 use crate::redis::metrics::Metrics;
 use crate::redis::persistence::Persistence;
+use crate::redis::replication::Replication;
 use crate::redis::server::{Memory, Server};
 use crate::redis::servers::{Groups, Servers};
 use crate::redis::tls::Tls;
@@ -42,6 +44,7 @@ use crate::redis::version::Version;
 use crate::redis::{OPERATION_SECONDS, hook, settings};
 use crate::risk::Assessment;
 use crate::rules::Rule;
+use crate::zones::Zones;
 
 /// The chart's name.
 pub const CHART: &str = "redis-sentinel";
@@ -142,6 +145,14 @@ pub struct Values {
     #[serde(default)]
     #[schemars(title = "Grafana dashboard", extend("x-title-zh" = "Grafana 仪表盘", "x-help-zh" = "供 Grafana 使用的仪表盘。"))]
     pub grafana_dashboard: GrafanaDashboard,
+    /// Placement that survives the loss of an availability zone.
+    #[serde(default)]
+    #[schemars(title = "Availability zones", extend("x-title-zh" = "可用区", "x-help-zh" = "可承受单个可用区故障的部署方式。"))]
+    pub zones: Zones,
+    /// A standby at another site, for disaster recovery.
+    #[serde(default)]
+    #[schemars(title = "Cross-site replication", extend("x-title-zh" = "跨站点复制", "x-help-zh" = "用于容灾的异地备站点。"))]
+    pub replication: Replication,
     /// Scheduled repairs that need no Helm command.
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
@@ -250,6 +261,8 @@ impl Default for Values {
             metrics: Metrics::default(),
             alerts: RedisAlerts::default(),
             grafana_dashboard: GrafanaDashboard::default(),
+            zones: Zones::default(),
+            replication: Replication::default(),
             self_healing: SelfHealing::default(),
             backup: RedisBackup::default(),
             restore: Restore::default(),

@@ -5,6 +5,7 @@ use crate::redis::risks;
 use crate::risk::{Assessment, RiskKind};
 
 pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
+    old.replication.assess(&new.replication, true, assessment);
     risks::shared_password(
         &old.authentication,
         &new.authentication,

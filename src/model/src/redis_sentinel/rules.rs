@@ -14,6 +14,7 @@ use crate::monitoring::rules as alerts;
 use crate::redis::backup::drill_can_decrypt;
 use crate::redis::haproxy::Haproxy;
 use crate::redis::rules_of_servers;
+use crate::redis::{access_rules, replication};
 use crate::rules::schedule;
 use crate::rules::shared::{
     self, LONGEST_STATEFUL_SET, NODE_LABEL, above_limits, accepted, because, hook_annotations,
@@ -482,6 +483,17 @@ haproxy.service.<< section >>|{{ $port }}
         alerts::without_metrics(&subject.values.alerts, subject.values.metrics.enabled)
     }),
     alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
+    access_rules::bundled_modules_exist(),
+    access_rules::disabled_commands_are_optional(),
+    access_rules::users_are_valid(|subject| {
+        access_rules::invalid_users(&subject.values.authentication, subject.values.version)
+    }),
+    replication::confirmations_match_role(|subject| {
+        subject.values.replication.stale_confirmations()
+    }),
+    super::site_rules::MAJORITY_SURVIVES,
+    super::site_rules::WRITES_SURVIVE,
+    super::site_rules::SITES_NEED_HOST_NAMES,
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
     backup_rules::ranges_ascend(|subject| {
         let backup = &subject.values.backup;

@@ -1620,6 +1620,16 @@ brokers.replicasPerGroup|{{ int $brokers.replicasPerGroup }}
         alerts::without_metrics(&subject.values.alerts, subject.values.metrics.enabled)
     }),
     alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
+    crate::zones::majority_survives(
+        &["controllers.count"],
+        &[
+            accepted(r#"{"zones":{"enabled":true,"count":2}}"#),
+            refused(
+                r#"{"zones":{"enabled":true,"count":2},"controllers":{"enabled":true}}"#,
+                &["controllers.count"],
+            ),
+        ],
+    ),
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
 ];
 

@@ -3,6 +3,7 @@
 mod cluster;
 mod configuration;
 mod topology;
+mod zones;
 
 use super::values::Values;
 use crate::monitoring::rules as alerts;
@@ -51,6 +52,8 @@ const RESERVED_MOUNTS: &[&str] = &[
 
 pub(super) const RULES: &[Rule<Values>] = &[
     cluster::REPLICAS_ARE_ODD,
+    zones::MAJORITY_SURVIVES,
+    zones::QUEUES_SURVIVE,
     cluster::CLUSTER_NEEDS_PERSISTENT_VOLUMES,
     cluster::VOLUME_EXCEEDS_FREE_LIMIT,
     cluster::WATERMARK_EXCEEDS_IDLE_MEMORY,

@@ -15,3 +15,6 @@ esac
 if [ -e "$exporter_password" ]; then
   sh /scripts/exporter.sh || true
 fi
+if [ -d /config/users ]; then
+  (. /scripts/users.sh && refresh_users) || true
+fi

@@ -65,6 +65,10 @@ master="$(sed -n "s/^sentinel monitor $master_name \([^ ]*\) .*$/\1/p" "$remembe
       echo "${kept:-$(take_both "$(cat "$used_password")")}"
     fi
   fi
+  if [ "$MIDSHIPS_ANNOUNCES" = names ] && [ -d /config/users ]; then
+    . /scripts/users.sh
+    sentinel_user_lines
+  fi
   if [ -n "$master" ]; then
     monitoring "$master" | sed "s/^sentinel set $master_name \([a-z-]*\) /sentinel \1 $master_name /; s/^sentinel config set /sentinel /"
     grep -E "^sentinel (config-epoch|leader-epoch) " "$remembered" || true

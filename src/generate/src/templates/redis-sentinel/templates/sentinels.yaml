@@ -3,6 +3,7 @@
 <% from "shared/security" import owner_ids %>
 <% from "shared/pods" import init_containers, sidecars %>
 <% from "macros" import environment, exporter, exporter_password, passwords, sentinel_ports, sentinel_probe %>
+<% from "shared/redis-access" import users_mount, users_volume %>
 {{/* The pod of a Sentinel, as its StatefulSet has it. */}}
 {{- define "<< chart >>.sentinelTemplate" }}
     {{- $scraped := and .Values.metrics.enabled (or .Values.sentinels.metrics .Values.alerts.enabled) }}
@@ -102,6 +103,7 @@
             - name: configuration
               mountPath: /config/server
               readOnly: true
+<< users_mount() >>
             {{- if include "<< chart >>.passwordSecret" . }}
             - name: password
               mountPath: /config/password
@@ -132,6 +134,7 @@
           configMap:
             name: {{ include "<< chart >>.fullName" . }}-configuration
 << passwords() >>
+<< users_volume() >>
         {{- with .Values.tls.secretName }}
         - name: certificates
           secret:

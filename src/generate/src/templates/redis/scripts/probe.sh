@@ -5,6 +5,8 @@ set -eu
 <% if isCluster %>
 . /scripts/cluster.sh
 
+<% else %>
+. /scripts/standby.sh
 <% endif %>
 <% if isSentinel %>
 . /scripts/sentinels.sh
@@ -30,6 +32,9 @@ case "$answer" in
       # Whatever becomes of metrics, the server lives.
       sh /scripts/exporter.sh || true
     fi
+    if [ "$1" = alive ] && [ -d /config/users ]; then
+      (. /scripts/users.sh && refresh_users) || true
+    fi
 <% if isCluster %>
     if [ "$1" = ready ]; then
       list="$(ask cluster nodes)"
@@ -41,6 +46,16 @@ case "$answer" in
         echo 'this server has not joined the cluster yet; the hook Job of helm install, helm upgrade or selfHealing adds it' >&2
         exit 1
       fi
+    fi
+<% else %>
+    if [ "$1" = ready ] && is_standby; then
+<% if isSentinel %>
+      record "$(ask info replication)"
+<% endif %>
+      probe_standby
+      exit
+    elif [ -e "$standby_marker" ] && ! is_standby; then
+      rm -f "$standby_marker"
     fi
 <% endif %>
 <% if isSentinel %>

@@ -3,8 +3,12 @@ set -eu
 . /scripts/server.sh
 . /scripts/repair.sh
 . /scripts/data.sh
+. /scripts/modules.sh
+. /scripts/users.sh
 <% if isCluster %>
 . /scripts/cluster.sh
+<% else %>
+. /scripts/standby.sh
 <% endif %>
 <% if isSentinel %>
 . /scripts/sentinels.sh
@@ -23,8 +27,16 @@ is gone for good, add it to persistence.storage.lostNodes"
 done
 
 kept="$(kept_passwords)"
+<% if not isCluster %>
+upstream="$(standby_upstream)"
+<% endif %>
 (umask 077 && : >"$configuration")
 cat /config/server/redis.conf >"$configuration"
+<% if not isCluster %>
+if [ -n "$upstream" ]; then
+  standby_lines "$upstream" >>"$configuration"
+fi
+<% endif %>
 rm -f "$used_password"
 if [ -e "$password" ]; then
   secret="$(cat "$password")"
@@ -50,6 +62,8 @@ if [ -e "$password" ]; then
   # The Secret may change while the server runs; the server's password does not.
   (umask 077 && printf '%s' "$secret" >"$used_password")
 fi
+user_lines >>"$configuration"
+module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configuration"
 
 cd /data
 <% if isCluster %>
@@ -72,6 +86,9 @@ if knew_others; then
 fi
 <% endif %>
 <% if isSentinel %>
+if is_standby; then
+  exec "$server" "$configuration"
+fi
 await_announced
 # In a shell of its own: the server needs no password in its environment.
 (

@@ -7,6 +7,13 @@
 {{- if eq .Values.version "<< version.name >>" }}
 repository: << version.repository >>
 tag: "<< version.tag >>"
+hasUsers: << version.hasUsers >>
+hasFunctions: << version.hasFunctions >>
+hasBundledModules: << version.hasBundledModules >>
+loadsBundledModules: << version.loadsBundledModules >>
+<% if version.warning %>
+warning: "<< version.warning >>"
+<% endif %>
 hasTls: << version.hasTls >>
 hasThreads: << version.hasThreads >>
 hasLazyDeletes: << version.hasLazyDeletes >>
@@ -17,6 +24,13 @@ announcesTlsPort: << version.announcesTlsPort >>
 {{- end }}
 <% endfor %>
 {{- end }}
+
+<% import "shared/redis-access" as access %>
+<% import "shared/redis-standby" as standby %>
+<< access.definitions() >>
+<% if not isCluster %>
+<< standby.definitions() >>
+<% endif %>
 
 {{/* The image of the server: the official one unless something is set. */}}
 {{- define "<< chart >>.serverImage" -}}

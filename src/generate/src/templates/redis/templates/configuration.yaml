@@ -14,6 +14,8 @@
 {{- define "<< chart >>.configuration" }}
 {{- $implied := include "<< chart >>.implied" . | fromYaml }}
 {{- include "<< chart >>.namedSettings" . }}
+{{- include "<< chart >>.moduleSettings" . }}
+{{- include "<< chart >>.accessSettings" . }}
 port {{ ternary 0 << port >> .Values.tls.enforced }}
 {{- if .Values.tls.secretName }}
 tls-port << tlsPort >>
@@ -133,6 +135,11 @@ kind: ConfigMap
 data:
   redis.conf: |
     {{- include "<< chart >>.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
+<% if not isCluster %>
+  {{- if eq (include "<< chart >>.siteRole" .) "Standby" }}
+  primary: {{ printf "%s %d" (toString .Values.replication.primaryHost) (.Values.replication.primaryPort | default << port >> | int) | quote }}
+  {{- end }}
+<% endif %>
 <% if isCluster %>
   # Whom a server looks for that has got a new address.
   servers: |

@@ -7,14 +7,28 @@
 frontend << name >>
   bind :<< bound >>
 <% if otherwise %>
-  use_backend << otherwise >> if { nbsrv(<< name >>) eq 0 }
+  use_backend << otherwise >> if { nbsrv(<< name >>) eq 0 }{{ if include "<< chart >>.siteRole" . }} { nbsrv(<< otherwise >>) gt 0 }{{ end }}
 <% elif isSentinel %>
   # Two that take themselves for the master are one too many: until that is settled, nobody is let in.
   tcp-request connection reject if { nbsrv(<< name >>) gt 1 }
 <% endif %>
+  {{- if include "<< chart >>.siteRole" . }}
+  # A standby has no master, but serves reads and must respond to the other site during a switchover.
+  use_backend standby<< "-tls" if secure else "" >> if { nbsrv(<< name >>) eq 0 }
+  {{- end }}
   default_backend << name >>
+<< backend(name, target, "INFO\\ replication", text, "leastconn" if otherwise else "first", secure) >>
+<%- if not otherwise %>
+
+{{- if include "<< chart >>.siteRole" . }}
+<< backend("standby-tls" if secure else "standby", target, "CONFIG\\ GET\\ replica-announce-ip", "127.0.0.1", "first", secure) >>
+{{- end }}
+<%- endif %>
+<%- endmacro %>
+<# The servers whose response to a command contains a text. #>
+<% macro backend(name, target, command, text, balance, secure) %>
 backend << name >>
-  balance << "leastconn" if otherwise else "first" >>
+  balance << balance >>
   option tcp-check
   tcp-check connect<< " ssl" if secure else "" >>
   {{- if include "<< chart >>.passwordSecret" . }}
@@ -22,7 +36,7 @@ backend << name >>
   tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
   tcp-check expect string +OK
   {{- end }}
-  tcp-check send INFO\ replication\r\nQUIT\r\n
+  tcp-check send << command >>\r\nQUIT\r\n
   tcp-check expect string << text >>
 <% set checked = "check" ~ (" ca-file /config/tls/" ~ tls.authorities ~ " verify required" if secure else "") %>
 <% if isSentinel %>
@@ -160,7 +174,7 @@ spec:
         {{- end }}
       annotations:
         # What HAProxy reads only when it starts: a change of it is a change of the pod.
-        midships/configuration: {{ list (include "<< chart >>.haproxyConfiguration" .) .Values.authentication | toJson | sha256sum }}
+        midships/configuration: {{ list (include "<< chart >>.haproxyConfiguration" .) (omit .Values.authentication "users") | toJson | sha256sum }}
         {{- with .Values.haproxy.pod.annotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

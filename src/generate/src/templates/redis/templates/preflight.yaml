@@ -3,7 +3,9 @@
 {{/* The hook Job that refuses what no server would start with, before anything is made or changed. It has the servers' image, which alone
      knows its settings, and no rights. */}}
 {{- $secret := and (eq .Values.authentication.source "Secret") .Values.authentication.secretName }}
-{{- if or $secret .Values.tuning.configuration }}
+{{- $users := .Values.authentication.users }}
+{{- $needsBundled := eq (toString .Values.tuning.bundledModules) "Enabled" }}
+{{- if or $secret $users $needsBundled .Values.tuning.modules .Values.tuning.configuration }}
 {{- $name := include "<< chart >>.fullName" . }}
 <% set events = "pre-install,pre-upgrade" %>
 <% set gone = "before-hook-creation,hook-succeeded" %>
@@ -31,13 +33,28 @@ spec:
             - sh
             - -c
             - |
-              {{- .Files.Get "scripts/preflight.sh" | trim | replace "\n\n" "\n" | nindent 14 }}
+              {{- print (.Files.Get "scripts/modules.sh") (.Files.Get "scripts/preflight.sh") | trim | replace "\n\n" "\n" | nindent 14 }}
           terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: MIDSHIPS_VERSION
               value: {{ .Values.version | quote }}
             - name: MIDSHIPS_SETTINGS
               value: {{ include "<< chart >>.namedSettings" (merge (dict "online" true) .) | trim | quote }}
+            - name: MIDSHIPS_MODULES
+              value: {{ include "<< chart >>.moduleSettings" . | trim | quote }}
+            {{- $lines := list }}
+            {{- range $index, $user := $users }}
+            {{- $lines = append $lines (printf "%d %s %s %s" $index .secretName (.secretKey | default "<< passwordKey >>") .rules) }}
+            {{- end }}
+            - name: MIDSHIPS_USERS
+              value: {{ join "\n" $lines | quote }}
+            {{- $createsSecrets := or (contains "/charts/" .Template.BasePath) (get .Values "extraManifests") }}
+            {{- range $flag, $isSet := dict "NEEDS_BUNDLED" $needsBundled "HAS_MOUNTS" .Values.server.pod.volumeMounts "CREATES_SECRETS" $createsSecrets }}
+            {{- if $isSet }}
+            - name: MIDSHIPS_{{ $flag }}
+              value: "true"
+            {{- end }}
+            {{- end }}
             {{- if $secret }}
             - name: MIDSHIPS_AUTHENTICATION
               value: {{ printf "%s/%s" $secret .Values.authentication.secretKey | quote }}
@@ -45,17 +62,28 @@ spec:
           resources:
             {{- include "<< chart >>.resources" .Values.hook.resources | nindent 12 }}
 << container_security(10) >>
+      {{- $secrets := dict }}
       {{- if $secret }}
+      {{- $_ := set $secrets "secret" $secret }}
+      {{- end }}
+      {{- range $index, $user := $users }}
+      {{- $_ := set $secrets (printf "users/%d" $index) $user.secretName }}
+      {{- end }}
+      {{- if $secrets }}
           volumeMounts:
-            - name: secret
-              mountPath: /config/secret
+            {{- range $path, $_ := $secrets }}
+            - name: {{ replace "/" "-" $path }}
+              mountPath: /config/{{ $path }}
               readOnly: true
+            {{- end }}
       volumes:
-        # Its keys are listed; nobody may read what they hold.
-        - name: secret
+        # The script lists the keys, but cannot read their values.
+        {{- range $path, $secretName := $secrets }}
+        - name: {{ replace "/" "-" $path }}
           secret:
-            secretName: {{ $secret | quote }}
+            secretName: {{ $secretName | quote }}
             optional: true
             defaultMode: 0400
+        {{- end }}
       {{- end }}
 {{- end }}

@@ -1,0 +1,110 @@
+//! Zone-aware placement, and the check that a majority survives the loss of any one zone.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::condition::at;
+use crate::model::ChartValues;
+use crate::rules::{Example, Rule, Violation};
+
+/// Placement across availability zones.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+pub struct Zones {
+    /// Spread pods evenly by the node label `topology.kubernetes.io/zone`, and refuse a layout that cannot survive the loss of a zone.
+    #[schemars(title = "Spread across zones")]
+    #[schemars(extend("x-title-zh" = "跨可用区部署", "x-help-zh" = "按节点标签 topology.kubernetes.io/zone 均匀分布 Pod，并拒绝无法承受单个可用区故障的布局。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    pub enabled: bool,
+    /// Number of zones that have eligible nodes (`minDomains`). With fewer zones, pods stay Pending.
+    #[schemars(title = "Number of zones", range(min = 2, max = 9))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "可用区数量", "x-help-zh" = "拥有可调度节点的可用区数量（minDomains）。实际可用区更少时，Pod 会保持 Pending。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    pub count: usize,
+}
+
+impl Default for Zones {
+    fn default() -> Self {
+        Self {
+            enabled: false,
+            count: 3,
+        }
+    }
+}
+
+/// The members of a chart that elect leaders by majority.
+#[derive(Clone, Copy, Debug)]
+pub struct Quorum {
+    /// The path of the field with their number.
+    pub field: &'static str,
+    /// Their `midships/component` label; `None` if a pod's current role decides whether it votes.
+    pub component: Option<&'static str>,
+}
+
+impl Quorum {
+    /// The quorum of a chart, if it has one.
+    #[must_use]
+    pub fn of(chart: &str) -> Option<Self> {
+        let (field, component) = match chart {
+            "rabbitmq" => ("replicas", Some("server")),
+            "redis-cluster" => ("shards.count", None),
+            "redis-sentinel" => ("sentinels.count", Some("sentinel")),
+            "rocketmq" => ("controllers.count", Some("controller")),
+            _ => return None,
+        };
+        Some(Self { field, component })
+    }
+
+    /// The number of members in complete values.
+    #[must_use]
+    pub fn size(self, values: &Value) -> Option<usize> {
+        usize::try_from(at(values, self.field)?.as_u64()?).ok()
+    }
+}
+
+/// Whether losing `held` of `total` voters leaves no majority.
+#[must_use]
+pub const fn is_critical(held: usize, total: usize) -> bool {
+    held * 2 >= total
+}
+
+/// The first zone whose loss leaves no majority of `total` voters, with its number of voters. `zones` has one entry per placed voter.
+#[must_use]
+pub fn critical_zone<'a>(zones: &[&'a str], total: usize) -> Option<(&'a str, usize)> {
+    let mut counted = zones
+        .iter()
+        .map(|zone| (*zone, zones.iter().filter(|other| *other == zone).count()));
+    counted.find(|(_, held)| is_critical(*held, total))
+}
+
+/// An even spread leaves a majority outside every zone. `field` lists the chart's [`Quorum::field`].
+pub(crate) const fn majority_survives<V: ChartValues>(
+    field: &'static [&'static str],
+    examples: &'static [Example],
+) -> Rule<V> {
+    Rule {
+        id: "majority-survives-zone-loss",
+        allowed: "fewer than half of the voting members in any one zone",
+        hint: "use at least 3 zones with 3, or 5 or more, members; two data centers cannot fail over automatically (see docs/disaster-recovery.md)",
+        check: |subject| Vec::from_iter(crowded(subject.values)),
+        template: r"{{- if (.Values.zones).enabled }}
+{{- $size := int .Values.<< section >> }}
+{{- $zones := .Values.zones.count | default 3 | int }}
+{{- $held := div (add $size $zones -1) $zones }}
+{{- if ge (mul $held 2) $size }}
+<< section >>|{{ $held }} of {{ $size }} members in one of {{ $zones }} zones
+{{- end }}
+{{- end }}",
+        sections: field,
+        examples,
+    }
+}
+
+fn crowded<V: ChartValues>(values: &V) -> Option<Violation> {
+    let (values, quorum) = (serde_json::to_value(values).ok()?, Quorum::of(V::CHART)?);
+    let Zones { enabled, count } = Zones::deserialize(&values["zones"]).ok()?;
+    let size = quorum.size(&values)?;
+    let held = size.div_ceil(count.max(1));
+    let found = format!("{held} of {size} members in one of {count} zones");
+    (enabled && is_critical(held, size))
+        .then(|| Violation::new(quorum.field, found).because("zones.count"))
+}
