@@ -124,6 +124,12 @@ impl Installation {
         }
     }
 
+    /// Whether the pre-upgrade phase runs for an older revision than the applied one.
+    pub fn is_rollback(&self) -> bool {
+        let applied = self.applied.as_ref().and_then(|applied| applied.revision);
+        self.revision.is_some() && self.revision < applied
+    }
+
     /// How to unblock Helm if this hook fails during a rollback.
     ///
     /// Helm runs the same hook for upgrades and rollbacks and does not say which, so the advice is conditional.

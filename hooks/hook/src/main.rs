@@ -33,6 +33,7 @@ mod succession;
 mod unlock;
 mod watch;
 mod world;
+mod zones;
 
 use std::process::ExitCode;
 

@@ -104,6 +104,20 @@ impl Redis {
         }
     }
 
+    /// Starts atomic slot migrations, and follows them for a short time.
+    async fn import(&self, tasks: &[Task]) -> Result<(), CommandFault> {
+        match tokio::time::timeout(TIMEOUT, client::slot_imports::run(&self.client, tasks, GO))
+            .await
+        {
+            Ok(Err(error)) => Err(CommandFault::Unanswered(Unanswered {
+                object: "slots".to_owned(),
+                why: error.to_string(),
+            })),
+            // Imports continue on the servers, where the next observation finds them.
+            Ok(Ok(())) | Err(_) => Ok(()),
+        }
+    }
+
     /// Moves slots.
     async fn carry(&self, tasks: &[Task]) -> Result<(), CommandFault> {
         let (tally, begun) = (Tally::default(), Instant::now());
@@ -156,6 +170,11 @@ impl Family for Redis {
                 .await
                 .map(Answer::Kubernetes)
                 .map_err(|error| error.unanswered()),
+            Query::Zones(cluster) => kubernetes
+                .zones(cluster)
+                .await
+                .map(Answer::Zones)
+                .map_err(|error| error.unanswered()),
             Query::Inventory(cluster) => kubernetes
                 .inventory(cluster)
                 .await
@@ -183,6 +202,7 @@ impl Family for Redis {
             Command::MakeRoom(room) => kubernetes.perform(&room.command()).await,
             Command::Change(change) => kubernetes.change(change).await,
             Command::Move(tasks) => self.carry(tasks).await,
+            Command::Import(tasks) => self.import(tasks).await,
             Command::Redis { address, request } => match self.client.call(address, request).await {
                 Ok(_) => Ok(()),
                 Err(error) => Err(match request {

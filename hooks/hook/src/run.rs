@@ -15,6 +15,7 @@ use crate::registration::Context;
 use crate::reporter::Reporter;
 use crate::session::execution::Execution;
 use crate::succession::Trigger;
+use crate::zones;
 
 /// Runs one phase for a release.
 pub fn run(arguments: &arguments::Run) -> Exit {
@@ -59,6 +60,7 @@ impl Run<'_> {
             self.log("Done: the release is not installed yet");
             return Ok(());
         }
+        self.check_zones(Phase::Before)?;
         let session = release.connect(&Context {
             clock: self.clock,
             access,
@@ -74,7 +76,24 @@ impl Run<'_> {
             succession: installation.and_then(|it| it.succession.as_ref()),
             is_scheduled: self.is_scheduled(),
             lacks_store: applied.is_some_and(|applied| !applied.has_store),
-        })
+        })?;
+        self.check_zones(Phase::After)
+    }
+
+    /// Checks the zones of the pods, if this run is of the given phase. A rollback is never refused, and a schedule cannot move pods.
+    fn check_zones(&self, phase: Phase) -> Result<(), Failure> {
+        match &self.installation {
+            Some(installation)
+                if phase == self.arguments.phase
+                    && !self.is_scheduled()
+                    && !installation.is_rollback() =>
+            {
+                runtime()
+                    .map_err(Failure::Crash)?
+                    .block_on(zones::check(&installation.desired))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Reads the installation and checks its Secret.

@@ -3,6 +3,8 @@
 //! A pod that is down cannot be asked whether it holds data. The answer comes from timestamps instead: a volume is unused if the
 //! first pod that mounted it still exists and has never been ready.
 
+pub mod zones;
+
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 

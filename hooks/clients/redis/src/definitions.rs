@@ -10,9 +10,18 @@ use sha2::{Digest, Sha256};
 use crate::connection::{CallError, Connection, Refusal};
 use crate::migration::bytes;
 
-/// The names of a server's ACL users, except `default`, which the chart manages.
-pub(crate) async fn user_names(server: &mut Connection) -> Result<BTreeSet<String>, CallError> {
-    Ok(users(server).await?.into_keys().collect())
+/// A password hash that no password has. The chart's `users.sh` gives it to every user from `authentication.users`.
+const DECLARED: &[u8; 65] = b"#0000000000000000000000000000000000000000000000000000000000000000";
+
+/// The names of a server's ACL users except `default`: those declared in the values, and the others.
+pub(crate) async fn user_names(
+    server: &mut Connection,
+) -> Result<[BTreeSet<String>; 2], CallError> {
+    let (declared, others): (BTreeMap<_, _>, BTreeMap<_, _>) = users(server)
+        .await?
+        .into_iter()
+        .partition(|(_, rules)| rules.iter().any(|rule| rule == DECLARED));
+    Ok([declared, others].map(|users| users.into_keys().collect()))
 }
 
 /// The SHA-256 of each function library's code, by library name.

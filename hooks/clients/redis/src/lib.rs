@@ -9,6 +9,8 @@ pub mod migration;
 pub mod nodes;
 pub mod passwords;
 pub mod request;
+pub mod role;
+pub mod slot_imports;
 pub mod slot_migrations;
 mod slot_sizes;
 pub mod slots;

@@ -120,6 +120,10 @@ async fn tell(
     words.push(credentials.password.expose_secret());
     match server.ask(&words).await {
         Ok(_) => Ok(()),
+        // The Sentinels of a standby monitor no master. They get its password when they start to.
+        Err(CallError::Refused { refusal, .. }) if refusal.text.contains("No such master") => {
+            Ok(())
+        }
         // It may say again what it was told.
         Err(CallError::Refused { address, refusal }) => Err(CallError::Refused {
             address,

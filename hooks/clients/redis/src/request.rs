@@ -9,6 +9,8 @@ use crate::information::Information;
 use crate::migration::{counts, set};
 use crate::nodes::{NodeId, Nodes};
 use crate::passwords::{self, Holder, Passwords};
+use crate::role::{self, RoleChange};
+use crate::slot_imports::{self, SlotImports};
 use crate::slot_migrations::{self, SlotMigration};
 use crate::slots::{Slot, Slots};
 use crate::{definitions, slot_sizes};
@@ -131,6 +133,14 @@ pub enum Request {
     },
     /// Turn a replica into an empty master that knows no other node. A master is left unchanged.
     ResetReplica,
+    /// Cancel the import with this task ID on its target, which discards the imported keys. Since Redis 8.4.
+    CancelImport(String),
+    /// Report `INFO` together with the settings that mark a standby and a write fence.
+    RoleStatus,
+    /// Become a master or a replica, outside a cluster.
+    ChangeRole(RoleChange),
+    /// Make a Sentinel stop monitoring the master of this name.
+    StopMonitoring(String),
 }
 
 /// What one server answers.
@@ -138,7 +148,7 @@ pub enum Request {
 pub enum Answer {
     /// To [`Request::Nodes`].
     Nodes(Nodes),
-    /// To [`Request::Cluster`] and [`Request::Information`].
+    /// To [`Request::Cluster`], [`Request::Information`] and [`Request::RoleStatus`].
     Information(Information),
     /// To [`Request::Keys`].
     Keys(u64),
@@ -160,6 +170,15 @@ pub enum Answer {
     Libraries(BTreeMap<String, [u8; 32]>),
     /// To everything that it is told, and to [`Request::Quorum`].
     Done,
+    /// To [`Request::SlotMigrations`], from Redis 8.4 and later.
+    SlotImports(SlotImports),
+    /// To [`Request::Users`], from a server that has users from `authentication.users`.
+    DeclaredUsers {
+        /// The users that the chart manages.
+        declared: BTreeSet<String>,
+        /// The users that were created with `ACL SETUSER`.
+        others: BTreeSet<String>,
+    },
 }
 
 impl Client {
@@ -190,11 +209,10 @@ impl Client {
                 Value::Int(keys) if keys >= 0 => Ok(Answer::Keys(keys.unsigned_abs())),
                 _ => Err(server.malformed("a number of keys")),
             },
-            Request::SlotMigrations => {
-                let migrations = slot_migrations::ask(&mut server).await?;
-                Ok(Answer::SlotMigrations(migrations))
-            }
-            Request::Forget(_) | Request::MigrateSlots { .. } => {
+            Request::SlotMigrations => migrations(&mut server).await,
+            Request::RoleStatus => role::status(&mut server).await.map(Answer::Information),
+            Request::ChangeRole(role) => role::change(&server, role).await.map(|()| Answer::Done),
+            Request::Forget(_) | Request::MigrateSlots { .. } | Request::StopMonitoring(_) => {
                 let answers = server.send(&commands(request)).await?;
                 let refusal = answers.into_iter().find_map(Result::err);
                 match refusal {
@@ -233,9 +251,7 @@ impl Client {
             Request::SlotSizes(slots) => slot_sizes::measure(&mut server, slots)
                 .await
                 .map(Answer::SlotSizes),
-            Request::Users => definitions::user_names(&mut server)
-                .await
-                .map(Answer::Users),
+            Request::Users => definitions::user_names(&mut server).await.map(users),
             Request::Libraries => definitions::library_digests(&mut server)
                 .await
                 .map(Answer::Libraries),
@@ -269,11 +285,42 @@ impl Client {
     }
 }
 
+async fn migrations(server: &mut Connection) -> Result<Answer, CallError> {
+    let of_valkey = slot_migrations::ask(server).await?;
+    if of_valkey.is_none()
+        && let Some(imports) = slot_imports::status(server).await?
+    {
+        return Ok(Answer::SlotImports(imports));
+    }
+    Ok(Answer::SlotMigrations(of_valkey))
+}
+
+fn users([declared, others]: [BTreeSet<String>; 2]) -> Answer {
+    if declared.is_empty() {
+        Answer::Users(others)
+    } else {
+        Answer::DeclaredUsers { declared, others }
+    }
+}
+
 async fn reset_replica(server: &mut Connection) -> Result<Answer, CallError> {
     if !nodes(server).await?.myself.is_master() {
         server.ask(&["CLUSTER", "RESET", "SOFT"]).await?;
         // The reset empties only memory. Without this, a restart would load the former master's keys again.
-        server.ask(&["FLUSHALL"]).await?;
+        match server.ask(&["FLUSHALL"]).await {
+            // With FLUSHALL in tuning.disabledCommands, overwrite the files with the empty data set.
+            Err(CallError::Refused { refusal, .. }) if refusal.text.contains("unknown command") => {
+                if server
+                    .text(&["INFO", "persistence"])
+                    .await?
+                    .contains("aof_enabled:1")
+                {
+                    server.ask(&["BGREWRITEAOF"]).await?;
+                }
+                server.ask(&["BGSAVE", "SCHEDULE"]).await?;
+            }
+            response => drop(response?),
+        }
     }
     Ok(Answer::Done)
 }
@@ -282,6 +329,7 @@ async fn reset_replica(server: &mut Connection) -> Result<Answer, CallError> {
 fn is_repeated(request: &Request, refusal: &Refusal) -> bool {
     refusal.text.contains(match request {
         Request::Forget(_) => "Unknown node",
+        Request::StopMonitoring(_) => "No such master",
         Request::MigrateSlots { .. } => "already migrating slot",
         _ => return false,
     })
@@ -323,6 +371,10 @@ fn commands(request: &Request) -> Pipeline {
         Request::Open { slots, to } => commands = set(slots, &["MIGRATING", to.as_str()]),
         Request::Settle(slots) => commands = set(slots, &["STABLE"]),
         Request::MigrateSlots { slots, to } => slot_migrations::start(&mut commands, slots, to),
+        Request::StopMonitoring(name) => add(&mut commands, &["SENTINEL", "REMOVE", name]),
+        Request::CancelImport(id) => {
+            add(&mut commands, &["CLUSTER", "MIGRATION", "CANCEL", "ID", id]);
+        }
         Request::Configure { name, value } => add(&mut commands, &["CONFIG", "SET", name, value]),
         Request::ConfigureTogether(settings) => {
             let command = commands.cmd("CONFIG").arg("SET");
@@ -348,6 +400,8 @@ fn commands(request: &Request) -> Pipeline {
         | Request::CopyUsers { .. }
         | Request::CopyLibraries { .. }
         | Request::ResetReplica
+        | Request::RoleStatus
+        | Request::ChangeRole(_)
         | Request::Replicas(_) => {}
     }
     commands

@@ -61,7 +61,7 @@ pub(crate) async fn ask(server: &mut Connection) -> Result<Option<Vec<SlotMigrat
 }
 
 /// Whether a server does not know what it is asked.
-fn is_unknown(refusal: &Refusal) -> bool {
+pub(crate) fn is_unknown(refusal: &Refusal) -> bool {
     // Versions differ in the first letter, and in what follows.
     refusal.text.to_lowercase().contains("unknown subcommand")
 }
@@ -112,7 +112,7 @@ pub(crate) fn start(commands: &mut Pipeline, slots: &Slots, to: &NodeId) {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use std::collections::BTreeMap;
 
     use serde_json::Value as Json;
@@ -120,13 +120,13 @@ mod tests {
     use super::*;
 
     /// What a server answered, by the state in which it did.
-    fn answers(text: &str) -> BTreeMap<String, Json> {
+    pub(crate) fn answers(text: &str) -> BTreeMap<String, Json> {
         let recorded: BTreeMap<String, Json> = serde_json::from_str(text).unwrap();
         let answer = |(state, mut recorded): (String, Json)| (state, recorded["answer"].take());
         recorded.into_iter().map(answer).collect()
     }
 
-    fn of_wire(answer: &Json) -> Value {
+    pub(crate) fn of_wire(answer: &Json) -> Value {
         match answer {
             Json::Array(values) => Value::Array(values.iter().map(of_wire).collect()),
             Json::Number(number) => Value::Int(number.as_i64().unwrap()),

@@ -1,4 +1,4 @@
-//! Servers move slots by themselves, where each of them can: Valkey since version 9.0.
+//! Servers move slots by themselves, where each of them can: Valkey since version 9.0, and Redis since 8.4 (see `imports`).
 //!
 //! A master is told once which slots it gives to whom, and looked at until it has. What a run that was killed has begun goes on
 //! meanwhile, and is found by the next one.
@@ -8,6 +8,7 @@ use midships_client_redis::{self as redis, NodeId, Request, SlotMigration, Stage
 use midships_engine::step::{Memory, Problem, Unanswered, Verdict};
 
 use crate::desired::Shard;
+use crate::imports::{Imports, batch_size};
 use crate::steps::Observation;
 use crate::view::{Landscape, Standing, View};
 use crate::vocabulary::{Answer, Command, Query};
@@ -25,6 +26,8 @@ pub(crate) struct Migrations<'a> {
     told: Vec<(Standing<'a>, &'a [SlotMigration])>,
     /// Whether every server can do that, replicas too, since those are told of it.
     can: bool,
+    /// Present on Redis, which has another protocol than Valkey.
+    imports: Option<Imports<'a>>,
 }
 
 impl<'a> Migrations<'a> {
@@ -42,7 +45,11 @@ impl<'a> Migrations<'a> {
                 None => can = false,
             }
         }
-        Ok(Self { told, can })
+        Ok(Self {
+            told,
+            can,
+            imports: Imports::seen(landscape, view),
+        })
     }
 
     /// Whether every server can move slots by itself.
@@ -77,6 +84,9 @@ impl<'a> Migrations<'a> {
         why: String,
         seen: &Observation,
     ) -> Verdict<Command> {
+        if let Some(imports) = &self.imports {
+            return imports.assess(tasks, &why);
+        }
         let (mut commands, mut why) = (Vec::new(), why);
         for task in tasks {
             let (from, to) = (&task.from.id, &task.to.id);
@@ -106,7 +116,11 @@ impl<'a> Migrations<'a> {
                     task.from.address
                 );
             }
-            let slots = task.slots.iter().take(part(&before)).collect();
+            let slots = task
+                .slots
+                .iter()
+                .take(batch_size(&before, |stage| stage == Stage::Failed))
+                .collect();
             let request = Request::MigrateSlots {
                 slots,
                 to: to.clone(),
@@ -139,24 +153,15 @@ impl<'a> Migrations<'a> {
 
     /// Waits for what goes on, and tells how many keys have arrived.
     pub(crate) fn wait(&self, why: &str, seen: &Observation) -> Verdict<Command> {
+        if let Some(imports) = &self.imports {
+            return imports.assess(&[], why);
+        }
         let pace = Pace::of(self, seen);
         Verdict::Wait {
             why: format!("{why}{}", pace.as_ref().map(Pace::told).unwrap_or_default()),
             progress: None,
             memory: pace.map(Pace::remembered).unwrap_or_default(),
         }
-    }
-}
-
-/// How many slots a master gives at a time. While it does, it remembers what clients write to them, and gives up where that becomes too
-/// much; so after a failure they are fewer.
-fn part(before: &[&SlotMigration]) -> usize {
-    let has_failed = before.iter().any(|one| one.stage == Stage::Failed);
-    let slots = |one: &SlotMigration| usize::from(one.slots.len());
-    match before.first() {
-        Some(last) if last.stage == Stage::Failed => (slots(last) / 4).max(1),
-        Some(last) if has_failed => slots(last) * 2,
-        _ => usize::MAX,
     }
 }
 
@@ -167,7 +172,7 @@ pub(crate) fn ask_keys(shards: &[Shard], seen: &Observation) -> Vec<Query> {
         return Vec::new();
     };
     match Migrations::seen(&landscape, view) {
-        Ok(migrations) if Pace::is_due(seen) => {
+        Ok(migrations) if migrations.imports.is_none() && Pace::is_due(seen) => {
             let ends = migrations.under_way();
             ends.map(|(one, migration)| keys(one, migration)).collect()
         }

@@ -1,7 +1,8 @@
 //! Decides which ACL users and function libraries a server gets from the others.
 //!
 //! Redis replicates functions within a shard, but not between shards, and ACL users not at all. Users are only copied to a server that has
-//! none, so that a user who was deliberately changed or deleted on one server stays so.
+//! none, so that a user who was deliberately changed or deleted on one server stays so. Users from `authentication.users` are never
+//! copied, or a rolling restart would bring back those that the values have removed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -132,6 +133,13 @@ fn copy_users(
             names.retain(|name| theirs.contains(name));
         }
     }
+    // A user that the values now declare replaces the one that was created by hand.
+    if let Some((_, names)) = &mut common
+        && let redis::Answer::DeclaredUsers { declared, .. } =
+            view.answer(target, Request::Users)?
+    {
+        names.retain(|name| !declared.contains(name));
+    }
     let common = common.filter(|(_, names)| !names.is_empty());
     Ok(common
         .map(|(from, names)| Command::redis(&target.address, Request::CopyUsers { from, names })))
@@ -165,7 +173,9 @@ fn copy_libraries(
 
 fn users<'a>(server: &Server, view: View<'a>) -> Result<&'a BTreeSet<String>, Unanswered> {
     match view.answer(server, Request::Users)? {
-        redis::Answer::Users(names) => Ok(names),
+        redis::Answer::Users(names) | redis::Answer::DeclaredUsers { others: names, .. } => {
+            Ok(names)
+        }
         _ => Err(another(server)),
     }
 }

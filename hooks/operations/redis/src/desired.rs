@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use midships_client_kubernetes::StatefulSet;
 use midships_engine::journal::hash;
 use midships_model::fields::{Storage, StorageMode};
+use midships_model::redis::replication::Role;
 use midships_model::redis::servers::Servers;
 use midships_model::redis::settings::ONLINE;
 use midships_model::redis::version::Version;
@@ -127,6 +128,7 @@ impl Desired {
         let shards = (0..values.shards.count).map(|number| desired.shard(number, servers));
         desired.shards = shards.collect();
         desired.requirements.discards_lost_slots = values.shards.discard_lost_slots;
+        desired.requirements.zones = values.zones;
         desired.digested(&file.templates)
     }
 
@@ -135,6 +137,7 @@ impl Desired {
     pub fn of_single(file: &redis::Desired, revision: Option<u64>) -> Self {
         let mut desired = Self::without_servers(file, Kind::Single, revision);
         desired.shards = vec![desired.shard(0, 1)];
+        desired.requirements.replication = file.values.replication.effective();
         desired.digested(&file.templates)
     }
 
@@ -168,6 +171,7 @@ impl Desired {
         };
         let mut desired = Self::without_servers(file, Kind::Watched(watch), revision);
         desired.has_haproxy = values.haproxy.enabled;
+        desired.requirements.replication = values.replication.effective();
         desired.requirements.sentinel_storage = Some(values.sentinels.storage.clone());
         desired.sentinel_mebibytes = claimed(&values.sentinels.storage);
         desired.domain.clone_from(&values.cluster_domain);
@@ -231,6 +235,10 @@ impl Desired {
             self.outside
         );
         self.digest = hash(&asked);
+        let replication = &self.requirements.replication;
+        if replication.role != Role::None {
+            self.digest = hash(&format!("{} {replication:?}", self.digest));
+        }
         if self.requirements.discards_lost_slots {
             // A plan that is stuck at a lost shard must not be resumed.
             self.digest = hash(&self.digest);
@@ -251,6 +259,11 @@ impl Desired {
     #[must_use]
     pub fn is_cluster(&self) -> bool {
         self.kind == Kind::Cluster
+    }
+
+    /// Whether its servers replicate from another release.
+    pub(crate) fn is_standby(&self) -> bool {
+        self.requirements.replication.role == Role::Standby
     }
 
     /// Those who watch its servers, where somebody does.

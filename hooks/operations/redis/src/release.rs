@@ -7,6 +7,7 @@ use crate::adjust_workloads::{AdjustWorkloads, Task};
 use crate::announce_addresses::AnnounceAddresses;
 use crate::await_pods::AwaitPods;
 use crate::change_replicas::ChangeReplicas;
+use crate::change_role::ChangeRole;
 use crate::check_access::CheckAccess;
 use crate::check_data::CheckData;
 use crate::configure_servers::ConfigureServers;
@@ -22,6 +23,7 @@ use crate::replace_pods::ReplacePods;
 use crate::restart_nodes::RestartNodes;
 use crate::restart_servers::RestartServers;
 use crate::rotate_passwords::RotatePasswords;
+use crate::spread_masters::SpreadMasters;
 use crate::steps::RedisStep;
 use crate::survey::Run;
 
@@ -53,6 +55,7 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
         when(is_after, ReplacePods::new(own(), run)),
         // Others show servers the password, and have them show it to each other.
         when(true, RotatePasswords::new(own(), phase)),
+        when(!is_cluster, ChangeRole::new(own(), run)),
         when(is_before && is_cluster, RaiseMemory::new(own(), run)),
         when(is_after && is_cluster, RepairMembers::new(own(), run)),
         // Servers are one cluster before slots are repaired, and no slot is open when others move or a master restarts.
@@ -62,7 +65,7 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
         // Servers that leave are to hear of it as well, as long as anybody talks to them.
         when(is_cluster, AnnounceAddresses::new(own(), phase)),
         when(is_cluster, place(Placing::DrainShards)),
-        when(true, ChangeReplicas::new(own(), phase)),
+        when(!desired.is_standby(), ChangeReplicas::new(own(), phase)),
         when(is_cluster, place(Placing::RebalanceSlots).deferring()),
         when(is_after, CheckData::new(own(), run)),
         when(true, ConfigureServers::new(own(), phase)),
@@ -77,6 +80,10 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
         when(true, GrowVolumes::new(own(), phase)),
         when(is_before, adjust(Task::Recreate)),
         when(is_after, AwaitPods::new(own(), run)),
+        when(
+            is_after && desired.requirements.zones.enabled,
+            SpreadMasters::new(own(), run),
+        ),
         when(is_after && is_pinned, adjust(Task::Pin)),
     ]
     .into_iter()
@@ -100,6 +107,11 @@ pub fn repairs(desired: &Desired) -> Vec<OnRelease> {
             CopyDefinitions::new(own(), run),
         ),
         when(desired.is_cluster(), RepairSlots::scheduled(own())),
+        when(desired.watch().is_some(), ChangeRole::new(own(), run)),
+        when(
+            desired.requirements.zones.enabled,
+            SpreadMasters::new(own(), run),
+        ),
     ]
     .into_iter()
     .flatten()

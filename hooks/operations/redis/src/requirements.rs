@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use midships_model::fields::{Storage, StorageMode};
 use midships_model::redis::persistence::PersistenceMode;
+use midships_model::redis::replication::Replication;
 use midships_model::redis::servers::Groups;
+use midships_model::zones::Zones;
 
 /// What a release requires of its servers. A missing value is not checked.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -29,6 +31,10 @@ pub struct Requirements {
     pub templates: BTreeMap<String, String>,
     /// `shards.discardLostSlots`.
     pub discards_lost_slots: bool,
+    /// `replication`.
+    pub replication: Replication,
+    /// `zones`, of a cluster.
+    pub zones: Zones,
 }
 
 impl Requirements {

@@ -68,6 +68,23 @@ impl RestartServers {
                  cluster, server, ..
              }| (!view.is_unready(cluster, server), turn(server, view)),
         );
+        if self.desired.is_standby() {
+            // There is no master to switch over and no quorum to keep, so each pod only has to be ready before the next one stops.
+            if let Some(watch) = self.desired.watch() {
+                outdated.extend(self.outdated(
+                    &watch.sentinels,
+                    &watch.stateful_set,
+                    sets,
+                    pods,
+                )?);
+            }
+            let alone = |renewal: Renewal| RedisStep::ServerRestarted {
+                servers: vec![renewal.server.clone()],
+                watch: None,
+                renewal,
+            };
+            return Ok(outdated.into_iter().map(alone).collect());
+        }
         let replicas = servers.len().saturating_sub(1);
         let of_servers = outdated
             .into_iter()

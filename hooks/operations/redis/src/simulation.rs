@@ -6,9 +6,13 @@
 #[cfg(test)]
 mod guards;
 #[cfg(test)]
+mod imports;
+#[cfg(test)]
 mod platform;
 #[cfg(test)]
 mod recovery;
+#[cfg(test)]
+mod sites;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -1869,6 +1873,7 @@ impl Simulation for Cluster {
                 let sets = self.stateful_sets();
                 return Ok(Answer::Kubernetes(kubernetes::Answer::StatefulSets(sets)));
             }
+            Query::Zones(_) => return Ok(Answer::Zones(BTreeMap::new())),
             Query::Kubernetes(kubernetes::Query::Pods { .. }) => {
                 return Ok(Answer::Kubernetes(kubernetes::Answer::Pods(self.pods())));
             }
@@ -1921,8 +1926,8 @@ impl Simulation for Cluster {
                 self.make_room(room);
                 return Ok(());
             }
-            Command::Change(change) => {
-                self.breach.get_or_insert(format!("unexpected {change:?}"));
+            Command::Change(_) | Command::Import(_) => {
+                self.breach.get_or_insert(format!("unexpected {command:?}"));
                 return Ok(());
             }
             Command::Move(tasks) => return tasks.iter().try_for_each(|task| self.go(task)),

@@ -3,10 +3,8 @@
 use std::collections::BTreeMap;
 
 use midships_client_kubernetes::growth::GrownClaim;
-use midships_client_redis::{Node, NodeId, Request, Role, Slots};
-use midships_engine::step::{
-    Direction, Limits, Memory, Problem, Progress, Seen, Step, Unanswered, Verdict,
-};
+use midships_client_redis::Request;
+use midships_engine::step::{Direction, Limits, Step, Verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::announcement::{self, Announcement};
@@ -15,32 +13,36 @@ use crate::dead_pods::Fleet;
 use crate::definitions;
 use crate::desired::{Server, Shard, Shown, Watch};
 use crate::flushing::{self, Flushing};
+pub use crate::formation::ShardSlots;
+use crate::formation::{assigned, forgotten};
+pub(crate) use crate::formation::{attached, met, serving, without_master};
 use crate::handing_over;
+use crate::imports::Imports;
 use crate::leaving::Leaving;
+use crate::master_zones;
 use crate::membership;
 use crate::moving;
 use crate::renewal;
 use crate::restart::{self, Renewal};
 use crate::rotate_passwords::Told;
 use crate::settings;
+use crate::standby::{self, Site};
 use crate::view::{
-    Landscape, View, ask_claims, ask_cluster, ask_filled, ask_memory, ask_nodes, ask_pods,
-    ask_replication, ask_sentinels, ask_slot_migrations, ask_stateful_sets,
+    View, ask_claims, ask_cluster, ask_filled, ask_memory, ask_nodes, ask_pods, ask_replication,
+    ask_sentinels, ask_slot_migrations, ask_stateful_sets,
 };
 use crate::vocabulary::{Answer, Command, Query};
 use crate::volumes;
+pub use crate::waits::Observation;
+pub(crate) use crate::waits::{patient, told, waiting};
 use crate::workloads::Adjustment;
 
-/// How long servers may take to hear of each other before one of them is told again, in milliseconds.
-const GOSSIP: i64 = 15_000;
 /// How long all slots may take to move, in seconds, and in how many goes.
 const MOVING_SECONDS: u64 = 24 * 3_600;
 const MOVES: u32 = 100_000;
 /// How many goes in a row may fail, and how long the pause is between two, in milliseconds.
 const FAILURES: u32 = 5;
 const PAUSE: u64 = 100;
-/// How long a plan that moves slots waits while none does, in milliseconds.
-const STANDSTILL: i64 = 120_000;
 /// How long something may take that a kubelet brings about, such as the growth of volumes, in seconds.
 const KUBELET_SECONDS: u64 = 900;
 /// How long masters may take to hand their shards over, and replicas to get what their masters have, in seconds.
@@ -48,11 +50,6 @@ const HANDING_OVER_SECONDS: u64 = 900;
 /// The limits of a step that repairs members or replaces pods.
 const REPAIR_SECONDS: u64 = 300;
 const REPAIR_ATTEMPTS: u32 = 200;
-/// The key under which a step remembers since when it waits.
-const SINCE: &str = "since";
-
-/// What a step sees.
-pub type Observation = Seen<Query, Answer>;
 
 /// A condition.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -217,20 +214,23 @@ pub enum RedisStep {
         /// Whether they form a cluster.
         is_cluster: bool,
     },
+    /// The servers are a standby of another release, or have been promoted.
+    RoleChanged {
+        /// The release and its desired role.
+        site: Site,
+    },
+    /// No zone has half of the masters.
+    MastersSpread {
+        /// The release's full name.
+        cluster: String,
+        /// The shards of the cluster.
+        shards: Vec<Shard>,
+    },
     /// All servers agree on who has which slots, and serve them.
     ClusterServing {
         /// The shards of the cluster.
         shards: Vec<Shard>,
     },
-}
-
-/// Slots of a shard.
-#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct ShardSlots {
-    /// The shard's number.
-    pub shard: u32,
-    /// The slots.
-    pub slots: Slots,
 }
 
 impl RedisStep {
@@ -263,6 +263,8 @@ impl RedisStep {
                 renewal,
             } => renewal::assess_sentinel(watch, *replicas, renewal, seen),
             Self::WatchedMasterStays { set } => set.assess(seen),
+            Self::RoleChanged { site } => standby::assess(site, seen),
+            Self::MastersSpread { cluster, shards } => master_zones::assess(cluster, shards, seen),
             Self::PodsReplaced { fleet } => fleet
                 .assess(view)
                 .unwrap_or_else(|one| waiting(told(&[one]), None)),
@@ -313,6 +315,7 @@ impl RedisStep {
             | Self::NodeRestarted { shards, .. }
             | Self::AddressAnnounced { shards, .. }
             | Self::MembersRepaired { shards, .. }
+            | Self::MastersSpread { shards, .. }
             | Self::ClusterServing { shards } => shards,
             Self::ServerRestarted { .. }
             | Self::SentinelRestarted { .. }
@@ -323,6 +326,7 @@ impl RedisStep {
             | Self::PodsReplaced { .. }
             | Self::WorkloadsAdjusted { .. }
             | Self::DefinitionsCopied { .. }
+            | Self::RoleChanged { .. }
             | Self::RoomMade { .. } => &[],
         }
     }
@@ -350,6 +354,8 @@ impl Step for RedisStep {
             Self::ClaimsGrown { .. } => "claims_grown",
             Self::WorkloadsAdjusted { adjustment, .. } => adjustment.name(),
             Self::PodsReplaced { .. } => "pods_replaced",
+            Self::RoleChanged { .. } => "role_changed",
+            Self::MastersSpread { .. } => "masters_spread",
             Self::MembersRepaired { .. } => "members_repaired",
             Self::DefinitionsCopied { .. } => "definitions_copied",
             Self::RoomMade { stateful_set, .. } => return format!("room_made/{stateful_set}"),
@@ -383,13 +389,14 @@ impl Step for RedisStep {
                 ..usual
             },
             // Each of the shards may have its turn.
-            Self::MastersStay { shards, .. } => Limits {
+            Self::MastersStay { shards, .. } | Self::MastersSpread { shards, .. } => Limits {
                 seconds: HANDING_OVER_SECONDS,
                 attempts: usual.attempts + u32::try_from(shards.len()).unwrap_or(u32::MAX),
                 ..usual
             },
             Self::WatchedMasterStays { .. }
             | Self::ReplicasAttached { .. }
+            | Self::RoleChanged { .. }
             | Self::ClusterServing { .. } => Limits {
                 seconds: HANDING_OVER_SECONDS,
                 ..usual
@@ -442,6 +449,10 @@ impl Step for RedisStep {
             }
             Self::SentinelRestarted { watch, .. } => wanted.extend(ask_sentinels(watch)),
             Self::WatchedMasterStays { set } => wanted.extend(set.queries()),
+            Self::RoleChanged { site } => wanted.extend(site.queries(seen)),
+            Self::MastersSpread { cluster, shards } => {
+                wanted.extend(master_zones::queries(cluster, shards));
+            }
             Self::PasswordsRotated { everybody, .. } => wanted.extend(everybody.queries()),
             Self::AddressAnnounced { server, .. } => wanted.push(announcement::ask(server)),
             Self::ClaimsGrown { cluster, .. } => {
@@ -567,6 +578,8 @@ impl Step for RedisStep {
             | Self::WorkloadsAdjusted { .. }
             | Self::MembersRepaired { .. }
             | Self::DefinitionsCopied { .. }
+            | Self::RoleChanged { .. }
+            | Self::MastersSpread { .. }
             | Self::WatchedMasterStays { .. } => Verdict::Done,
             Self::AddressAnnounced { server, after, .. } => {
                 announcement::assess(&landscape, server, after, seen)
@@ -576,8 +589,19 @@ impl Step for RedisStep {
     }
 
     fn relief(&self, seen: &Observation) -> Vec<Command> {
+        if let Self::RoleChanged { site } = self {
+            return site.unfence(seen);
+        }
         let flushing = self.flushing();
-        flushing.map_or_else(Vec::new, |one| one.taken_back(self.shards(), seen))
+        let mut commands =
+            flushing.map_or_else(Vec::new, |one| one.taken_back(self.shards(), seen));
+        let view = View::new(seen);
+        if self.moves()
+            && let Some(imports) = Imports::seen(&view.answering(self.shards()), view)
+        {
+            commands.extend(imports.cancellations());
+        }
+        commands
     }
 
     fn undoable(&self) -> bool {
@@ -592,345 +616,5 @@ impl Step for RedisStep {
     /// Every operation plans from what the servers report, and `repair_members` and `repair_slots` finish what any step leaves half done.
     fn severable(&self) -> bool {
         true
-    }
-}
-
-/// Who did not answer and why, on a line.
-pub(crate) fn told(silent: &[Unanswered]) -> String {
-    let told = silent
-        .iter()
-        .map(|one| format!("{}: {}", one.object, one.why));
-    told.collect::<Vec<_>>().join("; ")
-}
-
-/// Waits while nothing moves, but not for long: all of the moving may take much longer.
-pub(crate) fn patient(why: String, seen: &Observation) -> Verdict<Command> {
-    let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
-    let since = seen.memory.get(SINCE).copied().unwrap_or(now);
-    if now - since > STANDSTILL {
-        return Verdict::Fail(Problem {
-            object: "the cluster".to_owned(),
-            why: format!("slot migration has stalled for {} s: {why}", STANDSTILL / 1_000),
-            remedy: "check the listed objects with `kubectl describe`, then run helm upgrade with working values, or helm \
-             rollback".to_owned(),
-        });
-    }
-    let mut memory = seen.memory.clone();
-    memory.insert(SINCE.to_owned(), since);
-    Verdict::Wait {
-        why,
-        progress: None,
-        memory,
-    }
-}
-
-pub(crate) fn waiting(why: String, progress: Option<Progress>) -> Verdict<Command> {
-    Verdict::Wait {
-        why,
-        progress,
-        memory: Memory::new(),
-    }
-}
-
-fn assigned(landscape: &Landscape<'_>, slots: &[ShardSlots]) -> Verdict<Command> {
-    let owned = landscape.owned();
-    let mut commands = Vec::new();
-    let mut lacking = 0;
-    for shard in landscape.shards() {
-        let given = slots.iter().find(|given| given.shard == shard.number);
-        let (Some(master), Some(given)) = (landscape.master(shard), given) else {
-            continue;
-        };
-        let missing = given.slots.without(&owned);
-        if missing.is_empty() {
-            continue;
-        }
-        lacking += missing.len();
-        let address = &master.server.address;
-        if master.is_virgin() && master.myself().epoch == 0 {
-            // Each with another one: else they would find that out one by one when they meet.
-            let epoch = u64::from(shard.number) + 1;
-            commands.push(Command::redis(address, Request::SetEpoch(epoch)));
-        }
-        commands.push(Command::redis(address, Request::AddSlots(missing)));
-    }
-    if commands.is_empty() {
-        Verdict::Done
-    } else {
-        Verdict::Act {
-            commands,
-            why: format!("assigning {lacking} unassigned slots"),
-        }
-    }
-}
-
-pub(crate) fn met(landscape: &Landscape<'_>, seen: &Observation) -> Verdict<Command> {
-    let servers: Vec<_> = landscape.servers().collect();
-    let pairs = servers.len() * servers.len().saturating_sub(1);
-    let lacks = |one: usize| {
-        let of = &servers[one];
-        servers
-            .iter()
-            .filter(move |other| !of.knows(&other.myself().id))
-    };
-    let missing: usize = (0..servers.len()).map(|one| lacks(one).count()).sum();
-    if missing == 0 {
-        return Verdict::Done;
-    }
-    if let Some(nowhere) = servers
-        .iter()
-        .find(|one| one.myself().host.is_empty() && servers.len() > 1)
-    {
-        return Verdict::Fail(Problem {
-            object: format!("pod {}", nowhere.server.pod),
-            why: "the server does not report an IP address for CLUSTER MEET".to_owned(),
-            remedy: "restart the pod so that the start script sets `cluster-announce-ip`"
-                .to_owned(),
-        });
-    }
-    // Who knows most of the cluster tells the others of it.
-    let first = (0..servers.len())
-        .min_by_key(|one| lacks(*one).count())
-        .unwrap_or(0);
-    let since = seen.memory.get(SINCE).copied();
-    let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
-    let is_late = since.is_some_and(|since| now - since > GOSSIP);
-    let mut commands = Vec::new();
-    for (index, one) in servers.iter().enumerate() {
-        if index != first && !is_late {
-            continue;
-        }
-        let is_met = |host: &str, port: u16| {
-            let mut others = one.nodes.others.values();
-            others.any(|node| node.is_meeting && node.host == host && node.port == port)
-        };
-        for other in lacks(index) {
-            let myself = other.myself();
-            if !is_met(&myself.host, myself.port) {
-                let request = Request::Meet {
-                    host: myself.host.clone(),
-                    port: myself.port,
-                    bus_port: myself.bus_port,
-                };
-                commands.push(Command::redis(&one.server.address, request));
-            }
-        }
-    }
-    let why = format!("{missing} of {pairs} cluster bus links are missing");
-    if commands.is_empty() {
-        let since = if is_late { now } else { since.unwrap_or(now) };
-        let done = u64::try_from(pairs - missing).unwrap_or(0);
-        return Verdict::Wait {
-            why,
-            progress: Some(Progress {
-                done,
-                total: u64::try_from(pairs).unwrap_or(0),
-                unit: "links".to_owned(),
-            }),
-            memory: Memory::from([(SINCE.to_owned(), since)]),
-        };
-    }
-    Verdict::Act { commands, why }
-}
-
-/// Judges whether each server that is no master copies that of its shard. `known` tells of masters that are none of these and known all
-/// the same: who copies one of them may be told otherwise.
-pub(crate) fn attached(
-    landscape: &Landscape<'_>,
-    known: impl Fn(&NodeId) -> bool,
-) -> Verdict<Command> {
-    let mut commands = Vec::new();
-    let mut unknown = Vec::new();
-    for shard in landscape.shards() {
-        let Some(master) = landscape.master(shard) else {
-            return Verdict::Fail(without_master(shard));
-        };
-        let id = &master.myself().id;
-        for one in landscape.of(shard) {
-            if one.server == master.server || copies(&one.myself().role, id) {
-                continue;
-            }
-            if let Role::Replica { of: Some(other) } = &one.myself().role
-                && !landscape.servers().any(|any| any.myself().id == *other)
-                && !known(other)
-            {
-                return Verdict::Fail(Problem {
-                    object: format!("pod {}", one.server.pod),
-                    why: format!("it replicates from node {other}, which is not a pod of this release, and may have the last copy of that \
-                     node's keys"),
-                    remedy: "restore that node, or run CLUSTER FAILOVER FORCE on this pod; then run the upgrade again"
-                        .to_owned(),
-                });
-            }
-            if one.knows(id) {
-                let request = Request::Replicate(id.clone());
-                commands.push(Command::redis(&one.server.address, request));
-            } else {
-                unknown.push(one.server.pod.as_str());
-            }
-        }
-    }
-    if !commands.is_empty() {
-        let why = format!("attaching {} replicas to their masters", commands.len());
-        Verdict::Act { commands, why }
-    } else if unknown.is_empty() {
-        Verdict::Done
-    } else {
-        waiting(
-            format!(
-                "{} have not discovered their master yet",
-                unknown.join(", ")
-            ),
-            None,
-        )
-    }
-}
-
-/// Nobody knows those that leave. They go on to know the others, so that clients that still ask them are sent on until their pods go, and
-/// nobody listens to them.
-fn forgotten(landscape: &Landscape<'_>, leaving: &[Shard], view: View<'_>) -> Verdict<Command> {
-    let leaving = match view.landscape(leaving) {
-        Ok(leaving) => leaving,
-        Err(silent) => return waiting(told(&silent), None),
-    };
-    let leaves = |id: &NodeId| leaving.servers().any(|other| other.myself().id == *id);
-    // Servers that have not joined follow nobody, and join after the upgrade.
-    let follows_leaving = landscape
-        .servers()
-        .any(|one| one.followed().is_some_and(leaves));
-    let attached = attached(landscape, leaves);
-    if follows_leaving && !matches!(attached, Verdict::Done) {
-        return attached;
-    }
-    for one in leaving.servers() {
-        if landscape.is_last_copy(&one) && !one.followed().is_some_and(leaves) {
-            return waiting(
-                format!(
-                    "pod {} may have the last copy of its keys, because its master is down",
-                    one.server.pod
-                ),
-                None,
-            );
-        }
-        let keys = match view.keys(one.server) {
-            // Whoever copies a master has nothing of its own.
-            _ if !one.myself().is_master() => 0,
-            Ok(keys) => keys,
-            Err(unanswered) => return waiting(told(&[unanswered]), None),
-        };
-        if let Some(problem) = kept(one.server, &one.myself().slots, keys) {
-            return Verdict::Fail(problem);
-        }
-    }
-
-    let (mut commands, mut behind) = (Vec::new(), Vec::new());
-    for one in landscape.servers() {
-        for (id, node) in one.nodes.others.iter().filter(|(id, _)| leaves(id)) {
-            // To whoever has not heard where they are, slots of a node that it forgets are nobody's.
-            if node.slots.is_empty() {
-                let request = Request::Forget(id.clone());
-                commands.push(Command::redis(&one.server.address, request));
-            } else {
-                behind.push(one.server.pod.as_str());
-            }
-        }
-    }
-    if !behind.is_empty() {
-        let pods = behind.join(", ");
-        return waiting(
-            format!("{pods} still list slots on the servers to remove"),
-            None,
-        );
-    }
-    if commands.is_empty() {
-        return Verdict::Done;
-    }
-    Verdict::Act {
-        why: format!(
-            "removing servers from the cluster ({} CLUSTER FORGET commands)",
-            commands.len()
-        ),
-        commands,
-    }
-}
-
-/// Why a server that leaves must not be forgotten: it has what nobody else has.
-fn kept(server: &Server, slots: &Slots, keys: u64) -> Option<Problem> {
-    let why = if !slots.is_empty() {
-        format!("it cannot be removed, because it still owns slots {slots}")
-    } else if keys > 0 {
-        format!("it cannot be removed, because it has {keys} keys in slots that it does not own")
-    } else {
-        return None;
-    };
-    Some(Problem {
-        object: format!("pod {}", server.pod),
-        why,
-        remedy: "run helm rollback, which repairs and rebalances the slots, then scale in again"
-            .to_owned(),
-    })
-}
-
-fn copies(role: &Role, master: &NodeId) -> bool {
-    matches!(role, Role::Replica { of: Some(id) } if id == master)
-}
-
-/// A shard in which nobody can be told to be the master.
-pub(crate) fn without_master(shard: &Shard) -> Problem {
-    let pods: Vec<&str> = shard
-        .servers
-        .iter()
-        .map(|server| server.pod.as_str())
-        .collect();
-    Problem {
-        object: format!("shard {}", shard.number),
-        why: format!("it has no master: {} all replicate from a node outside the shard", pods.join(", ")),
-        remedy: "restore the shard's master, or run CLUSTER FAILOVER FORCE on one of these pods; then run the upgrade \
-         again"
-            .to_owned(),
-    }
-}
-
-pub(crate) fn serving(landscape: &Landscape<'_>, view: View<'_>) -> Verdict<Command> {
-    let mut missing = Vec::new();
-    let mut first_owners = None;
-    for one in landscape.servers() {
-        let pod = &one.server.pod;
-        let state = view
-            .cluster(one.server)
-            .map(|cluster| cluster.text("cluster_state").unwrap_or("unknown"));
-        match state {
-            Ok("ok") => {}
-            Ok(state) => missing.push(format!("{pod} reports cluster_state:{state}")),
-            Err(unanswered) => missing.push(format!("{}: {}", unanswered.object, unanswered.why)),
-        }
-        let owners = one.nodes.owners();
-        if *first_owners.get_or_insert_with(|| owners.clone()) != owners {
-            missing.push(format!("{pod} disagrees about slot ownership"));
-        }
-        for other in landscape.servers().filter(|one| !one.myself().is_master()) {
-            let known = one.nodes.others.get(&other.myself().id);
-            if known.is_some_and(Node::is_master) {
-                missing.push(format!(
-                    "{pod} does not list {} as a replica yet",
-                    other.server.pod
-                ));
-            }
-        }
-        let is_replica = !one.myself().is_master();
-        let link = view
-            .replication(one.server)
-            .map(|told| told.text("master_link_status") == Some("up"));
-        match link {
-            Ok(true) => {}
-            Ok(false) if !is_replica => {}
-            Ok(false) => missing.push(format!("{pod} is not connected to its master")),
-            Err(unanswered) => missing.push(format!("{}: {}", unanswered.object, unanswered.why)),
-        }
-    }
-    if missing.is_empty() {
-        Verdict::Done
-    } else {
-        waiting(missing.join("; "), None)
     }
 }

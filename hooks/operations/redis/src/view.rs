@@ -292,6 +292,7 @@ impl<'a> View<'a> {
     ) -> Result<Option<&'a [SlotMigration]>, Unanswered> {
         match self.answer(server, Request::SlotMigrations)? {
             redis::Answer::SlotMigrations(migrations) => Ok(migrations.as_deref()),
+            redis::Answer::SlotImports(imports) => Ok(Some(&imports.migrations)),
             _ => Err(another(server)),
         }
     }

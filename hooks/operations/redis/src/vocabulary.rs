@@ -15,6 +15,8 @@ pub enum Query {
     Kubernetes(kubernetes::Query),
     /// The StatefulSets, pods and PVCs of the release with this full name.
     Inventory(String),
+    /// The zone of each pod of the release with this full name.
+    Zones(String),
     /// Of a server.
     Redis {
         /// Its address, `host:port`.
@@ -31,6 +33,8 @@ pub enum Answer {
     Kubernetes(kubernetes::Answer),
     /// To [`Query::Inventory`].
     Inventory(Inventory),
+    /// To [`Query::Zones`].
+    Zones(kubernetes::inventory::zones::PodZones),
     /// By a server.
     Redis(redis::Answer),
 }
@@ -55,6 +59,8 @@ pub enum Command {
     Change(Box<Change>),
     /// Move slots with their keys, each task beside the others, as many as a short time allows.
     Move(Vec<Task>),
+    /// Migrate slots atomically on Redis 8.4 and later, starting as many of the tasks as a short time allows.
+    Import(Vec<Task>),
 }
 
 impl Query {

@@ -86,7 +86,7 @@ impl Found {
             let fields = fields(value);
             let replica = address(fields.get("ip")?, fields.get("port")?.parse().ok()?);
             let heard = fields.get("lag").and_then(|lag| lag.parse().ok());
-            Some((replica, heard))
+            (replica != STANDBY).then_some((replica, heard))
         })
     }
 
@@ -113,6 +113,9 @@ impl Found {
         id.or_else(|| self.information.text("run_id"))
     }
 }
+
+/// The closed address that the servers of a standby release announce to their primary.
+const STANDBY: &str = "127.0.0.1:1";
 
 /// An address as it is written everywhere.
 pub(crate) fn address(host: &str, port: u16) -> String {
@@ -583,12 +586,13 @@ fn watched(
         let Some(name) = master.get("name").cloned() else {
             continue;
         };
-        let replicas = read(
+        let mut replicas = read(
             address,
             answers.next(),
             "SENTINEL REPLICAS output",
             list_of_names,
         )?;
+        replicas.retain(|replica| address_in(replica).as_deref() != Some(STANDBY));
         let sentinels = read(
             address,
             answers.next(),

@@ -316,6 +316,10 @@ fn name(request: &Request) -> &'static str {
     match request {
         Request::Nodes => "nodes",
         Request::Users => "users",
+        Request::CancelImport(_) => "cancel import",
+        Request::RoleStatus => "role status",
+        Request::ChangeRole(_) => "change role",
+        Request::StopMonitoring(_) => "stop monitoring",
         Request::Libraries => "libraries",
         Request::SlotSizes(_) => "slot sizes",
         Request::CopyUsers { .. } => "copy users",
@@ -553,7 +557,8 @@ impl World for Refusing<'_> {
                 })
             }
             Command::Move(tasks) => self.moves(tasks),
-            Command::Restart(_)
+            Command::Import(_)
+            | Command::Restart(_)
             | Command::GrowClaim(_)
             | Command::MakeRoom(_)
             | Command::Change(_) => None,

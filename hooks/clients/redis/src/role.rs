@@ -1,0 +1,67 @@
+//! Reads and changes the replication role of a server outside a cluster.
+
+use std::collections::BTreeMap;
+
+use redis::{Pipeline, Value};
+
+use crate::connection::{CallError, Connection, Refusal, add};
+use crate::information::Information;
+use crate::request::pairs;
+
+/// The setting with the address that a replica reports to its master.
+pub const ANNOUNCED_IP: &str = "replica-announce-ip";
+/// The setting that makes a master reject writes while it has fewer replicas.
+pub const MIN_REPLICAS: &str = "min-replicas-to-write";
+
+/// A new role, with the settings that belong to it.
+#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub struct RoleChange {
+    /// The host and port to replicate from, or `None` to become a master.
+    pub master: Option<(String, u16)>,
+    /// The settings to apply.
+    pub settings: BTreeMap<&'static str, String>,
+}
+
+/// `INFO` with [`ANNOUNCED_IP`] and [`MIN_REPLICAS`]. One connection reads them all, because a proxy may route another one elsewhere.
+pub(crate) async fn status(server: &mut Connection) -> Result<Information, CallError> {
+    let mut commands = Pipeline::new();
+    for setting in [ANNOUNCED_IP, MIN_REPLICAS] {
+        add(&mut commands, &["CONFIG", "GET", setting]);
+    }
+    // The settings come first, so that an offset reported together with a write fence was read after the fence.
+    let settings = server.send(&commands).await?;
+    let info = Information::of(&server.text(&["INFO"]).await?);
+    // Sentinels and hosted servers have no CONFIG command.
+    let settings = settings.iter().flatten().filter_map(pairs).flatten();
+    let info = info
+        .all()
+        .map(|(name, value)| (name.to_owned(), value.to_owned()));
+    Ok(info.chain(settings).collect())
+}
+
+/// Applies a role in one transaction, and saves it so that it survives a container restart.
+pub(crate) async fn change(server: &Connection, role: &RoleChange) -> Result<(), CallError> {
+    let mut commands = Pipeline::new();
+    add(&mut commands, &["MULTI"]);
+    for (name, value) in &role.settings {
+        add(&mut commands, &["CONFIG", "SET", name, value]);
+    }
+    match &role.master {
+        Some((host, port)) => add(&mut commands, &["REPLICAOF", host, &port.to_string()]),
+        None => add(&mut commands, &["REPLICAOF", "NO", "ONE"]),
+    }
+    add(&mut commands, &["CONFIG", "REWRITE"]);
+    add(&mut commands, &["EXEC"]);
+    let Some(Value::Array(results)) = server.send_all(&commands).await?.pop() else {
+        return Err(server.malformed("the results of a transaction"));
+    };
+    for result in results {
+        if let Value::ServerError(error) = result {
+            return Err(server.refused(Refusal {
+                code: error.code().to_owned(),
+                text: error.details().unwrap_or_default().to_owned(),
+            }));
+        }
+    }
+    Ok(())
+}

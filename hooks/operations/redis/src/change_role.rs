@@ -1,0 +1,158 @@
+//! `change_role`: makes a release a standby, or promotes it.
+//!
+//! The pre-upgrade Job only validates. Roles change after Helm has applied the release, when a recreated pod starts in the new role too.
+
+use midships_client_kubernetes::growth;
+use midships_engine::step::{Limits, Operation, Planning, Problem, Verdict};
+
+use crate::desired::Desired;
+use crate::standby::{self, Site};
+use crate::steps::{Observation, RedisStep, told};
+use crate::survey::{Run, absent, nothing};
+use crate::view::{View, ask_config_map};
+use crate::vocabulary::Query;
+
+/// The operation, for one release.
+#[derive(Clone, Debug)]
+pub(crate) struct ChangeRole {
+    desired: Desired,
+    run: Run,
+}
+
+impl ChangeRole {
+    pub(crate) fn new(desired: Desired, run: Run) -> Self {
+        Self { desired, run }
+    }
+
+    fn site(&self, view: View<'_>) -> Site {
+        let mut site = Site::of(&self.desired);
+        let applied = view
+            .config_map(&self.desired.after_config_map())
+            .ok()
+            .flatten();
+        // A confirmation was given for one upgrade, not for a later rollback to it.
+        if self.run == Run::Scheduled || growth::is_rollback(self.desired.revision, applied) {
+            site.replication.force_promotion = false;
+            site.replication.discard_local_data = false;
+        }
+        site
+    }
+
+    fn validate(&self, site: &Site, seen: &Observation) -> Planning<RedisStep> {
+        let (view, name) = (View::new(seen), self.desired.after_config_map());
+        if let Err(unanswered) = view.config_map(&name) {
+            return absent(&told(&[unanswered]));
+        }
+        let applied = view.applied(&name, "/replication/role");
+        let changes = (applied.as_deref() == Some("Standby")) != site.is_standby();
+        if changes && let Some(problem) = self.obstacle(site, applied.as_deref(), seen) {
+            return Planning::Refused(problem);
+        }
+        match site.is_involved(seen).then(|| standby::assess(site, seen)) {
+            Some(Verdict::Fail(problem)) => Planning::Refused(problem),
+            // Writes are never stopped, and a pod is never restarted as a master, while the state of a server is unknown.
+            Some(Verdict::Wait { why, memory, .. })
+                if changes
+                    && memory.is_empty()
+                    && site.has_response(seen)
+                    && site.is_standby() == site.has_master(seen) =>
+            {
+                absent(&why)
+            }
+            _ => nothing("replication.role can be applied"),
+        }
+    }
+
+    /// What prevents a role change in this upgrade, whatever the state of the other site.
+    fn obstacle(&self, site: &Site, applied: Option<&str>, seen: &Observation) -> Option<Problem> {
+        let desired = &self.desired;
+        let sets = View::new(seen)
+            .stateful_sets(&desired.full_name)
+            .unwrap_or_default();
+        let is_scaled = desired
+            .standing(sets)
+            .iter()
+            .any(|shard| !desired.shards.contains(shard));
+        let (why, remedy) = if !site.has_response(seen) {
+            // The start script keeps a new standby from overwriting data.
+            if site.is_standby() || site.replication.force_promotion {
+                return None;
+            }
+            (
+                "no server responds, so the promotion cannot be verified",
+                "keep the role Standby until the servers run, or set replication.forcePromotion",
+            )
+        } else if is_scaled {
+            (
+                "the role cannot change together with servers.replicas",
+                "use two upgrades",
+            )
+        } else if desired.watch().is_some()
+            && site.has_master(seen)
+            && matches!(applied, None | Some("None"))
+        {
+            (
+                "the running Sentinels and HAProxy are not prepared for a standby",
+                "upgrade with replication.role set to Primary first",
+            )
+        } else {
+            return None;
+        };
+        Some(Problem {
+            object: "replication.role".to_owned(),
+            why: why.to_owned(),
+            remedy: remedy.to_owned(),
+        })
+    }
+}
+
+impl Operation for ChangeRole {
+    type Step = RedisStep;
+
+    fn name(&self) -> &'static str {
+        "change_role"
+    }
+
+    fn phase(&self) -> &'static str {
+        self.run.phase().as_str()
+    }
+
+    fn fingerprint(&self) -> String {
+        self.desired.digest.clone()
+    }
+
+    fn limits(&self) -> Limits {
+        Limits {
+            seconds: self.desired.patience_seconds,
+            ..Limits::default()
+        }
+    }
+
+    fn observe(&self, seen: &Observation) -> Vec<Query> {
+        let site = self.site(View::new(seen));
+        let mut queries = if site.is_involved(seen) {
+            site.queries(seen)
+        } else {
+            site.local_queries()
+        };
+        if self.run == Run::Before {
+            queries.push(ask_config_map(&self.desired.after_config_map()));
+        }
+        seen.unasked(queries)
+    }
+
+    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+        let site = self.site(View::new(seen));
+        if self.run == Run::Before {
+            return self.validate(&site, seen);
+        }
+        // Self-healing only attaches servers that missed a promotion.
+        let is_allowed = self.run == Run::After || (!site.is_standby() && site.has_master(seen));
+        match (is_allowed && site.is_involved(seen)).then(|| standby::assess(&site, seen)) {
+            None | Some(Verdict::Done) => nothing("no server has to change its replication role"),
+            Some(Verdict::Fail(problem)) => Planning::Refused(problem),
+            Some(Verdict::Wait { why, memory, .. }) if memory.is_empty() => absent(&why),
+            Some(_) => Planning::Steps(vec![RedisStep::RoleChanged { site }]),
+        }
+    }
+}

@@ -1,0 +1,132 @@
+//! Chooses the switchovers after which a majority of a cluster's masters survives the loss of any zone.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use midships_client_redis::{Failover, Request};
+use midships_engine::step::{Problem, Verdict};
+use midships_model::zones::{critical_zone, is_critical};
+
+use crate::desired::{Server, Shard};
+use crate::formation::serving;
+use crate::view::{View, ask_cluster, ask_nodes, ask_replication};
+use crate::vocabulary::{Answer, Command, Query};
+use crate::waits::{Observation, told, waiting};
+
+/// A possible switchover: the zone of a master, and the zone of one of its replicas.
+type Switch<'a> = (&'a str, &'a str);
+
+pub(crate) fn queries(cluster: &str, shards: &[Shard]) -> Vec<Query> {
+    let replication = ask_replication(shards.iter().flat_map(|shard| &shard.servers));
+    let servers = ask_nodes(shards)
+        .chain(ask_cluster(shards))
+        .chain(replication);
+    servers.chain([Query::Zones(cluster.to_owned())]).collect()
+}
+
+/// Switches over one shard at a time, and only while the whole cluster is healthy.
+pub(crate) fn assess(cluster: &str, shards: &[Shard], seen: &Observation) -> Verdict<Command> {
+    evaluate(cluster, shards, seen).unwrap_or_else(|why| waiting(why, None))
+}
+
+fn evaluate(
+    cluster: &str,
+    shards: &[Shard],
+    seen: &Observation,
+) -> Result<Verdict<Command>, String> {
+    let view = View::new(seen);
+    let landscape = view.landscape(shards).map_err(|silent| told(&silent))?;
+    if let Verdict::Wait { why, .. } = serving(&landscape, view) {
+        return Err(why);
+    }
+    let Some(Ok(Answer::Zones(zones))) = seen.answer(&Query::Zones(cluster.to_owned())) else {
+        return Err("cannot list EndpointSlices from the Kubernetes API".to_owned());
+    };
+    let zone = |server: &Server| {
+        let found = zones.get(&server.pod).and_then(Option::as_deref);
+        found.ok_or_else(|| format!("the zone of pod {} is unknown", server.pod))
+    };
+    let (mut masters, mut switches, mut replicas) = (Vec::new(), Vec::new(), Vec::new());
+    for shard in shards {
+        let master = landscape
+            .owner(shard)
+            .ok_or_else(|| format!("shard {} has no master", shard.number))?;
+        masters.push(zone(master.server)?);
+        for replica in shard.servers.iter().filter(|one| *one != master.server) {
+            switches.push((zone(master.server)?, zone(replica)?));
+            replicas.push(replica);
+        }
+    }
+    let Some((critical, held)) = critical_zone(&masters, masters.len()) else {
+        return Ok(Verdict::Done);
+    };
+    let why = format!("zone {critical} holds {held} of {} masters", masters.len());
+    Ok(
+        match next_switch(critical, &masters, &switches).and_then(|index| replicas.get(index)) {
+            Some(replica) => Verdict::Act {
+                commands: vec![Command::redis(
+                    &replica.address,
+                    Request::Failover(Failover::Agreed),
+                )],
+                why: format!("{why}; switching over to pod {}", replica.pod),
+            },
+            None => Verdict::Fail(Problem {
+                object: "zones.enabled".to_owned(),
+                why: format!("{why}, and no switchover can change that"),
+                remedy: "raise shards.replicasPerShard so that every zone has replicas, or set \
+                     zones.enabled to false"
+                    .to_owned(),
+            }),
+        },
+    )
+}
+
+/// Finds the shortest chain of switchovers from the critical zone to one with room, and returns its last link. Starting there never
+/// overfills a zone, and makes room for the link before it.
+fn next_switch<'a>(critical: &'a str, masters: &[&str], switches: &[Switch<'a>]) -> Option<usize> {
+    let (mut queue, mut visited) = (VecDeque::from([critical]), BTreeSet::from([critical]));
+    while let Some(zone) = queue.pop_front() {
+        for (index, &(from, to)) in switches.iter().enumerate() {
+            if from != zone || !visited.insert(to) {
+                continue;
+            }
+            let held = masters.iter().filter(|master| **master == to).count();
+            if !is_critical(held + 1, masters.len()) {
+                return Some(index);
+            }
+            queue.push_back(to);
+        }
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn three_shards_are_spread_whenever_they_use_three_zones() {
+        let pairs = [
+            ("a", "b"),
+            ("b", "a"),
+            ("a", "c"),
+            ("c", "a"),
+            ("b", "c"),
+            ("c", "b"),
+        ];
+        for case in 0..216 {
+            let mut shards = [case % 6, case / 6 % 6, case / 36].map(|index| pairs[index]);
+            let zones: BTreeSet<&str> =
+                shards.iter().flat_map(|shard| [shard.0, shard.1]).collect();
+            for _ in 0..4 {
+                let masters = shards.map(|shard| shard.0);
+                if let Some((critical, _)) = critical_zone(&masters, 3)
+                    && let Some(index) = next_switch(critical, &masters, &shards)
+                {
+                    shards[index] = (shards[index].1, shards[index].0);
+                }
+            }
+            let is_spread = critical_zone(&shards.map(|shard| shard.0), 3).is_none();
+            assert_eq!(is_spread, zones.len() == 3, "{shards:?}");
+        }
+    }
+}

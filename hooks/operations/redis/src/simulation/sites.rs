@@ -1,0 +1,329 @@
+//! A Sentinel release and one remote server, for role changes. Clients write to every master that accepts writes.
+
+use std::sync::{Arc, Mutex};
+
+use midships_client_redis::role::{ANNOUNCED_IP, MIN_REPLICAS};
+use midships_engine::harness::{Scenario, exercise_sampled};
+use midships_engine::report::Outcome;
+use midships_engine::runner;
+use midships_engine::simulation::{Ground, SimulatedWorld, locked};
+use midships_model::redis::replication::Role::{self, Primary, Standby};
+
+use super::*;
+use crate::change_role::ChangeRole;
+use crate::survey::Run;
+
+const REMOTE: &str = "remote:6379";
+
+#[derive(Clone, Debug)]
+struct Member {
+    /// The host that it replicates from.
+    master: Option<String>,
+    is_standby: bool,
+    is_fenced: bool,
+    history: &'static str,
+    offset: u64,
+}
+
+#[derive(Clone, Debug)]
+struct Sites {
+    now: Moment,
+    applied: Role,
+    members: BTreeMap<String, Member>,
+    monitoring: BTreeSet<String>,
+    /// Whether the remote server receives nothing.
+    is_stalled: bool,
+    breach: Option<String>,
+}
+
+fn local(index: usize) -> String {
+    watched(2).shards[0].servers[index].address.clone()
+}
+
+impl Sites {
+    /// A local site in a role, and a remote standby that replicates from it.
+    fn new(applied: Role) -> Self {
+        let member = |master: Option<&str>, is_standby| Member {
+            master: master.map(|address| address.replace(":6379", "")),
+            is_standby,
+            is_fenced: false,
+            history: "first",
+            offset: 100,
+        };
+        let first = local(0);
+        let mut members = BTreeMap::from([(REMOTE.to_owned(), member(Some(&first), true))]);
+        members.extend((0..3).map(|index| match applied {
+            Standby => (local(index), member(Some(REMOTE), true)),
+            _ => (
+                local(index),
+                member((index > 0).then_some(first.as_str()), false),
+            ),
+        }));
+        Self {
+            now: BEGINNING - TICK,
+            applied,
+            members,
+            monitoring: BTreeSet::new(),
+            is_stalled: false,
+            breach: None,
+        }
+    }
+
+    fn with(mut self, address: &str, edit: impl Fn(&mut Member)) -> Self {
+        edit(self.members.get_mut(address).unwrap());
+        self
+    }
+
+    fn writable(&self) -> Vec<String> {
+        let writable = self
+            .members
+            .iter()
+            .filter(|(_, one)| one.master.is_none() && !one.is_fenced);
+        writable.map(|(address, _)| address.clone()).collect()
+    }
+
+    fn run(self, desired: Desired, run: Run) -> (Outcome, Self) {
+        let ground = Arc::new(Mutex::new(Ground::new(self)));
+        let mut world = SimulatedWorld::new(&ground, "job");
+        let outcome = runner::run(&mut world, &ChangeRole::new(desired, run), "job").unwrap();
+        (outcome, locked(&ground).simulation.clone())
+    }
+
+    /// Both hook Jobs must refuse, with this text.
+    fn assert_refuses(&self, desired: &Desired, text: &str) {
+        for run in [Run::Before, Run::After] {
+            let (outcome, end) = self.clone().run(desired.clone(), run);
+            assert!(
+                matches!(outcome, Outcome::Refused(_)) && outcome.to_string().contains(text),
+                "{outcome}"
+            );
+            assert_eq!(end.writable(), self.writable());
+        }
+    }
+
+    fn status(&self, address: &str) -> Option<String> {
+        if address.ends_with(":26379") {
+            return Some(format!(
+                "sentinel_masters:{}",
+                u8::from(self.monitoring.contains(address))
+            ));
+        }
+        let one = self.members.get(address)?;
+        let role = one.master.as_ref().map_or("master".to_owned(), |host| {
+            format!("slave\nmaster_host:{host}\nmaster_port:6379\nmaster_link_status:up")
+        });
+        let announced = if one.is_standby { "127.0.0.1" } else { "" };
+        let min_replicas = if one.is_fenced { 999_999 } else { 0 };
+        Some(format!(
+            "run_id:{address}\nrole:{role}\nmaster_replid:{}\nmaster_repl_offset:{}\ndb0:keys=5\n\
+             {ANNOUNCED_IP}:{announced}\n{MIN_REPLICAS}:{min_replicas}",
+            one.history, one.offset
+        ))
+    }
+}
+
+impl Simulation for Sites {
+    type Query = Query;
+    type Answer = Answer;
+    type Command = Command;
+
+    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
+        self.advance(now);
+        let answer = match query {
+            Query::Redis { address, .. } => self
+                .status(address)
+                .map(|text| Answer::Redis(redis::Answer::Information(Information::of(&text)))),
+            Query::Kubernetes(kubernetes::Query::ConfigMap { name }) => {
+                let file = serde_json::json!({"values": {"replication": {"role": self.applied}}});
+                let data = [
+                    ("desired.json".to_owned(), file.to_string()),
+                    ("revision".to_owned(), "5".to_owned()),
+                ]
+                .into();
+                let map = ConfigMap {
+                    name: name.clone(),
+                    version: "1".to_owned(),
+                    data,
+                };
+                Some(Answer::Kubernetes(kubernetes::Answer::ConfigMap(Some(map))))
+            }
+            _ => None,
+        };
+        answer.ok_or_else(|| Unanswered {
+            object: format!("{query:?}"),
+            why: "cannot be reached".to_owned(),
+        })
+    }
+
+    fn perform(&mut self, now: Moment, command: &Command) -> Result<(), CommandFault> {
+        self.advance(now);
+        let Command::Redis { address, request } = command else {
+            panic!("unexpected {command:?}")
+        };
+        let remote = self.members.get(REMOTE).map_or(0, |one| one.offset);
+        match (request, self.members.get_mut(address)) {
+            (Request::StopMonitoring(_), None) => {
+                self.monitoring.remove(address);
+            }
+            (Request::Configure { value, .. }, Some(one)) => one.is_fenced = value == "999999",
+            (Request::ChangeRole(role), Some(one)) => {
+                let loses_writes = match (&one.master, &role.master) {
+                    (None, Some(_)) => remote < one.offset,
+                    (Some(_), None) => one.offset < remote,
+                    _ => false,
+                };
+                if loses_writes {
+                    self.breach = Some(format!("the role change of {address} lost writes"));
+                }
+                one.master = role.master.clone().map(|(host, _)| host);
+                (one.is_standby, one.is_fenced) =
+                    (role.settings[ANNOUNCED_IP] == "127.0.0.1", false);
+            }
+            _ => panic!("unexpected {command:?}"),
+        }
+        Ok(())
+    }
+
+    fn advance(&mut self, to: Moment) {
+        self.now = self.now.max(to.saturating_sub(10 * TICK));
+        while self.now + TICK <= to {
+            self.now += TICK;
+            let before = self.members.clone();
+            for (address, one) in &mut self.members {
+                let Some(host) = &one.master else {
+                    one.offset += u64::from(!one.is_fenced);
+                    if address != REMOTE && self.monitoring.len() < 3 {
+                        let sentinels = watched(2).watch().unwrap().sentinels.clone();
+                        self.monitoring
+                            .extend(sentinels.into_iter().map(|one| one.address));
+                    }
+                    continue;
+                };
+                // Replicas are one tick behind a master, and get nothing from another replica.
+                if let Some(master) = before.get(&format!("{host}:6379"))
+                    && master.master.is_none()
+                    && !(self.is_stalled && address == REMOTE)
+                {
+                    (one.history, one.offset) = (master.history, master.offset);
+                }
+            }
+        }
+    }
+
+    fn fingerprint(&self) -> String {
+        let roles: Vec<_> = self
+            .members
+            .values()
+            .map(|one| (&one.master, one.is_standby))
+            .collect();
+        format!("{roles:?} {:?} {:?}", self.writable(), self.monitoring)
+    }
+
+    fn invariant(&self) -> Result<(), String> {
+        let split =
+            (self.writable().len() > 1).then(|| format!("two primaries: {:?}", self.writable()));
+        self.breach.clone().or(split).map_or(Ok(()), Err)
+    }
+}
+
+fn wanted(role: Role, is_confirmed: bool) -> Desired {
+    let mut desired = watched(2);
+    let replication = &mut desired.requirements.replication;
+    (replication.role, replication.primary_host) = (role, "remote".to_owned());
+    (replication.force_promotion, replication.discard_local_data) = (is_confirmed, is_confirmed);
+    desired
+}
+
+#[test]
+fn both_halves_of_a_switchover_survive_crashes_without_loss() {
+    let lagging = Sites::new(Standby).with(&local(0), |one| one.offset = 90);
+    for (name, start, role, writable) in [
+        ("demote", Sites::new(Primary), Standby, vec![]),
+        ("promote", lagging, Primary, vec![local(1)]),
+    ] {
+        let (outcome, end) = start.clone().run(wanted(role, false), Run::After);
+        assert_eq!(
+            (outcome, end.writable()),
+            (Outcome::Done { changed: true }, writable)
+        );
+        assert_eq!(end.monitoring.is_empty(), role == Standby);
+        let operation = &ChangeRole::new(wanted(role, false), Run::After);
+        let scenario = Scenario {
+            name,
+            start,
+            operation,
+            cannot_act: &[],
+            cannot_undo: &["role_changed"],
+            schedules: 40,
+            only: None,
+        };
+        if let Err(failure) = exercise_sampled(scenario) {
+            panic!("{failure}");
+        }
+    }
+}
+
+#[test]
+fn an_unsafe_promotion_is_refused_even_if_the_role_was_only_omitted() {
+    for role in [Primary, Role::None] {
+        let refuses = |edit: fn(&mut Member), text| {
+            Sites::new(Standby)
+                .with(REMOTE, edit)
+                .assert_refuses(&wanted(role, false), text);
+        };
+        refuses(|one| one.master = None, "is still a primary");
+        refuses(|one| one.offset = 107, "7 bytes behind");
+        refuses(|one| one.history = "second", "replication ID differs");
+    }
+}
+
+#[test]
+fn a_lost_primary_needs_a_confirmation_that_a_rollback_does_not_give() {
+    let mut sites = Sites::new(Standby);
+    sites.members.remove(REMOTE);
+    sites.assert_refuses(&wanted(Primary, false), "cannot be reached");
+    let (unchanged, _) = sites.clone().run(wanted(Standby, false), Run::After);
+    assert_eq!(unchanged, Outcome::Done { changed: false });
+    let rollback = Desired {
+        revision: Some(2),
+        ..wanted(Primary, true)
+    };
+    assert!(matches!(
+        sites.clone().run(rollback, Run::Before).0,
+        Outcome::Refused(_)
+    ));
+    assert!(
+        sites
+            .clone()
+            .run(wanted(Primary, true), Run::Scheduled)
+            .1
+            .writable()
+            .is_empty()
+    );
+    assert_eq!(
+        sites.run(wanted(Primary, true), Run::After).1.writable(),
+        [local(0)]
+    );
+}
+
+#[test]
+fn diverged_data_is_replaced_only_when_confirmed() {
+    let sites =
+        Sites::new(Primary).with(REMOTE, |one| (one.master, one.history) = (None, "second"));
+    sites.assert_refuses(&wanted(Standby, false), "replication.discardLocalData");
+    assert_eq!(
+        sites.run(wanted(Standby, true), Run::After).1.writable(),
+        [REMOTE]
+    );
+}
+
+#[test]
+fn writes_resume_when_the_standby_does_not_catch_up() {
+    let sites = Sites {
+        is_stalled: true,
+        ..Sites::new(Primary)
+    };
+    let (outcome, end) = sites.run(wanted(Standby, false), Run::After);
+    assert!(outcome.to_string().contains("bytes behind"), "{outcome}");
+    assert_eq!(end.writable(), [local(0)]);
+}

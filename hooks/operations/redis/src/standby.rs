@@ -1,0 +1,26 @@
+//! Replication between two releases, usually at different sites.
+//!
+//! Every server of a standby replicates directly from the primary's external address, and its Sentinels monitor nothing. A planned
+//! switchover demotes the primary first and promotes the standby second. Each half queries the other site before it acts, so that only
+//! an explicit field can lose data or leave two primaries.
+
+mod demotion;
+mod promotion;
+mod site;
+mod status;
+
+use midships_engine::step::Verdict;
+
+pub use self::site::Site;
+use crate::vocabulary::Command;
+use crate::waits::Observation;
+
+/// Evaluates whether a release has its desired role.
+pub(crate) fn assess(site: &Site, seen: &Observation) -> Verdict<Command> {
+    let verdict = if site.is_standby() {
+        demotion::assess(site, seen)
+    } else {
+        promotion::assess(site, seen)
+    };
+    verdict.unwrap_or_else(Verdict::Fail)
+}

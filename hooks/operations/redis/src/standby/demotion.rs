@@ -1,0 +1,244 @@
+//! Makes a release a standby: stops writes, waits until the other site has them all, and then replicates from it.
+
+use midships_engine::step::{Memory, Problem, Verdict};
+
+use super::site::{Member, Site, fence, is_monitoring};
+use super::status::Status;
+use crate::fitting::{self, MEBIBYTE};
+use crate::formats::Line;
+use crate::view::View;
+use crate::vocabulary::Command;
+use crate::waits::{Observation, SINCE, waiting};
+
+const HOST: &str = "replication.primaryHost";
+/// How long writes may be stopped before the switchover is given up, in milliseconds.
+const CATCH_UP: i64 = 30_000;
+/// The memory key of the master's offset after the fence. Pings and expiring keys keep advancing the live one.
+const FINAL_OFFSET: &str = "final offset";
+
+pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>, Problem> {
+    let (view, primary, members) = (View::new(seen), site.primary(), site.members(seen));
+    let mut changing = members.clone();
+    changing.retain(|(_, one)| !one.is_standby() || one.upstream().as_ref() != Some(&primary));
+    // The master changes last: once the replicas have priority 0, the Sentinels cannot fail over.
+    changing.sort_by_key(|(_, one)| one.is_master());
+    // A replaced pod gets its role from the start script.
+    let unknown = site.unknown(seen, |server| {
+        site.is_outdated(server, view)
+            && (site.servers.len() == 1 || view.is_unready(&site.cluster, server))
+    });
+    // A Sentinel that missed the demotion would later announce the old master with a higher epoch.
+    let silent = site
+        .sentinels()
+        .find(|one| is_monitoring(one, view).is_none());
+    let unknown = unknown.or(silent.map(|one| format!("Sentinel {} does not respond", one.pod)));
+    let stop_monitoring = site.stop_monitoring(view);
+
+    let Some(&(_, last)) = changing.last() else {
+        if let Some(why) = unknown {
+            return Ok(waiting(why, None));
+        }
+        if !stop_monitoring.is_empty() {
+            return Ok(Verdict::Act {
+                commands: stop_monitoring,
+                why: "stopping Sentinel monitoring".to_owned(),
+            });
+        }
+        return synced(site, &members, seen);
+    };
+    let peer = Status::at(&primary, seen).map_err(|why| unreachable(&primary, why))?;
+    check_peer(site, peer, &members)?;
+    let is_switchover = last.is_master() && !peer.is_master() && peer.has_same_history(last);
+    if !is_switchover {
+        check_overwrite(site, peer, &changing)?;
+    }
+    let target = seen
+        .memory
+        .get(FINAL_OFFSET)
+        .copied()
+        .unwrap_or(last.offset());
+    let is_behind = is_switchover && peer.offset() < target;
+    if last.is_master() && last.is_fenced() {
+        let behind =
+            is_behind.then(|| format!("{primary} is {} bytes behind", target - peer.offset()));
+        if let Some(why) = behind.or(unknown) {
+            return wait_fenced(why, target, seen);
+        }
+    } else if let Some(why) = unknown {
+        return Ok(waiting(why, None));
+    } else if last.is_master() {
+        if is_switchover && !peer.is_linked() {
+            let why = format!("the standby at {primary} is not connected to this release");
+            return Err(problem(
+                HOST,
+                why,
+                "restore its replication link, then retry",
+            ));
+        }
+        let commands = changing.iter().map(|(server, _)| fence(server)).collect();
+        return Ok(Verdict::Act {
+            commands,
+            why: "stopping writes".to_owned(),
+        });
+    }
+    let commands = changing
+        .iter()
+        .map(|(server, _)| site.demote(server))
+        .chain(stop_monitoring)
+        .collect();
+    Ok(Verdict::Act {
+        commands,
+        why: format!("replicating from {primary}, at offset {}", last.offset()),
+    })
+}
+
+fn wait_fenced(why: String, offset: i64, seen: &Observation) -> Result<Verdict<Command>, Problem> {
+    let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
+    let since = seen.memory.get(SINCE).copied().unwrap_or(now);
+    if now - since > CATCH_UP {
+        let why = format!("the switchover timed out, so this release accepts writes again: {why}");
+        return Err(problem(
+            HOST,
+            why,
+            "run helm rollback, or fix the cause and retry",
+        ));
+    }
+    let memory = Memory::from([(SINCE.to_owned(), since), (FINAL_OFFSET.to_owned(), offset)]);
+    Ok(Verdict::Wait {
+        why,
+        progress: None,
+        memory,
+    })
+}
+
+/// Waits for the sync with a live primary. A standby that has data can still be upgraded while its primary is down or demoted.
+fn synced(
+    site: &Site,
+    members: &[Member<'_>],
+    seen: &Observation,
+) -> Result<Verdict<Command>, Problem> {
+    let primary = site.primary();
+    let Some((server, status)) = members.iter().find(|(_, one)| !one.is_linked()) else {
+        return Ok(Verdict::Done);
+    };
+    let is_new = members
+        .iter()
+        .all(|(_, one)| one.keys() == 0 && one.offset() == 0);
+    match Status::at(&primary, seen) {
+        Err(why) if is_new => return Err(unreachable(&primary, why)),
+        Ok(peer) if is_new || !peer.is_standby() => check_peer(site, peer, members)?,
+        _ => return Ok(Verdict::Done),
+    }
+    if site.is_outdated(server, View::new(seen)) {
+        return Ok(Verdict::Done);
+    }
+    let received = fitting::number(status.0, "master_sync_read_bytes") / MEBIBYTE;
+    Ok(waiting(
+        format!(
+            "pod {} is syncing from {primary} ({received} MiB received)",
+            server.pod
+        ),
+        None,
+    ))
+}
+
+/// Refuses a server that this release could not replicate from.
+fn check_peer(site: &Site, peer: Status<'_>, members: &[Member<'_>]) -> Result<(), Problem> {
+    let primary = site.primary();
+    let other = "use the address of the other site's server, or of its HAProxy Service";
+    if members
+        .iter()
+        .any(|(_, one)| one.0.text("run_id") == peer.0.text("run_id"))
+    {
+        return Err(problem(
+            HOST,
+            format!("{primary} leads to this release itself"),
+            other,
+        ));
+    }
+    if peer.0.text("role").is_none() || peer.0.truth("cluster_enabled") == Some(true) {
+        return Err(problem(
+            HOST,
+            format!("{primary} is a Sentinel or a Redis Cluster node"),
+            other,
+        ));
+    }
+    if let Some((own, theirs)) =
+        Line::wanted(site.version, &site.image_tag).zip(Line::running(peer.0))
+        && !own.reads(theirs)
+    {
+        let why = format!("{primary} runs {theirs}, whose data {own} cannot read");
+        return Err(problem(
+            "version",
+            why,
+            "upgrade this release to that version first",
+        ));
+    }
+    if let Some((number, _)) = peer.databases().max()
+        && site.databases.is_some_and(|databases| number >= databases)
+    {
+        let why = format!("{primary} has keys in database {number}");
+        return Err(problem(
+            "tuning.databases",
+            why,
+            "use the same value at both sites",
+        ));
+    }
+    let needed = fitting::used(peer.0).div_ceil(MEBIBYTE);
+    if site.memory_mebibytes.is_some_and(|limit| needed > limit) {
+        let why = format!("the data of {primary} needs {needed} MiB");
+        return Err(problem(
+            "server.resources.limits.memory",
+            why,
+            "use the same value at both sites",
+        ));
+    }
+    Ok(())
+}
+
+/// Refuses to replace data that the new primary does not have.
+fn check_overwrite(site: &Site, peer: Status<'_>, changing: &[Member<'_>]) -> Result<(), Problem> {
+    let primary = site.primary();
+    if peer.is_standby() && changing.iter().any(|(_, one)| one.is_master()) {
+        let why = format!("{primary} is a standby that has not synced with this release");
+        return Err(problem(
+            HOST,
+            why,
+            "point it at this release and wait until it has synced",
+        ));
+    }
+    let losing = changing
+        .iter()
+        .rfind(|(_, one)| one.keys() > 0 && !peer.includes(*one));
+    match losing {
+        Some((server, one)) if !site.replication.discard_local_data => Err(problem(
+            "replication.discardLocalData",
+            format!(
+                "pod {} may have writes that {primary} lacks; its {} keys would be replaced by \
+                 the {} keys there",
+                server.pod,
+                one.keys(),
+                peer.keys()
+            ),
+            "check the address, save what you need, then set replication.discardLocalData to true",
+        )),
+        _ => Ok(()),
+    }
+}
+
+fn unreachable(primary: &str, why: &str) -> Problem {
+    problem(
+        HOST,
+        format!("{primary} {why}"),
+        "check the host and port; both sites need the same password and TLS settings, and a \
+         Sentinel site needs HAProxy",
+    )
+}
+
+fn problem(field: &str, why: String, remedy: &str) -> Problem {
+    Problem {
+        object: field.to_owned(),
+        why,
+        remedy: remedy.to_owned(),
+    }
+}

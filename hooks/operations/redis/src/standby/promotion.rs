@@ -1,0 +1,129 @@
+//! Promotes a standby, after verifying that its former primary accepts no writes and has none that the standby lacks.
+
+use midships_engine::step::{Problem, Verdict};
+
+use super::site::{Site, is_monitoring};
+use super::status::Status;
+use crate::view::View;
+use crate::vocabulary::Command;
+use crate::waits::{Observation, waiting};
+
+pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>, Problem> {
+    let (view, members) = (View::new(seen), site.members(seen));
+    let master = members.iter().find(|(_, one)| one.is_master());
+    let standbys = || members.iter().filter(|(_, one)| one.is_standby());
+    // A server that has restarted since the link went down has data, but offset 0. Among equals, the first pod wins.
+    let best = standbys()
+        .rev()
+        .max_by_key(|(_, one)| (one.offset(), one.keys()));
+    let Some(&(candidate, status)) = best else {
+        return Ok(finish(site, master.is_some(), seen));
+    };
+    let is_forced = site.replication.force_promotion;
+    if master.is_none() && !is_forced && !status.is_loading() {
+        verify(status, seen).map_err(|why| Problem {
+            object: "replication.role".to_owned(),
+            why: format!("this standby cannot be promoted safely: {why}"),
+            remedy: "for a switchover, first set replication.role to Standby at the other site. \
+                     If that site is lost, cut it off from clients and set replication.role to \
+                     Primary and replication.forcePromotion to true, which loses the writes that \
+                     were not replicated"
+                .to_owned(),
+        })?;
+    }
+    // A silent server may have the newest data, or may be the one that was just promoted.
+    let may_skip = master.is_some() || (is_forced && status.keys() > 0);
+    if let Some(why) = site.unknown(seen, |server| {
+        may_skip && view.is_unready(&site.cluster, server)
+    }) {
+        return Ok(waiting(why, None));
+    }
+    let mut commands = Vec::new();
+    let leader = match master {
+        Some((server, one)) if one.keys() == 0 && status.keys() > 0 && !one.includes(status) => {
+            return Err(Problem {
+                object: format!("pod {}", server.pod),
+                why: format!(
+                    "it is an empty master, and would erase the data of pod {}",
+                    candidate.pod
+                ),
+                remedy: "delete the empty pod, then run the upgrade again".to_owned(),
+            });
+        }
+        Some((server, _)) => *server,
+        None => {
+            commands.extend(site.stop_monitoring(view));
+            commands.push(site.promote(candidate, candidate));
+            candidate
+        }
+    };
+    let replicas = standbys().filter(|(server, _)| *server != leader);
+    commands.extend(replicas.map(|(server, _)| site.promote(server, leader)));
+    Ok(Verdict::Act {
+        commands,
+        why: format!(
+            "making pod {} the master, at offset {}",
+            leader.pod,
+            status.offset()
+        ),
+    })
+}
+
+/// Why promoting a server could lose writes or leave two primaries.
+fn verify(status: Status<'_>, seen: &Observation) -> Result<(), String> {
+    let primary = status
+        .upstream()
+        .ok_or("it has not synced with a primary")?;
+    let peer = Status::at(&primary, seen).map_err(|why| {
+        let down: Option<u64> = status.0.value("master_link_down_since_seconds");
+        let down = down.map(|seconds| format!("; replication stopped {seconds} s ago"));
+        format!("the primary at {primary} {why}{}", down.unwrap_or_default())
+    })?;
+    if !peer.is_standby() {
+        return Err(format!("{primary} is still a primary"));
+    }
+    if let Some(third) = peer.upstream()
+        && Status::at(&third, seen).is_ok_and(Status::is_master)
+    {
+        return Err(format!("{third} is already a primary"));
+    }
+    if status.includes(peer) {
+        Ok(())
+    } else if status.has_same_history(peer) {
+        Err(format!(
+            "it is {} bytes behind {primary}",
+            peer.offset() - status.offset()
+        ))
+    } else {
+        Err(format!(
+            "its replication ID differs from that of {primary}, for example after a restart"
+        ))
+    }
+}
+
+/// Lifts the fence of an aborted switchover, and waits until the Sentinels have found the master, which they do by themselves.
+fn finish(site: &Site, has_master: bool, seen: &Observation) -> Verdict<Command> {
+    let view = View::new(seen);
+    let commands = site.unfence(seen);
+    if !commands.is_empty() {
+        return Verdict::Act {
+            commands,
+            why: "accepting writes again".to_owned(),
+        };
+    }
+    if let Some(why) = site.unknown(seen, |server| {
+        has_master && view.is_unready(&site.cluster, server)
+    }) {
+        return waiting(why, None);
+    }
+    match site
+        .sentinels()
+        .find(|one| is_monitoring(one, view) == Some(false))
+    {
+        Some(idle) => waiting(
+            format!("Sentinel {} has not found the master yet", idle.pod),
+            None,
+        ),
+        None => Verdict::Done,
+    }
+}

@@ -1,0 +1,257 @@
+//! A release as one of two sites: what is desired of it, and the queries and commands that both role changes use.
+
+use std::collections::BTreeMap;
+
+use midships_client_redis::Request;
+use midships_client_redis::role::{ANNOUNCED_IP, MIN_REPLICAS, RoleChange};
+use midships_model::redis::TLS_PORT;
+use midships_model::redis::replication::{Replication, Role};
+use midships_model::redis::version::Version;
+use serde::{Deserialize, Serialize};
+
+use super::status::{FENCE, NOWHERE, Status, address};
+use crate::desired::{Desired, Server, Watch};
+use crate::view::{View, ask_pods, ask_stateful_sets};
+use crate::vocabulary::{Command, Query};
+use crate::waits::Observation;
+
+/// The `INFO` section that counts the masters that a Sentinel monitors.
+const SENTINEL: &str = "sentinel";
+
+/// A release with its desired replication role.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub struct Site {
+    pub(crate) replication: Replication,
+    pub(super) cluster: String,
+    pub(super) servers: Vec<Server>,
+    pub(super) version: Version,
+    pub(super) image_tag: String,
+    pub(super) databases: Option<u32>,
+    pub(super) memory_mebibytes: Option<u64>,
+    watch: Option<Watch>,
+    port: u16,
+    min_replicas: String,
+}
+
+/// A local server that responded.
+pub(super) type Member<'a> = (&'a Server, Status<'a>);
+
+impl Site {
+    pub(crate) fn of(desired: &Desired) -> Self {
+        let required = &desired.requirements;
+        Self {
+            replication: required.replication.clone(),
+            cluster: desired.full_name.clone(),
+            servers: desired.servers().cloned().collect(),
+            version: desired.version,
+            image_tag: required.image_tag.clone(),
+            databases: required.databases,
+            memory_mebibytes: required.memory_mebibytes,
+            watch: desired.watch().cloned(),
+            port: desired.port,
+            min_replicas: desired
+                .settings
+                .get(MIN_REPLICAS)
+                .map_or("0", String::as_str)
+                .to_owned(),
+        }
+    }
+
+    pub(crate) fn is_standby(&self) -> bool {
+        self.replication.role == Role::Standby
+    }
+
+    /// Whether the release is to be a standby, or some server still is one or is fenced. Other releases need nothing.
+    pub(crate) fn is_involved(&self, seen: &Observation) -> bool {
+        self.is_standby()
+            || self
+                .members(seen)
+                .iter()
+                .any(|(_, one)| one.is_standby() || one.is_fenced())
+    }
+
+    pub(crate) fn has_master(&self, seen: &Observation) -> bool {
+        self.members(seen).iter().any(|(_, one)| one.is_master())
+    }
+
+    pub(crate) fn has_response(&self, seen: &Observation) -> bool {
+        !self.members(seen).is_empty()
+    }
+
+    pub(crate) fn local_queries(&self) -> Vec<Query> {
+        self.servers
+            .iter()
+            .map(|server| Status::query(&server.address))
+            .collect()
+    }
+
+    pub(crate) fn queries(&self, seen: &Observation) -> Vec<Query> {
+        let mut queries = seen.unasked(self.local_queries());
+        // The other site is queried second, so that a replica there can have reached the offset that was seen here.
+        if !queries.is_empty() {
+            return queries;
+        }
+        queries.extend([ask_pods(&self.cluster), ask_stateful_sets(&self.cluster)]);
+        queries.extend(
+            self.sentinels()
+                .map(|one| Query::redis(&one.address, Request::Information(SENTINEL))),
+        );
+        if self.is_standby() {
+            queries.push(Status::query(&self.primary()));
+        } else if !self.replication.force_promotion && !self.has_master(seen) {
+            for upstream in self
+                .members(seen)
+                .iter()
+                .filter_map(|(_, one)| one.upstream())
+            {
+                queries.push(Status::query(&upstream));
+                let next = Status::at(&upstream, seen).ok().and_then(Status::upstream);
+                queries.extend(next.as_deref().map(Status::query));
+            }
+        }
+        queries
+    }
+
+    /// Lets fenced servers accept writes again.
+    pub(crate) fn unfence(&self, seen: &Observation) -> Vec<Command> {
+        let fenced = self
+            .members(seen)
+            .into_iter()
+            .filter(|(_, one)| one.is_fenced());
+        fenced
+            .map(|(server, _)| set_min_replicas(server, &self.min_replicas))
+            .collect()
+    }
+
+    pub(super) fn primary(&self) -> String {
+        address(
+            &self.replication.primary_host,
+            self.replication.primary_port,
+        )
+    }
+
+    pub(super) fn members<'a>(&'a self, seen: &'a Observation) -> Vec<Member<'a>> {
+        let servers = self.servers.iter();
+        servers
+            .filter_map(|server| Some((server, Status::at(&server.address, seen).ok()?)))
+            .collect()
+    }
+
+    /// Why the state of a server is unknown, for the first one that is loading, or is silent without an excuse.
+    pub(super) fn unknown(
+        &self,
+        seen: &Observation,
+        is_excused: impl Fn(&Server) -> bool,
+    ) -> Option<String> {
+        self.servers
+            .iter()
+            .find_map(|server| match Status::at(&server.address, seen) {
+                Ok(status) if status.is_loading() => {
+                    Some(format!("pod {} is loading its data", server.pod))
+                }
+                Err(why) if !is_excused(server) => Some(format!("pod {}: {why}", server.pod)),
+                _ => None,
+            })
+    }
+
+    /// Whether the rolling restart is going to replace a server's pod.
+    pub(super) fn is_outdated(&self, server: &Server, view: View<'_>) -> bool {
+        let sets = view.stateful_sets(&self.cluster).unwrap_or_default();
+        let pods = view.pods(&self.cluster).unwrap_or_default();
+        let set = sets.iter().find(|set| set.name == server.stateful_set());
+        let pod = pods.iter().find(|pod| pod.name == server.pod);
+        set.zip(pod)
+            .is_some_and(|(set, pod)| set.is_newer_than(pod) == Ok(true))
+    }
+
+    pub(super) fn sentinels(&self) -> impl Iterator<Item = &Server> {
+        self.watch.iter().flat_map(|watch| &watch.sentinels)
+    }
+
+    pub(super) fn stop_monitoring(&self, view: View<'_>) -> Vec<Command> {
+        let Some(watch) = &self.watch else {
+            return Vec::new();
+        };
+        let monitoring = self
+            .sentinels()
+            .filter(|one| is_monitoring(one, view) == Some(true));
+        monitoring
+            .map(|one| {
+                Command::redis(
+                    &one.address,
+                    Request::StopMonitoring(watch.master_name.clone()),
+                )
+            })
+            .collect()
+    }
+
+    /// Makes a server replicate from the other site, with the settings that `standby.sh` starts it with.
+    pub(super) fn demote(&self, server: &Server) -> Command {
+        let master = (
+            self.replication.primary_host.clone(),
+            self.replication.primary_port,
+        );
+        self.change(server, Some(master), NOWHERE, 0)
+    }
+
+    /// Makes a server the local master, or a replica of it.
+    pub(super) fn promote(&self, server: &Server, master: &Server) -> Command {
+        let announced = if self.watch.is_some() {
+            host(server)
+        } else {
+            ""
+        };
+        let master = (server != master).then(|| (host(master).to_owned(), self.port));
+        self.change(server, master, (announced, 0), 100)
+    }
+
+    fn change(
+        &self,
+        server: &Server,
+        master: Option<(String, u16)>,
+        announced: (&str, u16),
+        priority: u32,
+    ) -> Command {
+        let mut settings = BTreeMap::from([
+            (ANNOUNCED_IP, announced.0.to_owned()),
+            ("replica-announce-port", announced.1.to_string()),
+            ("replica-priority", priority.to_string()),
+            (MIN_REPLICAS, self.min_replicas.clone()),
+        ]);
+        if self.port == TLS_PORT {
+            settings.insert("tls-replication", "yes".to_owned());
+        }
+        Command::redis(
+            &server.address,
+            Request::ChangeRole(RoleChange { master, settings }),
+        )
+    }
+}
+
+/// Whether a Sentinel monitors a master, if it responded.
+pub(super) fn is_monitoring(sentinel: &Server, view: View<'_>) -> Option<bool> {
+    Some(
+        view.section(sentinel, SENTINEL)
+            .ok()?
+            .text("sentinel_masters")?
+            != "0",
+    )
+}
+
+pub(super) fn fence(server: &Server) -> Command {
+    set_min_replicas(server, FENCE)
+}
+
+fn set_min_replicas(server: &Server, value: &str) -> Command {
+    Command::redis(
+        &server.address,
+        Request::Configure {
+            name: MIN_REPLICAS.to_owned(),
+            value: value.to_owned(),
+        },
+    )
+}
+
+fn host(server: &Server) -> &str {
+    server.address.rsplit_once(':').map_or("", |(host, _)| host)
+}

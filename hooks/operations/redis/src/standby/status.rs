@@ -1,0 +1,97 @@
+//! One server's replication state.
+
+use midships_client_redis::role::{ANNOUNCED_IP, MIN_REPLICAS};
+use midships_client_redis::{self as redis, Information, Request};
+
+use crate::vocabulary::{Answer, Query};
+use crate::waits::Observation;
+
+/// An address where nothing listens. A standby announces it, because Sentinels that can reach a replica of their master undo its
+/// promotion. The start scripts use it as the master of a server that must not sync yet.
+pub(super) const NOWHERE: (&str, u16) = ("127.0.0.1", 1);
+/// The `min-replicas-to-write` that stops writes during a switchover. A server that is still joining has a different number.
+pub(super) const FENCE: &str = "999999";
+
+/// The response to [`Request::RoleStatus`].
+#[derive(Clone, Copy)]
+pub(super) struct Status<'a>(pub &'a Information);
+
+impl<'a> Status<'a> {
+    pub fn query(address: &str) -> Query {
+        Query::redis(address, Request::RoleStatus)
+    }
+
+    /// The status of the server at an address, or why there is none.
+    pub fn at(address: &str, seen: &'a Observation) -> Result<Self, &'a str> {
+        match seen.answer(&Self::query(address)) {
+            Some(Ok(Answer::Redis(redis::Answer::Information(status)))) => Ok(Self(status)),
+            Some(Err(unanswered)) => Err(&unanswered.why),
+            _ => Err("was not queried"),
+        }
+    }
+
+    pub fn is_master(self) -> bool {
+        self.0.text("role") == Some("master")
+    }
+
+    pub fn is_standby(self) -> bool {
+        !self.is_master() && self.0.text(ANNOUNCED_IP) == Some(NOWHERE.0)
+    }
+
+    pub fn is_fenced(self) -> bool {
+        self.0.text(MIN_REPLICAS) == Some(FENCE)
+    }
+
+    pub fn is_linked(self) -> bool {
+        self.0.text("master_link_status") == Some("up")
+    }
+
+    /// Whether its key count and offset are still incomplete.
+    pub fn is_loading(self) -> bool {
+        self.0.truth("loading") == Some(true)
+    }
+
+    /// The address that it replicates from.
+    pub fn upstream(self) -> Option<String> {
+        let master = (self.0.text("master_host")?, self.0.value("master_port")?);
+        (master != NOWHERE).then(|| address(master.0, master.1))
+    }
+
+    pub fn offset(self) -> i64 {
+        self.0.value("master_repl_offset").unwrap_or(0)
+    }
+
+    /// The number and key count of each database that has keys.
+    pub fn databases(self) -> impl Iterator<Item = (u32, u64)> {
+        self.0.all().filter_map(|(name, value)| {
+            let keys = value.strip_prefix("keys=")?.split(',').next()?;
+            Some((name.strip_prefix("db")?.parse().ok()?, keys.parse().ok()?))
+        })
+    }
+
+    pub fn keys(self) -> u64 {
+        self.databases().map(|(_, keys)| keys).sum()
+    }
+
+    pub fn has_same_history(self, other: Self) -> bool {
+        self.0.text("master_replid") == other.0.text("master_replid")
+    }
+
+    /// Whether it has every write that the other server has.
+    pub fn includes(self, other: Self) -> bool {
+        if self.has_same_history(other) {
+            return self.offset() >= other.offset();
+        }
+        // A promoted server remembers its previous history and where that ended.
+        self.0.text("master_replid2") == other.0.text("master_replid")
+            && self.0.value("second_repl_offset") > Some(other.offset())
+    }
+}
+
+pub(super) fn address(host: &str, port: u16) -> String {
+    if host.contains(':') {
+        format!("[{host}]:{port}")
+    } else {
+        format!("{host}:{port}")
+    }
+}
