@@ -29,6 +29,7 @@ PLACES = {"on a disk": CACHE, "in memory": Path("/dev/shm")}
 DELAY = 0.3
 SERVERS, NEWEST = "redis:7.0", "redis:8.0"
 ATOMIC = "valkey:9.1"  # its servers move slots by themselves
+IMPORTING = "redis:8.8"  # has CLUSTER MIGRATION, which its redis-cli does not use
 MASTERS = 4
 SLOTS = 16_384
 FIRST_PORT = 7_000
@@ -200,11 +201,16 @@ def row(words: list[object]) -> str:
     return f"| {' | '.join(map(str, words))} |"
 
 
+def print_head() -> None:
+    """Prints the head of the table."""
+    head = ["servers", "values", "clients", "way", "program", "median", "beside midships", "p99.9 of a write", "failed writes", "runs"]
+    print(f"{row(head)}\n{row(['---'] * len(head))}", flush=True)
+
+
 def inside(runs: int, mover: Path, load: Path) -> None:
     """Measures all and prints the table, where the network holds nothing but these servers."""
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    head = ["servers", "values", "clients", "way", "program", "median", "beside midships", "p99.9 of a write", "failed writes", "runs"]
-    print(f"{row(head)}\n{row(['---'] * len(head))}", flush=True)
+    print_head()
     with awake():
         for place in PLACES:
             measure_at(place, PLACES[place], runs, mover, load)
@@ -219,11 +225,25 @@ def measure_at(place: str, files: Path, runs: int, mover: Path, load: Path) -> N
         of_redis = {"redis-cli of 7.0": [root], "redis-cli of 8.0": [newest]}
         of_valkey = {"valkey-cli of 9.1, atomic": [atomic, "--cluster-use-atomic-slot-migration"]}
         for image, where, others, times in ((SERVERS, root, of_redis, min(runs, MOST_RUNS)), (ATOMIC, atomic, of_valkey, ATOMIC_RUNS)):
-            for data in DATA:
-                with cluster(where) as addresses, filled(load, addresses, data.megabytes, data.size):
-                    ways = programs(mover, where, others, addresses)
-                    for is_loaded in (False, True):
-                        measure(f"{image} {place}", where, ways, load if is_loaded else None, data, times)
+            measure_data(f"{image} {place}", where, others, times, mover, load)
+    measure_imports(place, files, runs, mover, load)
+
+
+def measure_imports(place: str, files: Path, runs: int, mover: Path, load: Path) -> None:
+    """Measures Redis 8.8 with its files at one place."""
+    with images.unpacked(IMPORTING, files) as root:
+        # Without /proc in the chroot, the loader cannot resolve the programs' relative library path.
+        shutil.copytree(root / "usr/local/lib", root / "usr/lib", dirs_exist_ok=True)
+        measure_data(f"{IMPORTING} {place}", root, {"redis-cli of 8.8": [root]}, min(runs, MOST_RUNS), mover, load)
+
+
+def measure_data(servers: str, root: Path, others: dict[str, list[object]], runs: int, mover: Path, load: Path) -> None:
+    """Measures one server version with each kind of data, idle and under load."""
+    for data in DATA:
+        with cluster(root) as addresses, filled(load, addresses, data.megabytes, data.size):
+            ways = programs(mover, root, others, addresses)
+            for is_loaded in (False, True):
+                measure(servers, root, ways, load if is_loaded else None, data, runs)
 
 
 def programs(mover: Path, root: Path, others: dict[str, list[object]], addresses: list[str]) -> list[Program]:
@@ -271,9 +291,20 @@ def prepared(*names: str) -> tuple[Path, Path]:
     return mover, Path(built_load.stdout.strip(), "load-redis")
 
 
+def run_imports(runs: int) -> None:
+    """Like `run`, but only Redis 8.8 on a disk."""
+    if given := given_inside():
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+        print_head()
+        with awake():
+            measure_imports("on a disk", CACHE, runs, *given)
+        return
+    measure_apart("redis-migration-8-8", runs, *prepared(IMPORTING))
+
+
 def run(runs: int) -> None:
     """Prepares all outside, and measures in a network and with processes of its own. Needs root."""
     if given := given_inside():
         inside(runs, *given)
         return
-    measure_apart("redis-migration", runs, *prepared(SERVERS, NEWEST, ATOMIC))
+    measure_apart("redis-migration", runs, *prepared(SERVERS, NEWEST, ATOMIC, IMPORTING))

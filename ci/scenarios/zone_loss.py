@@ -1,0 +1,170 @@
+"""Every family across three zones, one per node, of which one is lost: its pods drop off the network without closing a connection."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from typing import Any
+
+from .bed import Bed, merged
+from .chart_release import ChartRelease
+from .load import Load
+from .rabbitmq_release import RabbitMQ, declared
+from .redis_cluster import ZONE
+from .redis_load import Filling, RedisLoad
+from .redis_release import CLUSTER, SENTINEL, RedisRelease
+from .redis_sentinel import Set
+from .release import Release
+from .rocketmq_controllers import ELECTED, address_of, all_in_sync, elections
+from .trial import Trial, scenario, until
+
+NODES = ["node1", "node2", "node3"]
+ZONED = {"zones": {"enabled": True}}
+REPORT_SECONDS = 3  # until a load has reported the last writes before an outage
+RATE = 200
+
+
+class UnratedLoad(Load):
+    """A RocketMQ load without a minimum rate, because its only broker group has an outage."""
+
+    def __init__(self, release: Release, node: str) -> None:
+        super().__init__(release, watched=2, known=2, node=node)
+        self._least_rate = 0
+
+
+@contextmanager
+def zones(trial: Trial) -> Iterator[None]:
+    """Makes each node a zone of the same name."""
+    with ExitStack() as labels:
+        for node in NODES:
+            trial.bed.testbed("kubectl", "label", "--overwrite", "node", node, f"{ZONE}={node}")
+            labels.callback(trial.bed.testbed, "kubectl", "label", "node", node, f"{ZONE}-")
+        yield
+
+
+def places(release: ChartRelease, component: str) -> dict[str, str]:
+    """The zone of each pod of a component."""
+    return {pod["metadata"]["name"]: pod["spec"]["nodeName"] for pod in release.pods(component)}
+
+
+def master_zones(release: RedisRelease, without: str = "") -> list[str]:
+    """The zones of the Redis masters. Pods in the given zone are not queried."""
+    running = {pod: zone for pod, zone in places(release, "server").items() if zone != without}
+    return sorted(zone for pod, zone in running.items() if release.information(pod, "replication").get("role") == "master")
+
+
+@contextmanager
+def outage(release: ChartRelease, zone: str) -> Iterator[None]:
+    """Disconnects the release's pods in a zone. The node keeps running, so Kubernetes does not help with the failover."""
+    pods = release.bed.api.list("pods", release.namespace, f"midships/cluster={release.full_name},midships/component!=hook")
+    links = [link_of(release.bed, pod) for pod in pods if pod["spec"]["nodeName"] == zone]
+
+    def switch(state: str) -> None:
+        release.bed.testbed("node", zone, "sh", "-ec", "; ".join(f"ip link set {link} {state}" for link in links))
+        release.trial.note(f"{len(links)} pods of {release.full_name} in {zone} are {state}")
+
+    try:
+        switch("down")
+        yield
+    finally:
+        switch("up")
+
+
+def link_of(bed: Bed, pod: dict[str, Any]) -> str:
+    """The node's end of a pod's network link."""
+    where = ["--namespace", pod["metadata"]["namespace"], pod["metadata"]["name"]]
+    index = int(bed.testbed("kubectl", "exec", *where, "--", "cat", "/sys/class/net/eth0/iflink"))
+    links = json.loads(bed.testbed("node", pod["spec"]["nodeName"], "ip", "-json", "link"))
+    return next(str(link["ifname"]) for link in links if link["ifindex"] == index)
+
+
+def check_spread(release: ChartRelease, component: str) -> None:
+    """Checks that a component has one pod in each zone."""
+    release.trial.equal(sorted(places(release, component).values()), NODES, f"zones of the {component} pods of {release.full_name}")
+
+
+def lose_redis_master(release: RedisRelease) -> None:
+    """Loses the zone of a master under load. Replication is asynchronous, so the last writes may be missing."""
+    trial, masters = release.trial, master_zones(release)
+    # A Service would keep sending connections to the disconnected pods, whose probes run inside them.
+    target, first = release.target(), "sentinel" if release.chart_name == SENTINEL else "server"
+    port = target.servers[0].rpartition(":")[2]
+    target.servers = [f"{pod['status']['podIP']}:{port}" for pod in release.pods(first)]
+    filling, load = Filling(trial, target, 1, (1_000,)), RedisLoad(trial, target, rate=RATE)
+    with outage(release, masters[0]):
+        until("the master is replaced", lambda: len(master_zones(release, masters[0])) == len(masters), 180, every=3)
+        load.go_on(10 * RATE, 180)
+        filling.check()
+        summary = load.stop()
+    trial.equal((summary["unread"], summary["damaged"]), (0, 0), "unreadable and damaged keys")
+    lost = summary["lost"] + summary["stale"]
+    trial.check(lost <= RATE, f"{lost} writes were lost, more than can have been in flight")
+    gap = max(gap["milliseconds"] for gap in [summary["longestGap"], *summary["gaps"]])
+    trial.figure(release.chart_name, f"lost {lost} of {summary['acknowledged']} writes, no writes for {gap / 1000:.1f} s")
+    until("the old master is a replica", lambda: masters[0] not in master_zones(release), 180, every=3)
+
+
+def sentinel(trial: Trial, namespace: str) -> None:
+    """Loses the master and a Sentinel."""
+    release = Set(trial, namespace, "Redis 8.8", values=ZONED, chart_name=SENTINEL)
+    release.install()
+    check_spread(release, "server")
+    check_spread(release, "sentinel")
+    release.await_master()
+    lose_redis_master(release)
+
+
+def cluster(trial: Trial, namespace: str) -> None:
+    """Loses a master and a replica. The failover leaves two masters in one zone, which the next upgrade corrects."""
+    release = RedisRelease(trial, namespace, "Redis 8.8", values=ZONED, chart_name=CLUSTER)
+    release.install()
+    trial.equal(master_zones(release), NODES, "zones of the masters")
+    message = release.refused("upgrade", {"shards": {"count": 4}})
+    trial.check("2 of 4 members in one of 3 zones" in message, f"four shards in three zones were refused with: {message}")
+    lose_redis_master(release)
+    release.succeed("upgrade")
+    trial.equal(master_zones(release), NODES, "zones of the masters after an upgrade")
+
+
+def rabbitmq(trial: Trial, namespace: str) -> None:
+    """Loses the leader of a quorum queue."""
+    release = RabbitMQ(trial, namespace, values={**ZONED, **declared(["orders"])})
+    release.install()
+    check_spread(release, "server")
+    load = release.load(["orders"])
+    leader = str(until("the queue has a leader", lambda: release.api("queues/%2F/orders").get("leader"), 120, every=2))
+    with outage(release, places(release, "server")[leader.removeprefix("rabbit@").partition(".")[0]]):
+        time.sleep(REPORT_SECONDS)
+        load.await_progress(300)
+        load.verify(label="rabbitmq", seconds=300)
+    release.check_one_cluster(400)
+
+
+def rocketmq(trial: Trial, namespace: str) -> None:
+    """Loses the master of the only broker group and a controller."""
+    release = Release(trial, namespace, "5.4.0", values=merged(ELECTED, {**ZONED, "nameServers": {"count": 2}, "brokers": {"groups": 1}}))
+    release.install()
+    check_spread(release, "controller")
+    until("the brokers are in sync", lambda: all_in_sync(release), 180, every=2)
+    (election,) = elections(release).values()
+    zone = places(release, "broker")[f"{address_of(election, election['masterBrokerId']).split('.')[0]}-0"]
+    load = UnratedLoad(release, next(node for node in NODES if node != zone))
+    with outage(release, zone):
+        began = time.monotonic()
+        time.sleep(REPORT_SECONDS)
+        before = load.acknowledged()
+        until("messages are acknowledged again", lambda: load.acknowledged() > before, 300, every=1)
+        gap = time.monotonic() - began
+    figures = load.finish(send_errors=None)
+    trial.figure("rocketmq", f"lost {figures['lost']} of {figures['acknowledged']} messages, no sends for {gap:.0f} s")
+
+
+@scenario("zone-loss", needs_power=True, alone=True)
+def zone_loss(trial: Trial) -> None:
+    """Sentinel, Redis Cluster, RabbitMQ and RocketMQ each fail over under load when the zone of a master is lost."""
+    with zones(trial):
+        for family in (sentinel, cluster, rabbitmq, rocketmq):
+            with trial.bed.namespace(f"accept-zone-loss-{family.__name__}") as namespace:
+                family(trial, namespace)
