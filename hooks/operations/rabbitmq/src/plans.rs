@@ -46,6 +46,14 @@ impl Context<'_> {
         }
     }
 
+    /// Whether work on a pod must be left to the post-upgrade Job, because its server may need the new values to start.
+    fn needs_apply(&self, ordinal: u32) -> bool {
+        let cluster = &self.cluster;
+        self.run == Run::Before
+            && cluster.broker(ordinal).is_err()
+            && cluster.inventory.is_failing(&cluster.names.pod(ordinal))
+    }
+
     /// Whether any node may ever have accepted a message.
     fn has_served(&self) -> bool {
         let cluster = &self.cluster;

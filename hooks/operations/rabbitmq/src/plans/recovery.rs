@@ -16,11 +16,15 @@ use crate::steps::replicas::id;
 ///
 /// The text includes a digest of the blank volumes, so one that stays in the values does not confirm a later loss.
 fn confirmed(context: &Context<'_>, candidates: &[String], why: String) -> Result<usize> {
-    let blank = context
-        .cluster
-        .reports
-        .values()
-        .filter(|report| !report.has_data());
+    let reports = context.cluster.reports.values();
+    let is_member = |node: String| {
+        reports
+            .clone()
+            .any(|other| other.has_data() && other.record.members.contains(&node))
+    };
+    let blank = reports.clone().filter(|report| {
+        !report.has_data() && is_member(context.cluster.names.node(report.ordinal))
+    });
     let mut incident = hash(
         &blank
             .map(|report| report.record.volume.as_str())
@@ -50,6 +54,9 @@ fn confirmed(context: &Context<'_>, candidates: &[String], why: String) -> Resul
 pub(crate) fn force_recovery(context: &Context<'_>) -> Plan {
     let cluster = &context.cluster;
     let steps = |survivor| {
+        if context.needs_apply(survivor) {
+            return NOTHING;
+        }
         Ok(vec![
             MajorityForced { survivor }.into(),
             QueuesRestored {}.into(),

@@ -87,7 +87,9 @@ pub(crate) fn rotate_cookie(context: &Context<'_>) -> Plan {
     let is_deferred = if *run == Run::Before {
         // With `helm --wait`, the post-upgrade Job does not start while a pod waits for the rotation.
         let blocks_pods = is_interrupted || holders.len() < cluster.reports.len();
-        !blocks_pods || mounted.is_err()
+        !blocks_pods
+            || mounted.is_err()
+            || holders.iter().any(|ordinal| context.needs_apply(*ordinal))
     } else {
         // A Secret with another name reaches the pods through the rolling restart.
         mounted.is_err() && !outdated(cluster)?.is_empty()

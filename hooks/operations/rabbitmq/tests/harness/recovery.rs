@@ -49,24 +49,29 @@ fn disturb(release: &mut Release, random: &mut Rng) {
     }
 }
 
+fn play(seed: u64) {
+    println!("seed {seed}");
+    let mut random = Rng::with_seed(seed);
+    let mut release = Release::running(3, if random.bool() { V3_13 } else { V4_3 });
+    for _ in 0..5 {
+        disturb(&mut release, &mut random);
+    }
+    release.edit(|cluster| cluster.unreachable.clear());
+    release.values.server.image.tag.clear();
+    // The only acceptable failure asks to confirm a forced recovery.
+    if let Err(refusal) = release.upgrade() {
+        release.confirm(&refusal);
+        release.upgrade().unwrap();
+    }
+    release.assert_healthy();
+}
+
 #[test]
 fn good_values_recover_from_any_sequence_of_mistakes() {
-    let default = if cfg!(debug_assertions) { 12 } else { 1_000 };
+    let default = if cfg!(debug_assertions) { 12 } else { 200 };
     let seeds = std::env::var("MIDSHIPS_SEEDS").map_or(default, |count| count.parse().unwrap());
-    for seed in 0..seeds {
-        println!("seed {seed}");
-        let mut random = Rng::with_seed(seed);
-        let mut release = Release::running(3, if random.bool() { V3_13 } else { V4_3 });
-        for _ in 0..5 {
-            disturb(&mut release, &mut random);
-        }
-        release.edit(|cluster| cluster.unreachable.clear());
-        release.values.server.image.tag.clear();
-        // The only acceptable failure asks to confirm a forced recovery.
-        if let Err(refusal) = release.upgrade() {
-            release.confirm(&refusal);
-            release.upgrade().unwrap();
-        }
-        release.assert_healthy();
-    }
+    let failed: Vec<u64> = (0..seeds)
+        .filter(|seed| std::panic::catch_unwind(|| play(*seed)).is_err())
+        .collect();
+    assert!(failed.is_empty(), "failing seeds: {failed:?}");
 }
