@@ -18,6 +18,7 @@ mod document;
 mod error;
 mod limits;
 mod plan;
+mod record;
 mod state;
 #[cfg(test)]
 mod tests;
@@ -30,6 +31,7 @@ pub use document::{Ending, Finished, Journal, Note, Open};
 pub use error::Error;
 pub use limits::{CAPACITY, FINISHED_KEPT, FORMAT, HANDOVERS_KEPT, worst_case};
 pub use plan::{Plan, PlannedStep};
+pub use record::Record;
 pub use state::{Entry, Event, State};
 pub use text::{hash, hexadecimal};
 pub use transition::fold;

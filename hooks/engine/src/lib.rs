@@ -9,4 +9,5 @@ pub mod runner;
 pub mod simulation;
 pub mod step;
 mod takeover;
+pub mod task;
 pub mod world;

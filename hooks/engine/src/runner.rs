@@ -8,7 +8,7 @@ mod plans;
 mod steps;
 mod survey;
 
-use self::context::{Runner, read_journal, tell_end};
+use self::context::Runner;
 use self::survey::survey;
 use crate::journal::{self, Journal};
 use crate::lease::{self, Lease, Stop, Taking};
@@ -16,6 +16,7 @@ use crate::report::Report;
 use crate::step::{Operation, Planning, Problem, Step};
 use crate::world::{Interrupted, StoreFault, World};
 
+pub(crate) use self::context::{read_journal, tell_end, write_journal};
 pub use self::plans::Surveys;
 pub(crate) use self::plans::{REPAIR_PHASE, is_abandonable};
 pub use crate::report::Outcome;

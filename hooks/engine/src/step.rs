@@ -1,7 +1,7 @@
 //! What a step and an operation are: pure judges of what was observed, with no effect of their own.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Debug;
+use std::fmt::{Debug, Display};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -128,6 +128,18 @@ pub struct Problem {
     pub why: String,
     /// What to do next.
     pub remedy: String,
+}
+
+impl Problem {
+    /// A problem from its three parts.
+    #[must_use]
+    pub fn new(object: impl Display, why: impl Display, remedy: impl Display) -> Self {
+        Self {
+            object: format!("{object}"),
+            why: format!("{why}"),
+            remedy: format!("{remedy}"),
+        }
+    }
 }
 
 /// What a step concludes from an observation.

@@ -6,6 +6,7 @@ use jiff::Timestamp;
 
 use super::document::{Ending, Finished, Journal, Open};
 use super::plan::Plan;
+use super::record::Record;
 use super::state::{Event, State};
 use crate::step::{Moment, Problem};
 use crate::world::Stored;
@@ -42,6 +43,13 @@ impl Journal {
                 "last update {moment}: {doing}{step}: {why}{counted}"
             ));
         }
+        lines.extend(Record::all(self.stored()).map(|(task, record)| {
+            format!(
+                "{task}: {} (as of {})",
+                record.status,
+                instant(record.moment)
+            )
+        }));
         if !self.history().is_empty() {
             lines.push("finished plans, newest first:".to_owned());
         }

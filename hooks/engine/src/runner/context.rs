@@ -73,59 +73,69 @@ where
         self.commit(next)
     }
 
-    /// Writes the journal on condition that nobody else has. A write whose answer was lost is read
-    /// back and compared before anything else.
+    /// Replaces the journal with its next version.
     pub(super) fn commit(&mut self, next: Journal) -> Result<(), Stop> {
-        self.lease.keep(self.world)?;
-        let began = self.world.now();
-        loop {
-            match self.world.write_journal(next.stored()) {
-                Ok(version) => {
-                    self.journal = next.under(version);
-                    return Ok(());
+        let version = write_journal(self.world, self.lease, next.stored())?;
+        self.journal = next.under(version);
+        Ok(())
+    }
+}
+
+/// Writes the journal on condition that nobody else has. A write whose answer was lost is read
+/// back and compared before anything else. Returns the new version.
+pub(crate) fn write_journal<W: World>(
+    world: &mut W,
+    lease: &mut Lease,
+    next: &Stored,
+) -> Result<String, Stop> {
+    lease.keep(world)?;
+    let began = world.now();
+    loop {
+        match world.write_journal(next) {
+            Ok(version) => {
+                return Ok(version);
+            }
+            Err(StoreFault::Unanswered { why }) => {
+                let stored = reread(world, lease, began, &why)?;
+                if stored.data == next.data {
+                    return Ok(stored.version);
                 }
-                Err(StoreFault::Unanswered { why }) => {
-                    let stored = self.reread(began, &why)?;
-                    if stored.data == next.stored().data {
-                        self.journal = next.under(stored.version);
-                        return Ok(());
-                    }
-                    if stored.version != self.journal.stored().version {
-                        return Err(self.lease.lost(
-                            self.world,
-                            "writing the journal",
-                            &StoreFault::Conflict,
-                        ));
-                    }
+                if stored.version != next.version {
+                    return Err(lease.lost(world, "writing the journal", &StoreFault::Conflict));
                 }
-                Err(fault) => {
-                    return Err(self.lease.lost(self.world, "writing the journal", &fault));
-                }
+            }
+            Err(fault) => {
+                return Err(lease.lost(world, "writing the journal", &fault));
             }
         }
     }
+}
 
-    fn reread(&mut self, began: Moment, why: &str) -> Result<Stored, Stop> {
-        loop {
-            if self.world.now().saturating_sub(began) > JOURNAL_MILLISECONDS {
-                return Err(lease::stopped(&format!(
-                    "the journal could not be written: {why}"
-                )));
-            }
-            self.pause(RECHECK_MILLISECONDS)?;
-            match self.world.read_journal() {
-                Ok(stored) => return Ok(stored),
-                Err(StoreFault::Unanswered { .. }) => {}
-                Err(fault) => {
-                    return Err(self.lease.lost(self.world, "reading the journal", &fault));
-                }
+fn reread<W: World>(
+    world: &mut W,
+    lease: &mut Lease,
+    began: Moment,
+    why: &str,
+) -> Result<Stored, Stop> {
+    loop {
+        if world.now().saturating_sub(began) > JOURNAL_MILLISECONDS {
+            return Err(lease::stopped(&format!(
+                "the journal could not be written: {why}"
+            )));
+        }
+        pause(world, RECHECK_MILLISECONDS, |world| lease.keep(world))?;
+        match world.read_journal() {
+            Ok(stored) => return Ok(stored),
+            Err(StoreFault::Unanswered { .. }) => {}
+            Err(fault) => {
+                return Err(lease.lost(world, "reading the journal", &fault));
             }
         }
     }
 }
 
 /// Reads the journal, asking again while it does not answer.
-pub(super) fn read_journal<W: World>(
+pub(crate) fn read_journal<W: World>(
     world: &mut W,
     lease: &mut Lease,
 ) -> Result<Result<Stored, Problem>, Stop> {
@@ -181,7 +191,7 @@ pub(super) fn pause<W: World>(
     Ok(())
 }
 
-pub(super) fn tell_end<W: World>(world: &mut W, operation: &str, outcome: &Outcome, began: Moment) {
+pub(crate) fn tell_end<W: World>(world: &mut W, operation: &str, outcome: &Outcome, began: Moment) {
     let seconds = world.now().saturating_sub(began) / 1_000;
     world.report(&Report::Ended {
         operation: operation.to_owned(),

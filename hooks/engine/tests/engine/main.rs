@@ -11,4 +11,5 @@ mod repair;
 mod rollout;
 mod runner;
 mod takeover;
+mod task;
 mod toy;

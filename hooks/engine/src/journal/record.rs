@@ -1,0 +1,49 @@
+//! What the journal keeps of a [task](crate::task): one JSON object under the key `task.NAME`.
+//!
+//! Records are outside the seal and open no plan. Older hooks preserve them, and a killed task never blocks an upgrade.
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::text::{shortened, text_of};
+use crate::step::Moment;
+use crate::world::Stored;
+
+const PREFIX: &str = "task.";
+
+/// The latest state of a task.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default)]
+pub struct Record {
+    /// Its progress or result, for display.
+    pub status: String,
+    /// When this was written.
+    pub moment: Moment,
+    /// What the task saved for its next run.
+    pub checkpoint: serde_json::Value,
+}
+
+impl Record {
+    /// All records, by task name.
+    pub fn all(stored: &Stored) -> impl Iterator<Item = (&str, Self)> {
+        let entries = stored.data.iter();
+        entries.filter_map(|(key, text)| {
+            Some((key.strip_prefix(PREFIX)?, serde_json::from_str(text).ok()?))
+        })
+    }
+
+    /// The checkpoint of the named task.
+    #[must_use]
+    pub fn checkpoint<T: DeserializeOwned>(stored: &Stored, task: &str) -> Option<T> {
+        let (_, record) = Self::all(stored).find(|(name, _)| *name == task)?;
+        serde_json::from_value(record.checkpoint).ok()
+    }
+
+    /// Replaces the record of the named task.
+    pub fn write(mut self, stored: &mut Stored, task: &str) {
+        self.status = shortened(&self.status);
+        stored
+            .data
+            .insert(format!("{PREFIX}{task}"), text_of(&self));
+    }
+}

@@ -1,0 +1,185 @@
+//! Long, resumable work, such as a backup or a restore.
+//!
+//! A step's commands must end within seconds and leave no output. A task instead runs on its own thread for as long as it needs,
+//! while this module renews the release's lease, issues permits and writes the task's checkpoints to the journal.
+
+mod control;
+
+use std::thread;
+use std::time::{Duration, Instant};
+
+pub use self::control::Control;
+use crate::journal::Record;
+use crate::lease::{self, Lease, Stop, Taking};
+use crate::report::{Outcome, Report};
+use crate::runner::{read_journal, tell_end, write_journal};
+use crate::step::Problem;
+use crate::world::{Interrupted, Stored, World};
+
+/// The interval between checks of the lease, of signals and of newer Jobs.
+const TICK: Duration = Duration::from_secs(1);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The body of a task. It returns a one-line summary.
+pub type Work<'a> = &'a (dyn Fn(&Control) -> Result<String, Problem> + Sync);
+
+/// How a task is run.
+#[derive(Clone, Copy, Debug)]
+pub struct Task {
+    /// Its name in the journal, the log and Events.
+    pub name: &'static str,
+    /// Whether it is cancelled as soon as a newer Job wants the lease.
+    pub yields: bool,
+    /// Writes a log line, from any thread.
+    pub log: fn(&str),
+}
+
+impl Task {
+    /// Runs `work` under the release's lease. A task saves a checkpoint before its first write to a server, so a failure is
+    /// `Stuck` after one and `Refused` before.
+    ///
+    /// # Errors
+    /// When the process was interrupted or lost the lease. The next run gets the last checkpoint.
+    pub fn run<W: World>(
+        &self,
+        world: &mut W,
+        identity: &str,
+        work: Work,
+    ) -> Result<Outcome, Interrupted> {
+        let began = world.now();
+        let ended = lease::take(world, identity).and_then(|taking| match taking {
+            Taking::Missing(problem) | Taking::Refused(problem) => Ok(Outcome::Refused(problem)),
+            Taking::Held(mut lease) => {
+                let ended = self.with_lease(world, &mut lease, work);
+                if matches!(ended, Ok(_) | Err(Stop::Yielded)) {
+                    lease.release(world);
+                }
+                ended
+            }
+        });
+        match ended {
+            Ok(outcome) => {
+                tell_end(world, self.name, &outcome, began);
+                Ok(outcome)
+            }
+            Err(Stop::Superseded | Stop::Yielded) => Ok(Outcome::Superseded),
+            Err(Stop::Interrupted(interrupted)) => Err(interrupted),
+        }
+    }
+
+    /// Runs `work` without a lease. Checkpoints last only as long as this call.
+    #[must_use]
+    pub fn run_detached(&self, work: Work) -> Outcome {
+        let control = Control::new(self.name, Stored::default(), self.log);
+        supervise(&control, work, &mut |_| Ok(()))
+            .map_or(Outcome::Superseded, |(outcome, _)| outcome)
+    }
+
+    fn with_lease<W: World>(
+        &self,
+        world: &mut W,
+        lease: &mut Lease,
+        work: Work,
+    ) -> Result<Outcome, Stop> {
+        let mut journal = match read_journal(world, lease)? {
+            Ok(journal) => journal,
+            Err(problem) => return Ok(Outcome::Refused(problem)),
+        };
+        let control = Control::new(self.name, journal.clone(), self.log);
+        let mut commit = |world: &mut W, lease: &mut Lease, status: String| {
+            let checkpoint = control.state().checkpoint.clone();
+            Record {
+                status,
+                moment: world.now(),
+                checkpoint,
+            }
+            .write(&mut journal, self.name);
+            write_journal(world, lease, &journal).map(|version| journal.version = version)
+        };
+        let renew = |world: &mut W, lease: &mut Lease| {
+            let permit = lease.permit(world)?;
+            let end =
+                Instant::now() + Duration::from_millis(permit.until().saturating_sub(world.now()));
+            control.update(|state| state.permit = Some(end));
+            Ok(())
+        };
+        // This also fences out a late journal write of the previous holder.
+        commit(world, lease, "starting".to_owned())?;
+        world.report(&Report::LeaseTaken {
+            epoch: lease.epoch(),
+        });
+        renew(world, lease)?;
+        let (outcome, summary) = supervise(&control, work, &mut |status| {
+            world.pause(1)?;
+            if self.yields && world.has_successor() {
+                return Err(Stop::Yielded);
+            }
+            if let Some(status) = status {
+                commit(world, lease, status)?;
+            }
+            renew(world, lease)
+        })?;
+        commit(world, lease, summary)?;
+        Ok(outcome)
+    }
+}
+
+/// Marks the work as finished, even if it panics.
+struct Finish<'a>(&'a Control);
+
+impl Drop for Finish<'_> {
+    fn drop(&mut self) {
+        self.0.update(|state| state.is_finished = true);
+    }
+}
+
+/// Called at every tick, with the status if the record must be written.
+type Tick<'a> = &'a mut dyn FnMut(Option<String>) -> Result<(), Stop>;
+
+/// Runs `work` on a thread, and cancels it if `tick` fails. Returns only after the thread has ended.
+fn supervise(control: &Control, work: Work, tick: Tick) -> Result<(Outcome, String), Stop> {
+    let result = thread::scope(|scope| {
+        let worker = scope.spawn(|| {
+            let _finish = Finish(control);
+            work(control)
+        });
+        let watched = watch(control, tick);
+        control.update(|state| state.is_cancelled = true);
+        let result = worker
+            .join()
+            .unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        watched.map(|()| result)
+    })?;
+    let outcome = match result {
+        Ok(summary) => {
+            control.log(&summary);
+            return Ok((Outcome::Done { changed: true }, format!("Done: {summary}")));
+        }
+        Err(problem) if control.state().submitted > 0 => Outcome::Stuck(problem),
+        Err(problem) => Outcome::Refused(problem),
+    };
+    let summary = outcome.to_string();
+    Ok((outcome, summary))
+}
+
+fn watch(control: &Control, tick: Tick) -> Result<(), Stop> {
+    let mut reported = Instant::now();
+    loop {
+        control.wait(TICK, |state| {
+            state.is_finished || state.submitted > state.saved
+        });
+        let state = control.state();
+        if state.is_finished {
+            return Ok(());
+        }
+        let (status, submitted, saved) = (state.status(), state.submitted, state.saved);
+        drop(state);
+        let is_due = reported.elapsed() >= PROGRESS_INTERVAL;
+        if is_due {
+            reported = Instant::now();
+            control.log(&status);
+        }
+        tick((is_due || submitted > saved).then_some(status))?;
+        control.update(|state| state.saved = submitted);
+    }
+}

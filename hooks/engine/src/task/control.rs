@@ -1,0 +1,161 @@
+//! The state that a task's threads share with the thread that holds the lease.
+
+use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::journal::Record;
+use crate::step::Problem;
+use crate::world::Stored;
+
+#[derive(Debug, Default)]
+pub(super) struct State {
+    activity: String,
+    done: u64,
+    total: u64,
+    pub checkpoint: Value,
+    /// How many checkpoints were submitted, and how many of them are durable.
+    pub submitted: u64,
+    pub saved: u64,
+    /// The end of the current permit; `None` without a lease.
+    pub permit: Option<Instant>,
+    pub is_cancelled: bool,
+    pub is_finished: bool,
+}
+
+impl State {
+    pub fn status(&self) -> String {
+        let (activity, mebibytes) = (&self.activity, self.done >> 20);
+        match self.done.saturating_mul(100).checked_div(self.total) {
+            Some(percent) => format!(
+                "{activity}: {percent}% ({mebibytes} of {} MiB)",
+                self.total >> 20
+            ),
+            None if self.done > 0 => format!("{activity}: {mebibytes} MiB"),
+            None => activity.clone(),
+        }
+    }
+}
+
+/// A task's access to the engine: permits, checkpoints, progress and cancellation.
+#[derive(Debug)]
+pub struct Control {
+    state: Mutex<State>,
+    changed: Condvar,
+    journal: Stored,
+    log: fn(&str),
+}
+
+impl Control {
+    pub(super) fn new(name: &str, journal: Stored, log: fn(&str)) -> Self {
+        let state = State {
+            activity: "starting".to_owned(),
+            checkpoint: Record::checkpoint(&journal, name).unwrap_or_default(),
+            ..State::default()
+        };
+        Self {
+            state: Mutex::new(state),
+            changed: Condvar::new(),
+            journal,
+            log,
+        }
+    }
+
+    pub(super) fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn update<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+        let result = change(&mut self.state());
+        self.changed.notify_all();
+        result
+    }
+
+    /// Waits for a condition, a cancellation or the timeout.
+    pub(super) fn wait(&self, timeout: Duration, until: impl Fn(&State) -> bool) {
+        drop(
+            self.changed
+                .wait_timeout_while(self.state(), timeout, |state| {
+                    !state.is_cancelled && !until(state)
+                }),
+        );
+    }
+
+    /// The journal as it was when the lease was taken.
+    #[must_use]
+    pub fn journal(&self) -> &Stored {
+        &self.journal
+    }
+
+    /// Writes a line to the log.
+    pub fn log(&self, text: &str) {
+        (self.log)(text);
+    }
+
+    /// Starts an activity of `total` bytes, or of unknown size if that is 0.
+    pub fn begin(&self, activity: &str, total: u64) {
+        let mut state = self.state();
+        if state.activity != activity {
+            self.log(activity);
+        }
+        (state.activity, state.done, state.total) = (activity.to_owned(), 0, total);
+    }
+
+    /// Adds bytes to the progress.
+    ///
+    /// # Errors
+    /// When the task is cancelled.
+    pub fn advance(&self, bytes: u64) -> Result<(), Problem> {
+        let mut state = self.state();
+        state.done += bytes;
+        if state.is_cancelled {
+            return Err(Problem::new("task", "cancelled", "run it again"));
+        }
+        Ok(())
+    }
+
+    /// Sleeps.
+    ///
+    /// # Errors
+    /// When the task is cancelled.
+    pub fn pause(&self, duration: Duration) -> Result<(), Problem> {
+        self.wait(duration, |_| false);
+        self.advance(0)
+    }
+
+    /// Waits until the lease covers one more command. Call it before every write.
+    ///
+    /// # Errors
+    /// When the task is cancelled.
+    pub fn permit(&self) -> Result<(), Problem> {
+        self.wait(Duration::MAX, |state| {
+            state.permit.is_none_or(|end| Instant::now() < end)
+        });
+        self.advance(0)
+    }
+
+    /// The latest checkpoint, from this run or an earlier one.
+    #[must_use]
+    pub fn checkpoint<T: DeserializeOwned>(&self) -> Option<T> {
+        serde_json::from_value(self.state().checkpoint.clone()).ok()
+    }
+
+    /// Replaces the checkpoint, and waits until it is in the journal.
+    ///
+    /// # Errors
+    /// When the task is cancelled.
+    pub fn save(&self, checkpoint: &impl Serialize) -> Result<(), Problem> {
+        let checkpoint = serde_json::to_value(checkpoint)
+            .map_err(|error| Problem::new("checkpoint", error, "report this midships bug"))?;
+        let number = self.update(|state| {
+            state.checkpoint = checkpoint;
+            state.submitted += 1;
+            state.submitted
+        });
+        self.wait(Duration::MAX, |state| state.saved >= number);
+        self.advance(0)
+    }
+}
