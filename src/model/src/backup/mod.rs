@@ -37,9 +37,10 @@ pub enum Compression {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
 pub struct Retention {
-    /// Number of most recent backups to keep. Older ones are deleted after the next successful backup.
+    /// Number of most recent backups to keep; pre-upgrade backups are counted separately. Older ones are deleted after the next
+    /// successful backup.
     #[schemars(title = "Backups to keep", range(min = 1, max = 1000))]
-    #[schemars(extend("x-title-zh" = "保留数量", "x-help-zh" = "保留最近的多少个备份。更早的备份在下一次备份成功后删除。"))]
+    #[schemars(extend("x-title-zh" = "保留数量", "x-help-zh" = "保留最近的多少个备份，升级前备份单独计数。更早的备份在下一次备份成功后删除。"))]
     #[schemars(extend("x-level" = "basic", "x-mutability" = "online"))]
     pub keep_last: u32,
     /// Also keep every backup that is younger than this.

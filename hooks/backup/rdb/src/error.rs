@@ -1,0 +1,46 @@
+//! Why an RDB file cannot be read.
+
+use std::io;
+
+use snafu::Snafu;
+
+pub(crate) type Result<T> = std::result::Result<T, Error>;
+
+/// Why an RDB file cannot be read.
+#[derive(Debug, Snafu)]
+pub enum Error {
+    /// The source or the destination failed.
+    #[snafu(transparent)]
+    Io {
+        /// The cause.
+        source: io::Error,
+    },
+    /// The header is missing.
+    #[snafu(display("not an RDB file: it starts with neither REDIS nor VALKEY"))]
+    NotRdb,
+    /// The file ends early.
+    #[snafu(display("the RDB file is truncated after {offset} bytes"))]
+    Truncated {
+        /// The file's length.
+        offset: u64,
+    },
+    /// The content does not match the CRC-64 at its end.
+    #[snafu(display("the RDB checksum does not match the content"))]
+    Checksum,
+    /// The content breaks the format.
+    #[snafu(display("invalid RDB data at byte {offset}: {what}"))]
+    Invalid {
+        /// Where it was noticed.
+        offset: u64,
+        /// What is wrong.
+        what: &'static str,
+    },
+    /// The file may be valid, but this reader cannot continue.
+    #[snafu(display("unsupported RDB content at byte {offset}: {what}"))]
+    Unsupported {
+        /// Where it was noticed.
+        offset: u64,
+        /// What was found.
+        what: String,
+    },
+}

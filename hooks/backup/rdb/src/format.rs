@@ -1,0 +1,51 @@
+//! RDB versions. Redis and Valkey share those up to 11; Valkey continues at 80.
+
+use std::fmt;
+
+const LAST_SHARED: u16 = 11;
+const LAST_REDIS: u16 = 14;
+const FIRST_VALKEY: u16 = 80;
+
+/// An RDB version.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Format(pub u16);
+
+impl Format {
+    pub(crate) fn of_header(header: [u8; 9]) -> Option<Self> {
+        let digits = header
+            .strip_prefix(b"REDIS")
+            .or(header.strip_prefix(b"VALKEY"))?;
+        let version = str::from_utf8(digits).ok()?.parse().ok()?;
+        (version > 0).then_some(Self(version))
+    }
+
+    pub(crate) fn is_valkey(self) -> bool {
+        self.0 >= FIRST_VALKEY
+    }
+
+    pub(crate) fn is_known(self) -> bool {
+        self.0 <= LAST_REDIS || self.0 == FIRST_VALKEY
+    }
+
+    /// Whether a server that writes this version reads `other`.
+    #[must_use]
+    pub fn reads(self, other: Self) -> bool {
+        other.0 <= self.0 && (other.0 <= LAST_SHARED || self.is_valkey() == other.is_valkey())
+    }
+}
+
+impl fmt::Display for Format {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let writers = match self.0 {
+            9 => " (Redis 5.0 to 6.2)",
+            10 => " (Redis 7.0)",
+            11 => " (Redis 7.2, Valkey 8)",
+            12 => " (Redis 7.4 to 8.4)",
+            13 => " (Redis 8.6)",
+            14 => " (Redis 8.8)",
+            80 => " (Valkey 9)",
+            _ => "",
+        };
+        write!(formatter, "RDB version {}{writers}", self.0)
+    }
+}

@@ -1,0 +1,218 @@
+//! The top level of a file: header, opcodes, keys and checksum.
+
+use std::io::{Read, Write};
+
+use crate::error::{Error, Result};
+use crate::format::Format;
+use crate::input::Input;
+use crate::value::{self, Value};
+
+const VALKEY_SLOT_IMPORT: u8 = 243;
+const SLOT_INFO: u8 = 244;
+const FUNCTION: u8 = 245;
+const MODULE_DATA: u8 = 247;
+const IDLE: u8 = 248;
+const FREQUENCY: u8 = 249;
+const AUXILIARY: u8 = 250;
+const RESIZE: u8 = 251;
+const EXPIRY_MILLISECONDS: u8 = 252;
+const EXPIRY_SECONDS: u8 = 253;
+const SELECT: u8 = 254;
+const END: u8 = 255;
+
+/// The attributes of a key. [`Reader::name`] has its name.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct Key {
+    /// Its database.
+    pub database: u64,
+    /// The RDB type of its value; 0 is a string.
+    pub kind: u8,
+    /// When it expires, in Unix milliseconds.
+    pub expiry: Option<i64>,
+    /// Its LRU idle time in seconds.
+    pub idle: Option<u64>,
+    /// Its LFU counter.
+    pub frequency: Option<u8>,
+}
+
+/// Something that a server would load.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Item {
+    /// A key. Its value is skipped unless it is read next.
+    Key(Key),
+    /// The source code of a function library.
+    Function(Vec<u8>),
+    /// Data of the named module type that belongs to no key.
+    ModuleData(String),
+}
+
+/// Reads one file from start to end.
+pub struct Reader<'a> {
+    input: Input<'a>,
+    format: Format,
+    database: u64,
+    name: Vec<u8>,
+    /// The type of the value that comes next.
+    pending: Option<u8>,
+    checksum: Option<u64>,
+}
+
+impl<'a> Reader<'a> {
+    /// Reads the header.
+    ///
+    /// # Errors
+    /// When the source is not an RDB file.
+    pub fn new(source: &'a mut dyn Read) -> Result<Self> {
+        let mut input = Input::new(source);
+        let format = Format::of_header(input.cursor(None).array()?).ok_or(Error::NotRdb)?;
+        Ok(Self {
+            input,
+            format,
+            database: 0,
+            name: Vec::new(),
+            pending: None,
+            checksum: None,
+        })
+    }
+
+    /// The file's version.
+    #[must_use]
+    pub fn format(&self) -> Format {
+        self.format
+    }
+
+    /// The name of the current key.
+    #[must_use]
+    pub fn name(&self) -> &[u8] {
+        &self.name
+    }
+
+    /// The CRC-64 of the content, once the end has been reached.
+    #[must_use]
+    pub fn checksum(&self) -> Option<u64> {
+        self.checksum
+    }
+
+    /// Returns the next item, or `None` after the checksum has been verified.
+    ///
+    /// # Errors
+    /// When the file is damaged or too new.
+    pub fn next_item(&mut self) -> Result<Option<Item>> {
+        if self.pending.is_some() {
+            self.value(None)?;
+        }
+        if self.checksum.is_some() {
+            return Ok(None);
+        }
+        let (format, mut input) = (self.format, self.input.cursor(None));
+        if !format.is_known() {
+            return Err(input.unsupported(format!("{format} is newer than this program")));
+        }
+        let mut key = Key::default();
+        loop {
+            match input.byte()? {
+                END => return self.verify_checksum().map(|()| None),
+                SELECT => self.database = input.length()?,
+                EXPIRY_SECONDS => {
+                    key.expiry = Some(i64::from(i32::from_le_bytes(input.array()?)) * 1_000);
+                }
+                EXPIRY_MILLISECONDS => {
+                    key.expiry = Some(i64::from_le_bytes(input.array()?)).filter(|at| *at != -1);
+                }
+                IDLE => key.idle = Some(input.length()?),
+                FREQUENCY => key.frequency = Some(input.byte()?),
+                RESIZE => input.skip_lengths(2)?,
+                SLOT_INFO => input.skip_lengths(3)?,
+                AUXILIARY => {
+                    input.skip_string()?;
+                    input.skip_string()?;
+                }
+                MODULE_DATA => return Ok(Some(Item::ModuleData(value::module(&mut input)?.0))),
+                FUNCTION => {
+                    let mut code = Vec::new();
+                    input.string(&mut code)?;
+                    return Ok(Some(Item::Function(code)));
+                }
+                VALKEY_SLOT_IMPORT if format.is_valkey() => {
+                    return Err(input.invalid("saved during a slot migration"));
+                }
+                kind if value::is_known(format, kind) => {
+                    input.string(&mut self.name)?;
+                    self.pending = Some(kind);
+                    return Ok(Some(Item::Key(Key {
+                        database: self.database,
+                        kind,
+                        ..key
+                    })));
+                }
+                kind => return Err(input.unsupported(format!("unknown type or opcode {kind}"))),
+            }
+        }
+    }
+
+    /// Consumes the current key's value, and writes its serialized form to `copy`.
+    ///
+    /// # Errors
+    /// When the value is damaged or was already read, or `copy` fails.
+    pub fn value<'c>(&'c mut self, copy: Option<&'c mut dyn Write>) -> Result<Value> {
+        let start = self.input.offset();
+        let mut input = self.input.cursor(copy.map(|copy| copy as &mut dyn Write));
+        let kind = self
+            .pending
+            .take()
+            .ok_or_else(|| input.invalid("no value follows"))?;
+        let value = value::walk(&mut input, self.format, kind)?;
+        input.flush()?;
+        Ok(Value {
+            bytes: self.input.offset() - start,
+            ..value
+        })
+    }
+
+    /// Replaces `output` with the current key's decoded string value.
+    ///
+    /// # Errors
+    /// When the value is damaged, not a string, or longer than [`crate::MAX_STRING`].
+    pub fn string_value(&mut self, output: &mut Vec<u8>) -> Result<()> {
+        let mut input = self.input.cursor(None);
+        match self.pending.take() {
+            Some(0) => input.string(output),
+            _ => Err(input.invalid("no string follows")),
+        }
+    }
+
+    /// Reads to the end and returns the number of remaining keys.
+    ///
+    /// # Errors
+    /// When the file is damaged or too new.
+    pub fn count_keys(&mut self) -> Result<u64> {
+        let mut keys = 0;
+        while let Some(item) = self.next_item()? {
+            keys += u64::from(matches!(item, Item::Key(_)));
+        }
+        Ok(keys)
+    }
+
+    /// Verifies the checksum without parsing the rest, which also works after [`Error::Unsupported`].
+    ///
+    /// # Errors
+    /// When the file is damaged.
+    pub fn skip_rest(&mut self) -> Result<()> {
+        self.pending = None;
+        self.input.skip_to_last(8)?;
+        self.verify_checksum()
+    }
+
+    fn verify_checksum(&mut self) -> Result<()> {
+        let computed = self.input.checksum();
+        if self.format.0 >= 5 {
+            let stored = u64::from_le_bytes(self.input.cursor(None).array()?);
+            // `rdbchecksum no` writes zero.
+            if stored != 0 && stored != computed {
+                return Err(Error::Checksum);
+            }
+        }
+        self.checksum = Some(computed);
+        Ok(())
+    }
+}

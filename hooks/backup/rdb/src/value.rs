@@ -1,0 +1,214 @@
+//! The layout of each value type, and an estimate of its size in a server's memory.
+
+use crate::error::Result;
+use crate::format::Format;
+use crate::input::Cursor;
+
+const TIME: u64 = 8;
+const STREAM_ID: u64 = 16;
+
+/// What was learned from passing over a value.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Value {
+    /// Its serialized length.
+    pub bytes: u64,
+    /// Its estimated memory, without the overhead of the key and of hash table entries.
+    pub memory: u64,
+    /// The number of its hash table entries, whose overhead depends on the server.
+    pub entries: u64,
+    /// Whether it is a collection without elements, which servers skip when loading.
+    pub is_empty: bool,
+    /// Whether it is a hash that disappears when its fields have expired.
+    pub has_field_expiry: bool,
+    /// The name of its module type.
+    pub module: Option<String>,
+}
+
+/// The memory of a string of this length: its header, rounded up to a jemalloc size class.
+#[must_use]
+pub fn allocation(length: u64) -> u64 {
+    let size = length.min(1 << 48) + if length < 32 { 2 } else { 4 };
+    size.next_multiple_of((size.next_power_of_two() / 8).max(8))
+}
+
+enum Layout {
+    /// One string: a plain one, a ziplist, a listpack, an intset or a zipmap.
+    Blob,
+    Collection(Element),
+    /// With the revision of the stream format, from 1.
+    Stream(u8),
+    Module,
+    Array,
+}
+
+#[derive(Clone, Copy)]
+enum Element {
+    Node,
+    TaggedNode,
+    Member,
+    TextScored,
+    Scored,
+    Field,
+    ExpiryThenField,
+    FieldThenExpiry,
+}
+
+fn layout(format: Format, kind: u8) -> Option<Layout> {
+    Some(match (kind, format.is_valkey()) {
+        (0 | 9..=13 | 16 | 17 | 20, _) | (23 | 25, false) => Layout::Blob,
+        (1 | 14, _) => Layout::Collection(Element::Node),
+        (2, _) => Layout::Collection(Element::Member),
+        (3, _) => Layout::Collection(Element::TextScored),
+        (4, _) => Layout::Collection(Element::Field),
+        (5, _) => Layout::Collection(Element::Scored),
+        (7, _) => Layout::Module,
+        (15, _) => Layout::Stream(1),
+        (18, _) => Layout::Collection(Element::TaggedNode),
+        (19, _) => Layout::Stream(2),
+        (21, _) => Layout::Stream(3),
+        (22, true) => Layout::Collection(Element::FieldThenExpiry),
+        (22 | 24, false) => Layout::Collection(Element::ExpiryThenField),
+        (26, false) => Layout::Stream(4),
+        (27, false) => Layout::Stream(5),
+        (28, false) => Layout::Array,
+        _ => return None,
+    })
+}
+
+pub(crate) fn is_known(format: Format, kind: u8) -> bool {
+    layout(format, kind).is_some()
+}
+
+/// Consumes a value. Every loop consumes input, so a false count ends at the end of the file.
+pub(crate) fn walk(input: &mut Cursor, format: Format, kind: u8) -> Result<Value> {
+    let mut value = Value {
+        has_field_expiry: matches!(kind, 22..=25),
+        ..Value::default()
+    };
+    if matches!(kind, 24 | 25) {
+        // The earliest field expiry.
+        input.skip(TIME)?;
+    }
+    value.memory = match layout(format, kind).ok_or_else(|| input.invalid("unknown value type"))? {
+        Layout::Blob => string(input)?,
+        Layout::Collection(shape) => {
+            let count = input.length()?;
+            value.is_empty = count == 0;
+            value.entries = count;
+            (0..count).try_fold(64, |sum, _| element(input, shape).map(|size| sum + size))?
+        }
+        Layout::Stream(revision) => stream(input, revision)?,
+        Layout::Array => array(input)?,
+        Layout::Module => {
+            let (name, memory) = module(input)?;
+            value.module = Some(name);
+            memory
+        }
+    };
+    Ok(value)
+}
+
+fn string(input: &mut Cursor) -> Result<u64> {
+    input.skip_string().map(allocation)
+}
+
+/// Consumes a count and that many items, and sums their memory.
+fn list(input: &mut Cursor, mut item: impl FnMut(&mut Cursor) -> Result<u64>) -> Result<u64> {
+    (0..input.length()?).try_fold(0, |sum, _| Ok(sum + item(input)?))
+}
+
+fn element(input: &mut Cursor, shape: Element) -> Result<u64> {
+    const SKIP_LIST_NODE: u64 = 48;
+    if matches!(shape, Element::TaggedNode | Element::ExpiryThenField) {
+        input.length()?;
+    }
+    let first = string(input)?;
+    let rest = match shape {
+        Element::Node | Element::TaggedNode | Element::Member => 0,
+        Element::TextScored => {
+            // The three highest lengths stand for NaN and the infinities.
+            let length = input.byte()?;
+            input.skip(if length < 253 { length.into() } else { 0 })?;
+            SKIP_LIST_NODE
+        }
+        Element::Scored => input.skip(8).map(|()| SKIP_LIST_NODE)?,
+        Element::Field | Element::ExpiryThenField => string(input)?,
+        Element::FieldThenExpiry => string(input)? + input.skip(TIME).map(|()| TIME)?,
+    };
+    Ok(first + rest)
+}
+
+fn stream(input: &mut Cursor, revision: u8) -> Result<u64> {
+    let mut memory = list(input, |input| Ok(string(input)? + string(input)?))?;
+    // The length and the last ID; then the first ID, the highest deleted ID and the number of entries ever added.
+    input.skip_lengths(if revision >= 2 { 8 } else { 3 })?;
+    memory += list(input, |input| consumer_group(input, revision))?;
+    if revision >= 4 {
+        // Idempotent producers: two settings, each producer's known IDs, and two counters.
+        input.skip_lengths(2)?;
+        memory += list(input, |input| {
+            input.skip_string()?;
+            list(input, |input| {
+                Ok(string(input)? + input.skip_lengths(2).map(|()| 64)?)
+            })
+        })?;
+        input.skip_lengths(2)?;
+    }
+    Ok(memory + 128)
+}
+
+fn consumer_group(input: &mut Cursor, revision: u8) -> Result<u64> {
+    let ids = |input: &mut Cursor| list(input, |input| input.skip(STREAM_ID).map(|()| 32));
+    input.skip_string()?;
+    // The last delivered ID; then the number of entries read.
+    input.skip_lengths(if revision >= 2 { 3 } else { 2 })?;
+    let pending = list(input, |input| {
+        input.skip(STREAM_ID + TIME)?;
+        input.length().map(|_deliveries| 64)
+    })?;
+    let consumers = list(input, |input| {
+        input.skip_string()?;
+        input.skip(if revision >= 3 { 2 * TIME } else { TIME })?;
+        Ok(ids(input)? + 96)
+    })?;
+    if revision >= 5 {
+        // Pending entries that XNACK released.
+        ids(input)?;
+    }
+    Ok(pending + consumers + 128)
+}
+
+fn array(input: &mut Cursor) -> Result<u64> {
+    let count = input.length()?;
+    let has_insert_index = input.length()? != 0;
+    input.skip_lengths(has_insert_index.into())?;
+    (0..count).try_fold(128, |sum, _| {
+        let (_index, tag) = (input.length()?, input.length()?);
+        let memory = match tag {
+            0 => string(input)?,
+            // Numbers and short strings are stored in the element's pointer.
+            1 | 2 => input.skip(8).map(|()| 0)?,
+            3 => input.skip_string().map(|_| 0)?,
+            _ => return Err(input.unsupported(format!("array element type {tag}"))),
+        };
+        Ok(sum + memory + 8)
+    })
+}
+
+/// Consumes module data, and returns the name of its type and its memory.
+pub(crate) fn module(input: &mut Cursor) -> Result<(String, u64)> {
+    const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    let id = input.length()?;
+    let letter = |index: u32| char::from(ALPHABET[((id >> (58 - 6 * index)) & 63) as usize]);
+    let mut memory = 0;
+    loop {
+        memory += match input.length()? {
+            0 => return Ok(((0..9).map(letter).collect(), memory)),
+            1 | 2 => input.length().map(|_| 8)?,
+            3 => input.skip(4).map(|()| 4)?,
+            4 => input.skip(8).map(|()| 8)?,
+            5 => string(input)?,
+            _ => return Err(input.invalid("unknown opcode in module data")),
+        };
+    }
+}

@@ -1,0 +1,18 @@
+//! Backup and restore for Redis and Valkey in any mode.
+//!
+//! A backup streams one RDB file per shard over the replication protocol. A restore replays RDB files key by key, routed by slot,
+//! so the target's topology need not match. All calls block; they are meant for the threads of a [`midships_engine::task`].
+
+pub mod backup;
+pub mod connection;
+pub mod drill;
+mod pause;
+pub mod restore;
+mod snapshot;
+mod threads;
+mod topology;
+
+pub use topology::Servers;
+
+/// The values of `product` in the manifests that this crate writes.
+pub const PRODUCTS: [&str; 2] = ["redis", "valkey"];

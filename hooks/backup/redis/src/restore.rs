@@ -1,0 +1,199 @@
+//! Restores RDB files in two passes. The first validates everything and changes no data; the second writes and can be resumed.
+
+mod dry_run;
+mod inspection;
+mod pipeline;
+mod replay;
+mod tally;
+mod target;
+
+use std::sync::Mutex;
+use std::time::Duration;
+
+use midships_backup::Result;
+use midships_backup::source::Source;
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use serde::{Deserialize, Serialize};
+
+use self::inspection::Inspection;
+use self::target::{MORE_MEMORY, Target};
+use crate::threads::{self, STREAMS, locked};
+use crate::{PRODUCTS, Servers};
+
+const ATTEMPTS: u32 = 3;
+
+/// What a restore may do to existing data.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Overwrite {
+    /// Refuse a target that has keys.
+    Never,
+    /// Replace the keys and functions that are in the source.
+    MatchingKeys,
+    /// Delete all keys and functions first.
+    Everything,
+}
+
+/// How far a restore has come. Its existence means that the target may hold keys from this restore.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default)]
+pub struct Position {
+    /// Whether the target was emptied, which must not be repeated.
+    flushed: bool,
+    /// A digest of the files.
+    files: String,
+    /// A digest of the masters' run IDs and slots. After a restart or a failover, acknowledged keys may be gone.
+    masters: String,
+    /// The number of finished keys in each file.
+    keys: Vec<u64>,
+}
+
+/// The result of a restore.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Restored {
+    /// The keys in the source that had not expired.
+    pub keys: u64,
+    /// The keys that had expired.
+    pub expired: u64,
+    /// The function libraries.
+    pub functions: usize,
+    /// The keys that the target reports afterwards.
+    pub found: u64,
+}
+
+/// A restore request.
+pub struct Restore<'a> {
+    /// The task that it runs in.
+    pub control: &'a Control,
+    /// The target.
+    pub servers: &'a Servers,
+    /// The RDB files.
+    pub source: &'a Source,
+    /// What happens to existing data.
+    pub overwrite: Overwrite,
+    /// Stores a position durably. The first call precedes the first write.
+    pub save: &'a (dyn Fn(&Position) -> Result<()> + Sync),
+}
+
+impl Restore<'_> {
+    /// Runs the restore, from the position that an interrupted run saved.
+    ///
+    /// # Errors
+    /// When a check refuses it, or repeated attempts to write fail.
+    pub fn run(&self, resumed: Option<Position>) -> Result<Restored> {
+        self.source.require_product(&PRODUCTS)?;
+        let (mut resumed, mut attempt) = (resumed, 1);
+        loop {
+            let (target, inspection) = self.check(resumed.as_ref())?;
+            let position = Mutex::new(resumed.unwrap_or_default());
+            match self.write(&target, &inspection, &position) {
+                // Another attempt on a full server would only evict more keys.
+                Err(Problem {
+                    object,
+                    why,
+                    remedy,
+                }) if attempt < ATTEMPTS && remedy != MORE_MEMORY => {
+                    self.control.pause(Duration::from_secs(2))?;
+                    self.control.log(&format!(
+                        "attempt {attempt} of {ATTEMPTS} failed: {object}: {why}"
+                    ));
+                    resumed = Some(locked(&position).clone());
+                    attempt += 1;
+                }
+                result => return result,
+            }
+        }
+    }
+
+    /// The first pass.
+    fn check(&self, resumed: Option<&Position>) -> Result<(Target<'_>, Inspection)> {
+        let target = Target::observe(self.control, self.servers)?;
+        let is_protected = self.overwrite == Overwrite::Never;
+        if is_protected && resumed.is_none() {
+            target.require_empty(&[])?;
+        }
+        let inspection = Inspection::of(self.control, self.source, &target)?;
+        // A plain file may have been replaced since the interrupted run.
+        let is_resumed = resumed.is_some_and(|position| position.files == inspection.digest);
+        if is_protected && !is_resumed {
+            target.require_empty(&inspection.functions)?;
+        }
+        target.require_room(
+            &inspection.tally,
+            self.overwrite == Overwrite::MatchingKeys && !is_resumed,
+        )?;
+        Ok((target, inspection))
+    }
+
+    /// The second pass.
+    fn write(
+        &self,
+        target: &Target,
+        inspection: &Inspection,
+        position: &Mutex<Position>,
+    ) -> Result<Restored> {
+        let skipped = self.prepare(target, inspection, &mut locked(position))?;
+        self.control.begin(
+            &format!("restoring {}", self.source.name()),
+            self.source.size_bytes(),
+        );
+        threads::map(&inspection.files, STREAMS, |index, file| {
+            replay::file(
+                self.control,
+                self.source,
+                target,
+                file,
+                skipped[index],
+                &|keys| {
+                    let mut position = locked(position);
+                    position.keys[index] = keys;
+                    (self.save)(&position)
+                },
+            )
+        })?;
+        self.control.begin("comparing key counts", 0);
+        let found = target.confirm(&inspection.tally).or_else(|problem| {
+            let mut position = locked(position);
+            position.keys.fill(0);
+            (self.save)(&position).and(Err(problem))
+        })?;
+        let tally = &inspection.tally;
+        Ok(Restored {
+            keys: tally.live,
+            expired: tally.expired,
+            functions: inspection.functions.len(),
+            found,
+        })
+    }
+
+    /// Records the intent, empties the target if requested, and loads the functions. Returns the keys to skip in each file.
+    fn prepare(
+        &self,
+        target: &Target,
+        inspection: &Inspection,
+        position: &mut Position,
+    ) -> Result<Vec<u64>> {
+        let is_same_source =
+            position.files == inspection.digest && position.keys.len() == inspection.files.len();
+        position.flushed &= is_same_source;
+        let must_flush = self.overwrite == Overwrite::Everything && !position.flushed;
+        if is_same_source && position.masters == target.digest() && !must_flush {
+            self.control.log(&format!(
+                "resuming after {} keys",
+                position.keys.iter().sum::<u64>()
+            ));
+        } else {
+            position.files.clone_from(&inspection.digest);
+            position.masters = target.digest();
+            position.keys = vec![0; inspection.files.len()];
+        }
+        (self.save)(position)?;
+        if must_flush {
+            target.flush()?;
+            position.flushed = true;
+            (self.save)(position)?;
+        }
+        target.load_functions(&inspection.functions)?;
+        Ok(position.keys.clone())
+    }
+}

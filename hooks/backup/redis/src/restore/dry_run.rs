@@ -1,0 +1,106 @@
+//! Lets the target validate values without storing them: `RESTORE` parses its payload before it notices an expiry in the past.
+
+use std::io::Write;
+
+use midships_backup::Result;
+use midships_backup::codec::damaged;
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use midships_rdb::{Format, Payload};
+
+use super::tally::now;
+use super::target::Target;
+use crate::connection::{Connection, put_command};
+
+const BATCH: usize = 128 << 10;
+
+pub(super) struct DryRun<'a> {
+    control: &'a Control,
+    target: &'a Target<'a>,
+    file: &'a str,
+    /// A key of the first master. Without `REPLACE`, an existing key of this name is safe.
+    name: String,
+    connection: Option<Connection>,
+    batch: Vec<u8>,
+    queued: usize,
+}
+
+impl<'a> DryRun<'a> {
+    pub fn new(control: &'a Control, target: &'a Target, file: &'a str) -> Self {
+        let mut names = (now()..i64::MAX).map(|number| format!("midships:dry-run:{number}"));
+        let name = names.find(|name| matches!(target.route(name.as_bytes(), None), Some((0, _))));
+        Self {
+            control,
+            target,
+            file,
+            name: name.unwrap_or_default(),
+            connection: None,
+            batch: Vec::new(),
+            queued: 0,
+        }
+    }
+
+    /// Queues a serialized value.
+    pub fn add(&mut self, format: Format, kind: u8, value: &[u8]) -> Result<()> {
+        let mut bytes = Vec::new();
+        let framed = Payload::new(&mut bytes, kind).and_then(|mut payload| {
+            payload
+                .write_all(value)
+                .and_then(|()| payload.finish(format))
+        });
+        framed.map_err(|error| damaged(self.file, error))?;
+        put_command(
+            &mut self.batch,
+            &[
+                &b"RESTORE"[..],
+                self.name.as_bytes(),
+                b"1",
+                &bytes,
+                b"ABSTTL",
+            ],
+        );
+        self.queued += 1;
+        if self.batch.len() < BATCH {
+            Ok(())
+        } else {
+            self.finish()
+        }
+    }
+
+    /// Checks the queued values.
+    pub fn finish(&mut self) -> Result<()> {
+        self.rejection()?.map_or(Ok(()), |error| {
+            let why = format!("the target rejects a value: {error}");
+            Err(Problem::new(
+                self.file,
+                why,
+                "check the file with redis-check-rdb, and the target's version and modules",
+            ))
+        })
+    }
+
+    /// Sends the queued values, and returns the server's error if one is invalid.
+    pub fn rejection(&mut self) -> Result<Option<String>> {
+        if self.queued == 0 {
+            return Ok(None);
+        }
+        // The server's idle timeout may have closed the connection.
+        let alive = self
+            .connection
+            .take()
+            .and_then(|mut it| it.call(&["PING"]).is_ok().then_some(it));
+        let connection = self
+            .connection
+            .insert(alive.map_or_else(|| self.target.connect(0), Ok)?);
+        // Redis 5.0 keeps an expired key until its next access.
+        put_command(&mut self.batch, &["EXISTS", &self.name]);
+        self.control.permit()?;
+        connection.send(&std::mem::take(&mut self.batch))?;
+        match connection.first_error(std::mem::take(&mut self.queued) + 1)? {
+            // A full server cannot check values, but may be about to be emptied.
+            Some(error) if error.starts_with("OOM") => Ok(None),
+            Some(error) if !error.starts_with("ERR") => Err(connection.problem(error)),
+            rejection => Ok(rejection),
+        }
+    }
+}

@@ -1,0 +1,189 @@
+//! Batches the writes to one master. One batch is in flight while the next is built.
+
+use std::io::{self, Write};
+
+use midships_backup::Result;
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use midships_rdb::Key;
+
+use super::target::{MORE_MEMORY, Target};
+use crate::connection::{Connection, put_bulk, put_header};
+
+/// The buffered bytes of one file over all masters.
+const BUFFERED: usize = 1 << 20;
+const MAX_BATCH: usize = 256 << 10;
+const MAX_PAIRS: u64 = 128;
+
+pub(super) struct Pipeline<'a> {
+    control: &'a Control,
+    connection: Connection,
+    batch: Vec<u8>,
+    batch_size: usize,
+    /// The complete commands in `batch`, and those that were sent and await a reply.
+    queued: usize,
+    in_flight: usize,
+    /// The arguments of the `MSET` that is being built.
+    pairs: Vec<u8>,
+    pair_count: u64,
+    slot: u16,
+    database: u64,
+    evicted: Option<u64>,
+    /// The cause of the last error of [`Write::write`].
+    failure: Option<Problem>,
+}
+
+impl<'a> Pipeline<'a> {
+    pub fn open(control: &'a Control, target: &Target, master: usize) -> Result<Self> {
+        let mut connection = target.connect(master)?;
+        Ok(Self {
+            control,
+            evicted: connection.info()?.value("evicted_keys"),
+            connection,
+            batch: Vec::new(),
+            batch_size: (BUFFERED / target.shards.len()).min(MAX_BATCH),
+            queued: 0,
+            in_flight: 0,
+            pairs: Vec::new(),
+            pair_count: 0,
+            slot: 0,
+            database: 0,
+            failure: None,
+        })
+    }
+
+    /// Not pipelined: after a failed `SELECT`, later commands would write to the wrong database.
+    pub fn select(&mut self, database: u64) -> Result<()> {
+        if database != self.database {
+            self.settle()?;
+            self.connection.call(&["SELECT", &database.to_string()])?;
+            self.database = database;
+        }
+        Ok(())
+    }
+
+    /// Sets a string without attributes. Neighbors in one slot share an `MSET`, which costs the server much less than `RESTORE`.
+    pub fn set(&mut self, slot: u16, name: &[u8], value: &[u8]) -> Result<()> {
+        if slot != self.slot
+            || self.pair_count == MAX_PAIRS
+            || self.pairs.len() > self.batch_size / 4
+        {
+            self.close_pairs()?;
+        }
+        put_bulk(&mut self.pairs, name);
+        put_bulk(&mut self.pairs, value);
+        (self.slot, self.pair_count) = (slot, self.pair_count + 1);
+        Ok(())
+    }
+
+    fn close_pairs(&mut self) -> Result<()> {
+        if self.pair_count > 0 {
+            put_header(&mut self.batch, b'*', 1 + 2 * self.pair_count);
+            put_bulk(&mut self.batch, b"MSET");
+            self.batch.append(&mut self.pairs);
+            self.pairs.shrink_to(self.batch_size);
+            self.pair_count = 0;
+            self.queued += 1;
+        }
+        self.send_if_full()
+    }
+
+    /// Queues a `RESTORE` whose payload of `length` bytes is written by `payload`.
+    pub fn restore(
+        &mut self,
+        name: &[u8],
+        key: &Key,
+        length: u64,
+        payload: impl FnOnce(&mut Self) -> Result<()>,
+    ) -> Result<()> {
+        let usage = key
+            .frequency
+            .map(|count| ("FREQ", count.into()))
+            .or(key.idle.map(|seconds| ("IDLETIME", seconds)));
+        put_header(&mut self.batch, b'*', if usage.is_some() { 8 } else { 6 });
+        put_bulk(&mut self.batch, b"RESTORE");
+        put_bulk(&mut self.batch, name);
+        put_bulk(
+            &mut self.batch,
+            itoa::Buffer::new()
+                .format(key.expiry.unwrap_or(0))
+                .as_bytes(),
+        );
+        put_header(&mut self.batch, b'$', length);
+        payload(self).map_err(|problem| self.failure.take().unwrap_or(problem))?;
+        self.batch
+            .extend_from_slice(b"\r\n$7\r\nREPLACE\r\n$6\r\nABSTTL\r\n");
+        if let Some((option, number)) = usage {
+            put_bulk(&mut self.batch, option.as_bytes());
+            put_bulk(
+                &mut self.batch,
+                itoa::Buffer::new().format::<u64>(number).as_bytes(),
+            );
+        }
+        self.queued += 1;
+        self.send_if_full()
+    }
+
+    fn send_if_full(&mut self) -> Result<()> {
+        if self.batch.len() < self.batch_size {
+            Ok(())
+        } else {
+            self.send()
+        }
+    }
+
+    fn send(&mut self) -> Result<()> {
+        self.control.permit()?;
+        self.connection.send(&self.batch)?;
+        self.batch.clear();
+        self.batch.shrink_to(2 * self.batch_size);
+        self.receive()?;
+        self.in_flight = std::mem::take(&mut self.queued);
+        Ok(())
+    }
+
+    fn receive(&mut self) -> Result<()> {
+        match self
+            .connection
+            .first_error(std::mem::take(&mut self.in_flight))?
+        {
+            Some(error) if error.starts_with("OOM") => Err(self.full("maxmemory was reached")),
+            Some(error) => Err(self.connection.problem(format!("a write failed: {error}"))),
+            None => Ok(()),
+        }
+    }
+
+    /// Waits until all writes are acknowledged.
+    pub fn settle(&mut self) -> Result<()> {
+        self.close_pairs()?;
+        self.send()?;
+        self.receive()?;
+        // Under an eviction policy, a full server acknowledges writes and drops other keys.
+        if self.connection.info()?.value("evicted_keys") > self.evicted {
+            return Err(self.full("keys were evicted"));
+        }
+        Ok(())
+    }
+
+    fn full(&self, symptom: &str) -> Problem {
+        Problem {
+            remedy: MORE_MEMORY.to_owned(),
+            ..self
+                .connection
+                .problem(format!("not enough memory: {symptom} during the restore"))
+        }
+    }
+}
+
+impl Write for Pipeline<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.batch.extend_from_slice(bytes);
+        self.send_if_full()
+            .map_err(|problem| io::Error::other(self.failure.insert(problem).why.clone()))?;
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}

@@ -1,0 +1,159 @@
+//! The second pass over one file, which writes its keys.
+
+use std::io::{self, Write};
+use std::time::{Duration, Instant};
+
+use midships_backup::Result;
+use midships_backup::codec::damaged;
+use midships_backup::manifest::Object;
+use midships_backup::source::Source;
+use midships_engine::task::Control;
+use midships_rdb::{Error, Item, Key, Payload, Reader, Value};
+
+use super::inspection::{File, LARGE};
+use super::pipeline::Pipeline;
+use super::target::Target;
+use crate::backup::unreadable;
+
+const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(2);
+const CHANGED: &str = "the file changed during the restore";
+
+/// Writes all keys after the first `skipped`. `checkpoint` receives the number of keys that the target has acknowledged.
+pub(super) fn file(
+    control: &Control,
+    source: &Source,
+    target: &Target,
+    file: &File,
+    skipped: u64,
+    checkpoint: &dyn Fn(u64) -> Result<()>,
+) -> Result<()> {
+    if skipped == file.keys {
+        return control.advance(file.object.size_bytes);
+    }
+    let pipelines = (0..target.shards.len()).map(|master| Pipeline::open(control, target, master));
+    let mut replay = Replay {
+        target,
+        file,
+        pipelines: pipelines.collect::<Result<_>>()?,
+        value: Vec::new(),
+    };
+    // The first pass verified the SHA-256. The cheaper CRC shows that these are the same bytes.
+    let object = Object {
+        sha256: String::new(),
+        ..file.object.clone()
+    };
+    source.read(control, &object, |content| {
+        let mut reader = Reader::new(content).map_err(|error| unreadable(&object, &error))?;
+        let (mut number, mut saved) = (0, Instant::now());
+        while let Some(item) = reader
+            .next_item()
+            .map_err(|error| unreadable(&object, &error))?
+        {
+            let Item::Key(key) = item else { continue };
+            number += 1;
+            if number <= skipped {
+                continue;
+            }
+            let streamed = file.large.get(&number).copied();
+            replay.key(&mut reader, &key, streamed)?;
+            if (number % 256 == 0 || streamed.is_some()) && saved.elapsed() > CHECKPOINT_INTERVAL {
+                replay.settle()?;
+                checkpoint(number)?;
+                saved = Instant::now();
+            }
+        }
+        if reader.checksum() != file.checksum {
+            return Err(damaged(&object.file, CHANGED));
+        }
+        replay.settle()
+    })?;
+    checkpoint(file.keys)
+}
+
+struct Replay<'a> {
+    target: &'a Target<'a>,
+    file: &'a File,
+    pipelines: Vec<Pipeline<'a>>,
+    value: Vec<u8>,
+}
+
+impl Replay<'_> {
+    fn settle(&mut self) -> Result<()> {
+        self.pipelines.iter_mut().try_for_each(Pipeline::settle)
+    }
+
+    /// `streamed` is the length of a value that is too large to be buffered.
+    fn key(&mut self, reader: &mut Reader, key: &Key, streamed: Option<u64>) -> Result<()> {
+        let file = self.file;
+        let route = self.target.route(reader.name(), file.slots.as_ref());
+        let Some((master, slot)) = route.filter(|_| !file.has_expired(key)) else {
+            return Ok(());
+        };
+        let failed = |error: Error| unreadable(&file.object, &error);
+        let pipeline = &mut self.pipelines[master];
+        pipeline.select(key.database)?;
+        if let Some(length) = streamed {
+            let name = reader.name().to_vec();
+            return pipeline.restore(&name, key, length + Payload::OVERHEAD, |output| {
+                let mut output = Limited {
+                    output,
+                    room: length + Payload::OVERHEAD,
+                };
+                payload(reader, key, &mut output).map_err(failed)?;
+                if output.room == 0 {
+                    Ok(())
+                } else {
+                    Err(damaged(&file.object.file, CHANGED))
+                }
+            });
+        }
+        if key.kind == 0 && (key.expiry, key.idle, key.frequency) == (None, None, None) {
+            reader.string_value(&mut self.value).map_err(failed)?;
+            return pipeline.set(slot, reader.name(), &self.value);
+        }
+        self.value.clear();
+        let mut output = Limited {
+            output: &mut self.value,
+            room: LARGE + Payload::OVERHEAD,
+        };
+        if payload(reader, key, &mut output).map_err(failed)?.is_empty {
+            return Ok(());
+        }
+        pipeline.restore(reader.name(), key, self.value.len() as u64, |output| {
+            output
+                .write_all(&self.value)
+                .map_err(|error| failed(error.into()))
+        })
+    }
+}
+
+fn payload(
+    reader: &mut Reader,
+    key: &Key,
+    output: &mut dyn Write,
+) -> std::result::Result<Value, Error> {
+    let mut payload = Payload::new(output, key.kind)?;
+    let value = reader.value(Some(&mut payload))?;
+    payload.finish(reader.format())?;
+    Ok(value)
+}
+
+/// Enforces a length from the first pass. The server would run any excess bytes as commands.
+struct Limited<'a> {
+    output: &'a mut dyn Write,
+    room: u64,
+}
+
+impl Write for Limited<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.room = self
+            .room
+            .checked_sub(bytes.len() as u64)
+            .ok_or_else(|| io::Error::other(CHANGED))?;
+        self.output.write_all(bytes).map(|()| bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.output.flush()
+    }
+}

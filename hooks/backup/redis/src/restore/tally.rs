@@ -1,0 +1,105 @@
+//! What a source will put on each master of the target.
+
+use std::collections::BTreeMap;
+
+use midships_rdb::{Key, Value, allocation};
+
+/// Allowance for the difference between this clock and the servers'.
+const CLOCK_SKEW_MILLISECONDS: i64 = 60_000;
+
+/// Unix milliseconds.
+pub(super) fn now() -> i64 {
+    jiff::Timestamp::now().as_millisecond()
+}
+
+/// The bytes that a server needs in addition to names and values.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Overhead {
+    key: u64,
+    entry: u64,
+}
+
+impl Overhead {
+    pub fn of((product, version): (&str, &str)) -> Self {
+        let mut numbers = version
+            .split('.')
+            .map(|number| number.parse().unwrap_or(0_u32));
+        let line = (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0));
+        // These versions embed the name in the value's object and have denser hash tables.
+        if line >= if product == "valkey" { (8, 1) } else { (8, 2) } {
+            Self { key: 28, entry: 16 }
+        } else {
+            Self { key: 52, entry: 32 }
+        }
+    }
+
+    pub fn memory(self, name: &[u8], key: &Key, value: &Value) -> u64 {
+        let entries = value.entries + u64::from(key.expiry.is_some());
+        self.key + allocation(name.len() as u64) + value.memory + entries * self.entry
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Share {
+    /// Estimated bytes.
+    pub memory: u64,
+    /// Key counts by database, and by a time until which the keys are sure to exist.
+    counts: BTreeMap<(u64, i64), u64>,
+}
+
+impl Share {
+    /// The number of keys that each database must have now.
+    pub fn expected(&self) -> BTreeMap<u64, u64> {
+        let (mut expected, horizon) = (BTreeMap::new(), now() + CLOCK_SKEW_MILLISECONDS);
+        for (&(database, until), &count) in &self.counts {
+            *expected.entry(database).or_default() += if until > horizon { count } else { 0 };
+        }
+        expected
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Tally {
+    /// Keys that expired before this time are skipped.
+    pub began: i64,
+    pub live: u64,
+    pub expired: u64,
+    /// One per master.
+    pub shares: Vec<Share>,
+}
+
+impl Tally {
+    pub fn new(masters: usize) -> Self {
+        Self {
+            began: now(),
+            live: 0,
+            expired: 0,
+            shares: vec![Share::default(); masters],
+        }
+    }
+
+    /// Counts a key that has not expired.
+    pub fn add(&mut self, master: usize, key: &Key, value: &Value, memory: u64) {
+        let until = match key.expiry {
+            _ if value.has_field_expiry => 0,
+            // Rounding the TTL down to a power of two bounds the size of the map.
+            Some(expiry) => self.began + (1 << (expiry - self.began).max(1).ilog2()),
+            None => i64::MAX,
+        };
+        let share = &mut self.shares[master];
+        *share.counts.entry((key.database, until)).or_default() += 1;
+        share.memory += memory;
+        self.live += 1;
+    }
+
+    pub fn merge(&mut self, other: Self) {
+        self.live += other.live;
+        self.expired += other.expired;
+        for (share, other) in self.shares.iter_mut().zip(other.shares) {
+            share.memory += other.memory;
+            for (group, count) in other.counts {
+                *share.counts.entry(group).or_default() += count;
+            }
+        }
+    }
+}

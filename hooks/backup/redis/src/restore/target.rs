@@ -1,0 +1,331 @@
+//! The masters that a restore writes to: what they accept, and the checks before and after.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use midships_backup::Result;
+use midships_client_redis::{Information, SLOTS, Slots, slot_of};
+use midships_engine::journal::hash;
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use midships_rdb::Format;
+
+use super::tally::{Overhead, Tally};
+use crate::connection::{Connection, put_command, unavailable};
+use crate::threads;
+use crate::topology::{Server, Servers, Shard};
+
+const OVERWRITE: &str = "restore into an empty release, or use the redis-restore chart with `overwrite` set to MatchingKeys or Everything";
+pub(super) const MORE_MEMORY: &str = "raise server.resources.limits.memory or memory.percent of the target, or add shards, then retry";
+/// Client buffers during the restore.
+const BUFFER_MEMORY: u64 = 1 << 20;
+
+pub(super) struct Target<'a> {
+    control: &'a Control,
+    servers: &'a Servers,
+    pub shards: Vec<Shard>,
+    /// The index of each slot's shard; empty without cluster mode.
+    owners: Vec<usize>,
+    /// The oldest RDB version among the masters.
+    pub format: Format,
+    /// The longest argument that all masters accept.
+    pub max_payload: u64,
+    pub overhead: Overhead,
+    modules: Vec<Vec<u8>>,
+}
+
+impl<'a> Target<'a> {
+    pub fn observe(control: &'a Control, servers: &'a Servers) -> Result<Self> {
+        let shards = servers.shards(control)?;
+        let (mut owners, mut version, mut max_payload) = (Vec::new(), u16::MAX, u64::MAX);
+        for (index, Shard { head, slots, .. }) in shards.iter().enumerate() {
+            if !head.is_master() {
+                return Err(Problem::new(
+                    &head.address,
+                    "the target is a replica or a standby",
+                    "restore into its primary, or promote it",
+                ));
+            }
+            for slot in slots.iter().flat_map(Slots::iter) {
+                owners.resize(SLOTS.into(), 0);
+                owners[usize::from(u16::from(slot))] = index;
+            }
+            let mut connection = servers.connect(head)?;
+            version = version.min(rdb_version(&mut connection)?);
+            for limit in ["proto-max-bulk-len", "client-query-buffer-limit"] {
+                max_payload = max_payload.min(connection.setting(limit).unwrap_or(512 << 20));
+            }
+        }
+        let first = &shards[0].head;
+        let modules = fields(&mut servers.connect(first)?, &["MODULE", "LIST"], "name")?;
+        let overhead = Overhead::of(first.product());
+        Ok(Self {
+            control,
+            servers,
+            shards,
+            owners,
+            format: Format(version),
+            max_payload,
+            overhead,
+            modules,
+        })
+    }
+
+    pub fn connect(&self, master: usize) -> Result<Connection> {
+        self.servers.connect(&self.shards[master].head)
+    }
+
+    fn each(&self, visit: &mut dyn FnMut(&Server, &mut Connection) -> Result<()>) -> Result<()> {
+        self.shards
+            .iter()
+            .try_for_each(|Shard { head, .. }| visit(head, &mut self.servers.connect(head)?))
+    }
+
+    pub fn digest(&self) -> String {
+        digest(&self.shards)
+    }
+
+    /// A key's master, and its slot if that restricts multi-key commands. `None` for a stray key outside the slots of its file,
+    /// which clients could not see.
+    pub fn route(&self, name: &[u8], within: Option<&Slots>) -> Option<(usize, u16)> {
+        if self.owners.is_empty() && within.is_none() {
+            return Some((0, 0));
+        }
+        let slot = u16::from(
+            Some(slot_of(name)).filter(|slot| within.is_none_or(|slots| slots.contains(*slot)))?,
+        );
+        Some(
+            self.owners
+                .get(usize::from(slot))
+                .map_or((0, 0), |master| (*master, slot)),
+        )
+    }
+
+    /// Servers list modules but not their types, so this only rules out what is certain.
+    pub fn lacks_module_type(&self, name: &str) -> bool {
+        self.modules
+            .iter()
+            .all(|module| (module == b"vectorset") != (name == "vectorset"))
+    }
+
+    /// Refuses keys, and function libraries that one of `functions` would change.
+    pub fn require_empty(&self, functions: &[Vec<u8>]) -> Result<()> {
+        self.each(&mut |master, connection| {
+            let keys: u64 = key_counts(&connection.info()?).values().sum();
+            if keys > 0 {
+                return Err(Problem::new(
+                    &master.address,
+                    format!("the target is not empty: it has {keys} keys"),
+                    OVERWRITE,
+                ));
+            }
+            for code in fields(
+                connection,
+                &["FUNCTION", "LIST", "WITHCODE"],
+                "library_code",
+            )? {
+                let name = library_name(&code);
+                if functions
+                    .iter()
+                    .any(|new| *new != code && library_name(new) == name)
+                {
+                    return Err(Problem::new(
+                        &master.address,
+                        format!("the target has a different function library {name}"),
+                        OVERWRITE,
+                    ));
+                }
+            }
+            Ok(())
+        })
+    }
+
+    pub fn require_room(&self, tally: &Tally, keeps_data: bool) -> Result<()> {
+        for (Shard { head, .. }, share) in self.shards.iter().zip(&tally.shares) {
+            let backlog = head.number("repl_backlog_active") * head.number("repl_backlog_size");
+            let empty = head.number("used_memory_startup") + backlog;
+            let used = if keeps_data {
+                empty.max(head.number("used_memory"))
+            } else {
+                empty
+            };
+            let (needed, limit) = (
+                used + share.memory + BUFFER_MEMORY,
+                head.number("maxmemory"),
+            );
+            if limit > 0 && needed > limit {
+                let why = format!(
+                    "not enough memory: about {} MiB are needed, but maxmemory is {} MiB",
+                    needed.div_ceil(1 << 20),
+                    limit >> 20
+                );
+                return Err(Problem::new(&head.address, why, MORE_MEMORY));
+            }
+        }
+        Ok(())
+    }
+
+    pub fn load_functions(&self, functions: &[Vec<u8>]) -> Result<()> {
+        self.each(&mut |_, connection| {
+            for code in functions {
+                self.control.permit()?;
+                let loaded = connection.try_call(&[&b"FUNCTION"[..], b"LOAD", b"REPLACE", code])?;
+                loaded.map_err(|error| {
+                    connection.problem(format!(
+                        "cannot load function library {}: {error}",
+                        library_name(code)
+                    ))
+                })?;
+            }
+            Ok(())
+        })
+    }
+
+    /// Deletes all keys and functions, and waits until their memory is free.
+    pub fn flush(&self) -> Result<()> {
+        self.control.begin("deleting all keys of the target", 0);
+        self.each(&mut |_, connection| {
+            self.control.permit()?;
+            if self.format.0 >= 10 {
+                connection.call(&["FUNCTION", "FLUSH"])?;
+            }
+            if connection.try_call(&["FLUSHALL", "ASYNC"])?.is_err() {
+                self.unlink_all(connection)?;
+            }
+            let mut is_free =
+                || Ok(connection.info()?.value("lazyfree_pending_objects") <= Some(0_u64));
+            threads::poll(
+                self.control,
+                Instant::now() + Duration::from_mins(10),
+                &mut is_free,
+            )
+            .map(drop)
+        })
+    }
+
+    /// For servers on which `FLUSHALL` is disabled.
+    fn unlink_all(&self, connection: &mut Connection) -> Result<()> {
+        for database in key_counts(&connection.info()?).keys() {
+            connection.call(&["SELECT", &database.to_string()])?;
+            let mut cursor = Some(b"0".to_vec());
+            while let Some(position) = cursor {
+                let page = connection.try_call(&[&b"SCAN"[..], &position, b"COUNT", b"1000"])?;
+                let mut page = page.map_err(|error| connection.problem(error))?.into_iter();
+                cursor = page.next().filter(|next| next != b"0");
+                let (mut batch, count) = (Vec::new(), page.len());
+                page.for_each(|key| put_command(&mut batch, &[&b"UNLINK"[..], &key]));
+                self.control.permit()?;
+                connection.send(&batch)?;
+                if let Some(error) = connection.first_error(count)? {
+                    return Err(connection.problem(error));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that the same masters hold at least the expected keys, and returns their total.
+    pub fn confirm(&self, tally: &Tally) -> Result<u64> {
+        let shards = self.servers.shards(self.control)?;
+        if digest(&shards) != self.digest() {
+            return Err(unavailable(
+                "the target",
+                "a master restarted or failed over during the restore",
+            ));
+        }
+        let mut total = 0;
+        for (Shard { head, .. }, share) in shards.iter().zip(&tally.shares) {
+            let counts = key_counts(&head.info);
+            for (database, expected) in share.expected() {
+                let found = counts.get(&database).copied().unwrap_or(0);
+                if found < expected {
+                    let why = format!(
+                        "database {database} has {found} keys after the restore instead of {expected}"
+                    );
+                    return Err(Problem::new(
+                        &head.address,
+                        why,
+                        "stop clients that delete keys, check the target's memory, then retry",
+                    ));
+                }
+            }
+            total += counts.values().sum::<u64>();
+        }
+        shards
+            .iter()
+            .try_for_each(|shard| self.await_replicas(shard))?;
+        Ok(total)
+    }
+
+    fn await_replicas(&self, shard: &Shard) -> Result<()> {
+        let deadline = Instant::now() + self.servers.patience;
+        for replica in &shard.replicas {
+            let offset = || {
+                self.servers
+                    .connect(replica)
+                    .ok()?
+                    .info()
+                    .ok()?
+                    .value("master_repl_offset")
+            };
+            if !threads::poll(self.control, deadline, &mut || {
+                Ok(offset() >= Some(shard.head.offset()))
+            })? {
+                self.control.log(&format!(
+                    "WARNING: replica {} does not have all restored keys yet",
+                    replica.address
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn digest(shards: &[Shard]) -> String {
+    let parts = shards.iter().flat_map(|shard| {
+        [
+            shard.head.text("run_id").to_owned(),
+            shard.slots.clone().unwrap_or_default().into(),
+        ]
+    });
+    hash(&parts.collect::<Vec<String>>().join(" "))
+}
+
+/// The footer of `FUNCTION DUMP` has the server's RDB version. Redis 5.0 to 6.2 lack the command and use version 9.
+fn rdb_version(connection: &mut Connection) -> Result<u16> {
+    match connection
+        .try_call(&["FUNCTION", "DUMP"])?
+        .map(|reply| reply.concat().last_chunk::<10>().copied())
+    {
+        Ok(Some([low, high, ..])) => Ok(u16::from_le_bytes([low, high])),
+        Err(error) if !error.contains("unknown command") => Err(connection.problem(error)),
+        _ => Ok(9),
+    }
+}
+
+/// The values of one field in a list of maps. Empty if the server lacks the command.
+fn fields(connection: &mut Connection, command: &[&str], field: &str) -> Result<Vec<Vec<u8>>> {
+    let reply = connection.try_call(command)?.unwrap_or_default();
+    Ok(reply
+        .windows(2)
+        .filter(|pair| pair[0] == field.as_bytes())
+        .map(|pair| pair[1].clone())
+        .collect())
+}
+
+fn library_name(code: &[u8]) -> String {
+    let code = String::from_utf8_lossy(code);
+    code.split_whitespace()
+        .find_map(|word| word.strip_prefix("name="))
+        .unwrap_or_default()
+        .to_owned()
+}
+
+/// Parses lines such as `db0:keys=5,expires=0`.
+fn key_counts(info: &Information) -> BTreeMap<u64, u64> {
+    let count = |(name, value): (&str, &str)| {
+        let keys = value.strip_prefix("keys=")?.split(',').next()?;
+        Some((name.strip_prefix("db")?.parse().ok()?, keys.parse().ok()?))
+    };
+    info.all().filter_map(count).collect()
+}

@@ -1,0 +1,156 @@
+//! Receives a point-in-time RDB file from a server, as a replica would.
+
+use midships_backup::Result;
+use midships_engine::task::Control;
+
+use crate::connection::{Connection, put_command};
+use crate::topology::{Server, Servers};
+
+const DELAY: &str = "repl-diskless-sync-delay";
+
+/// A snapshot request that is ready to be sent. While it exists, the server does not delay its fork to wait for more replicas.
+pub(crate) struct Request {
+    admin: Admin,
+    stream: Connection,
+    server: Server,
+}
+
+/// Resets the delay on drop. If the process is killed first, the delay stays 0, which is harmless.
+struct Admin {
+    connection: Connection,
+    delay: Option<u64>,
+}
+
+impl Drop for Admin {
+    fn drop(&mut self) {
+        if let Some(delay) = self.delay {
+            let _ = self
+                .connection
+                .call(&["CONFIG", "SET", DELAY, &delay.to_string()]);
+        }
+    }
+}
+
+impl Request {
+    pub fn prepare(servers: &Servers, server: &Server) -> Result<Self> {
+        let mut stream = servers.connect(server)?;
+        // Older servers reject some options. Valkey 9 needs the version to send its own format. The invalid port keeps
+        // Sentinel from recording this connection as a replica.
+        for (option, value) in [
+            ("capa", "eof"),
+            ("rdb-only", "1"),
+            ("version", server.product().1),
+            ("listening-port", "-1"),
+        ] {
+            let _ = stream.try_call(&["REPLCONF", option, value])?;
+        }
+        let mut connection = servers.connect(server)?;
+        let delay = connection.setting(DELAY).filter(|delay| *delay > 0);
+        if delay.is_some() {
+            let _ = connection.try_call(&["CONFIG", "SET", DELAY, "0"])?;
+        }
+        Ok(Self {
+            admin: Admin { connection, delay },
+            stream,
+            server: server.clone(),
+        })
+    }
+
+    /// Whether the server has applied the replication stream up to this offset.
+    pub fn has_reached(&mut self, offset: u64) -> Result<bool> {
+        Ok(self.admin.connection.info()?.value("master_repl_offset") >= Some(offset))
+    }
+
+    /// Sends the request, and returns when the server forks.
+    pub fn start(mut self, control: &Control) -> Result<Snapshot> {
+        let databases = self.admin.connection.setting("databases");
+        let mut request = Vec::new();
+        put_command(&mut request, &["PSYNC", "?", "-1"]);
+        self.stream.send(&request)?;
+        let reply = next_line(&mut self.stream, control)?;
+        let offset = reply
+            .strip_prefix("+FULLRESYNC ")
+            .and_then(|rest| rest.split(' ').nth(1)?.parse().ok());
+        let offset = offset.ok_or_else(|| self.stream.problem(format!("PSYNC failed: {reply}")))?;
+        Ok(Snapshot {
+            server: self.server,
+            offset,
+            databases,
+            stream: self.stream,
+            end: None,
+            buffer: Vec::new(),
+        })
+    }
+}
+
+/// Skips the empty lines that a server sends while it prepares the snapshot.
+fn next_line(stream: &mut Connection, control: &Control) -> Result<String> {
+    loop {
+        control.advance(0)?;
+        let line = stream.line()?;
+        if !line.is_empty() {
+            return Ok(String::from_utf8_lossy(line).into_owned());
+        }
+    }
+}
+
+/// How a transfer ends.
+enum End {
+    /// After this many more bytes.
+    Length(usize),
+    /// With this marker, when the server does not know the length in advance.
+    Marker(Vec<u8>),
+}
+
+/// An RDB file that a server is sending.
+pub(crate) struct Snapshot {
+    pub server: Server,
+    /// The replication offset that it shows.
+    pub offset: u64,
+    pub databases: Option<u64>,
+    stream: Connection,
+    end: Option<End>,
+    /// The last bytes received, which may be part of the marker.
+    buffer: Vec<u8>,
+}
+
+impl Snapshot {
+    fn header(&mut self, control: &Control) -> Result<End> {
+        let line = next_line(&mut self.stream, control)?;
+        let end = match line.strip_prefix("$EOF:") {
+            Some(marker) => (marker.len() == 40).then(|| End::Marker(marker.into())),
+            None => line
+                .strip_prefix('$')
+                .and_then(|length| length.parse().ok())
+                .map(End::Length),
+        };
+        end.ok_or_else(|| self.stream.problem(format!("the snapshot failed: {line}")))
+    }
+
+    /// Reads the next bytes of the file into a buffer that is longer than the marker. Returns 0 at the end.
+    pub fn read(&mut self, control: &Control, output: &mut [u8]) -> Result<usize> {
+        loop {
+            match &mut self.end {
+                None => self.end = Some(self.header(control)?),
+                Some(End::Length(0)) => return Ok(0),
+                Some(End::Length(left)) => {
+                    let wanted = output.len().min(*left);
+                    let count = self.stream.receive(&mut output[..wanted])?;
+                    *left -= count;
+                    return Ok(count);
+                }
+                Some(End::Marker(marker)) if self.buffer == *marker => return Ok(0),
+                Some(End::Marker(marker)) => {
+                    let held = self.buffer.len();
+                    output[..held].copy_from_slice(&self.buffer);
+                    let filled = held + self.stream.receive(&mut output[held..])?;
+                    let count = filled.saturating_sub(marker.len());
+                    output[count..filled].clone_into(&mut self.buffer);
+                    if count > 0 {
+                        return Ok(count);
+                    }
+                }
+            }
+        }
+    }
+}

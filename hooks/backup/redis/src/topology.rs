@@ -1,0 +1,234 @@
+//! Groups the running servers into shards, from what each reports about itself.
+
+use std::time::{Duration, Instant};
+
+use midships_backup::Result;
+use midships_client_redis::{Client, Health, Information, Nodes, SLOTS, Slots};
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+
+use crate::connection::{Connection, unavailable};
+use crate::threads;
+
+const PROBES: usize = 16;
+
+/// The servers of one deployment.
+#[derive(Clone, Debug)]
+pub struct Servers {
+    /// Credentials and TLS.
+    pub client: Client,
+    /// The addresses of the master and its replicas. For a cluster, one node is enough.
+    pub addresses: Vec<String>,
+    /// How long to wait for a failover or a slot migration to end.
+    pub patience: Duration,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Server {
+    pub address: String,
+    pub info: Information,
+    nodes: Option<Nodes>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Shard {
+    /// The master; on a standby site, the most advanced replica.
+    pub head: Server,
+    /// The connected replicas, most advanced first.
+    pub replicas: Vec<Server>,
+    /// `None` without cluster mode.
+    pub slots: Option<Slots>,
+}
+
+impl Server {
+    pub fn text(&self, field: &str) -> &str {
+        self.info.text(field).unwrap_or_default()
+    }
+
+    pub fn number(&self, field: &str) -> u64 {
+        self.info.value(field).unwrap_or(0)
+    }
+
+    pub fn is_master(&self) -> bool {
+        self.text("role") == "master"
+    }
+
+    pub fn offset(&self) -> u64 {
+        self.number("master_repl_offset")
+    }
+
+    /// The product and its version.
+    pub fn product(&self) -> (&'static str, &str) {
+        match self.info.text("valkey_version") {
+            Some(version) => ("valkey", version),
+            None => ("redis", self.text("redis_version")),
+        }
+    }
+}
+
+impl Servers {
+    pub(crate) fn connect(&self, server: &Server) -> Result<Connection> {
+        Connection::open(&self.client, &server.address)
+    }
+
+    /// The shards in slot order, once every slot has exactly one master and none is migrating.
+    pub(crate) fn shards(&self, control: &Control) -> Result<Vec<Shard>> {
+        let deadline = Instant::now() + self.patience;
+        loop {
+            match self.observe() {
+                Err(problem) if Instant::now() < deadline => {
+                    control.begin(
+                        &format!("waiting for {}: {}", problem.object, problem.why),
+                        0,
+                    );
+                    control.pause(Duration::from_secs(2))?;
+                }
+                result => return result,
+            }
+        }
+    }
+
+    fn probe(&self, address: &str) -> Result<Server> {
+        let mut connection = Connection::open(&self.client, address)?;
+        let info = connection.info()?;
+        if info.text("sentinel_masters").is_some() {
+            return Err(Problem::new(
+                address,
+                "this is a Sentinel",
+                "list the master and its replicas instead",
+            ));
+        }
+        if info.truth("loading") == Some(true) {
+            return Err(connection.problem("the server is loading its data"));
+        }
+        let mut nodes = None;
+        if info.truth("cluster_enabled") == Some(true) {
+            let parsed = connection.call(&["CLUSTER", "NODES"])?.parse::<Nodes>();
+            nodes = Some(parsed.map_err(|error| connection.problem(error))?);
+        }
+        Ok(Server {
+            address: address.to_owned(),
+            info,
+            nodes,
+        })
+    }
+
+    fn observe(&self) -> Result<Vec<Shard>> {
+        let probe_all = |addresses: &[String]| {
+            threads::map(addresses, PROBES, |_, address| Ok(self.probe(address)))
+        };
+        let mut probed = probe_all(&self.addresses)?;
+        probed.extend(probe_all(&unlisted(&probed))?);
+        let failure = probed
+            .iter()
+            .find_map(|result| result.as_ref().err())
+            .cloned();
+        let mut servers: Vec<Server> = Vec::new();
+        for server in probed.into_iter().flatten() {
+            if servers
+                .iter()
+                .all(|known| known.text("run_id") != server.text("run_id"))
+            {
+                servers.push(server);
+            }
+        }
+        servers.sort_by_key(|server| std::cmp::Reverse(server.offset()));
+        let is_cluster = servers.iter().any(|server| server.nodes.is_some());
+        let shards = if is_cluster {
+            cluster(&servers)
+        } else {
+            single(&servers)
+        };
+        shards.map_err(|why| match failure {
+            Some(failure) => Problem {
+                why: format!("{}; {why}", failure.why),
+                ..failure
+            },
+            None => unavailable("the servers", why),
+        })
+    }
+}
+
+/// The addresses of cluster nodes that have not been probed.
+fn unlisted(probed: &[Result<Server>]) -> Vec<String> {
+    let views = || {
+        probed
+            .iter()
+            .flatten()
+            .filter_map(|server| server.nodes.as_ref())
+    };
+    let widest = views().max_by_key(|view| view.others.len());
+    let others = widest.into_iter().flat_map(|view| view.others.values());
+    others
+        .filter(|node| {
+            node.health != Health::Failed
+                && !node.host.is_empty()
+                && views().all(|view| view.myself.id != node.id)
+        })
+        .map(|node| format!("{}:{}", node.host, node.port))
+        .collect()
+}
+
+fn linked(servers: &[Server]) -> impl Iterator<Item = &Server> {
+    servers
+        .iter()
+        .filter(|server| server.text("master_link_status") == "up")
+}
+
+fn shard(head: &Server, servers: &[Server]) -> Shard {
+    let follows = |it: &&Server| {
+        it.address != head.address && it.text("master_replid") == head.text("master_replid")
+    };
+    Shard {
+        head: head.clone(),
+        replicas: linked(servers).filter(follows).cloned().collect(),
+        slots: head.nodes.as_ref().map(|view| view.myself.slots.clone()),
+    }
+}
+
+fn single(servers: &[Server]) -> std::result::Result<Vec<Shard>, String> {
+    let head = match servers
+        .iter()
+        .filter(|it| it.is_master())
+        .collect::<Vec<_>>()[..]
+    {
+        [master] => master,
+        [] => linked(servers).next().ok_or("no master is available")?,
+        [first, second, ..] => {
+            return Err(format!(
+                "{} and {} are both masters",
+                first.address, second.address
+            ));
+        }
+    };
+    Ok(vec![shard(head, servers)])
+}
+
+fn cluster(servers: &[Server]) -> std::result::Result<Vec<Shard>, String> {
+    let (mut shards, mut covered) = (Vec::new(), Slots::default());
+    for server in servers {
+        let node = &server
+            .nodes
+            .as_ref()
+            .ok_or("only some servers are in cluster mode")?
+            .myself;
+        if server.is_master() && !node.migrations.is_empty() {
+            return Err("slots are migrating".to_owned());
+        }
+        if server.is_master() && !node.slots.is_empty() {
+            if !covered.and(&node.slots).is_empty() {
+                return Err("two masters claim the same slots".to_owned());
+            }
+            covered = covered.or(&node.slots);
+            shards.push(shard(server, servers));
+        }
+    }
+    if covered.len() < SLOTS {
+        return Err(format!(
+            "{} slots have no available master",
+            SLOTS - covered.len()
+        ));
+    }
+    shards.sort_by_key(|shard| shard.slots.as_ref().and_then(|slots| slots.iter().next()));
+    Ok(shards)
+}

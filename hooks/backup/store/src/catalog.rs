@@ -1,0 +1,100 @@
+//! Finds the complete backups in a release's directory.
+
+use std::collections::BTreeMap;
+use std::io::Read;
+
+use midships_engine::step::Problem;
+
+use crate::Result;
+use crate::codec::damaged;
+use crate::manifest::{FILE, Manifest, time_of};
+use crate::store::Store;
+
+const MAX_MANIFEST: u64 = 4 << 20;
+
+/// A listing of a release's directory.
+#[derive(Debug)]
+pub struct Catalog<'a> {
+    store: &'a Store,
+    sizes: BTreeMap<String, u64>,
+}
+
+impl<'a> Catalog<'a> {
+    /// Lists the directory.
+    ///
+    /// # Errors
+    /// When the store cannot be read.
+    pub fn read(store: &'a Store) -> Result<Self> {
+        Ok(Self {
+            store,
+            sizes: store.files()?,
+        })
+    }
+
+    /// The directories at any depth that have a manifest, in descending order.
+    fn directories(&self) -> impl Iterator<Item = &str> {
+        self.sizes
+            .keys()
+            .rev()
+            .filter_map(|path| path.strip_suffix(FILE)?.strip_suffix('/'))
+    }
+
+    /// The IDs that have a manifest, newest first.
+    pub fn ids(&self) -> impl Iterator<Item = &str> {
+        self.directories().filter(|id| time_of(id).is_some())
+    }
+
+    /// Each backup, newest first, or why it is unusable.
+    pub fn backups(&self) -> impl Iterator<Item = Result<Manifest>> {
+        self.ids().map(|id| self.manifest(id))
+    }
+
+    /// The backup with this ID, or the newest for `latest`. An older backup never replaces a damaged one silently.
+    ///
+    /// # Errors
+    /// When it does not exist or is unusable.
+    pub fn find(&self, wanted: &str) -> Result<Manifest> {
+        if let Some(id) = self.ids().find(|id| wanted == "latest" || wanted == *id) {
+            return self.manifest(id);
+        }
+        let others: Vec<_> = self.directories().take(3).collect();
+        let why = if others.is_empty() {
+            "no backup found".to_owned()
+        } else {
+            format!(
+                "backup {wanted} not found; this location has {}",
+                others.join(", ")
+            )
+        };
+        Err(Problem::new(
+            self.store,
+            why,
+            "check the prefix, the release (NAMESPACE/FULLNAME) and the backup ID",
+        ))
+    }
+
+    fn manifest(&self, id: &str) -> Result<Manifest> {
+        let directory = self.store.child(id);
+        let mut bytes = Vec::new();
+        directory
+            .open(FILE)?
+            .take(MAX_MANIFEST)
+            .read_to_end(&mut bytes)
+            .map_err(|error| directory.problem(FILE, &error))?;
+        let mut manifest = Manifest::parse(&bytes, &directory.to_string())?;
+        // A copied backup is known by its directory.
+        id.clone_into(&mut manifest.id);
+        for object in &manifest.contents.objects {
+            let why = match self.sizes.get(&format!("{id}/{}", object.file)) {
+                Some(size) if *size == object.size_bytes => continue,
+                Some(size) => format!(
+                    "truncated or replaced: {size} bytes instead of {}",
+                    object.size_bytes
+                ),
+                None => "the object is missing".to_owned(),
+            };
+            return Err(damaged(directory.child(&object.file), why));
+        }
+        Ok(manifest)
+    }
+}

@@ -1,0 +1,184 @@
+//! The two sources of S3 credentials: access keys, and a projected token that is exchanged at STS.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use midships_engine::step::Problem;
+use object_store::aws::{AwsCredential, AwsCredentialProvider};
+use object_store::{CredentialProvider, StaticCredentialProvider};
+use serde::Deserialize;
+use tokio::sync::Mutex;
+
+use crate::Result;
+
+/// STS credentials are valid for at least 15 minutes.
+const REFRESH: Duration = Duration::from_mins(10);
+
+type Failure = Box<dyn std::error::Error + Send + Sync>;
+
+/// Explicit credentials. There is deliberately no variant for "none" or "discover".
+#[derive(Clone, Debug)]
+pub enum Credentials {
+    /// Access keys.
+    Keys(Arc<StaticCredentialProvider<AwsCredential>>),
+    /// A role that is assumed with a token.
+    WebIdentity(Role),
+}
+
+/// The arguments of `AssumeRoleWithWebIdentity`.
+#[derive(Clone, Debug)]
+pub struct Role {
+    /// The role's ARN.
+    pub arn: String,
+    /// The token, which the kubelet rotates.
+    pub token_file: PathBuf,
+    /// The URL of the token service.
+    pub endpoint: String,
+}
+
+impl Credentials {
+    /// Reads access keys from a mounted Secret.
+    ///
+    /// # Errors
+    /// When a key is missing or empty. `origin` names the Secret in the message.
+    pub fn from_directory(directory: &Path, origin: &str) -> Result<Self> {
+        Self::from_lookup(origin, &|key| {
+            std::fs::read_to_string(directory.join(key)).ok()
+        })
+    }
+
+    /// Looks access keys up by their standard variable names.
+    ///
+    /// # Errors
+    /// When a key is missing, empty or unfit for an HTTP header.
+    pub fn from_lookup(origin: &str, lookup: &dyn Fn(&str) -> Option<String>) -> Result<Self> {
+        let problem = |key: &str, flaw: &str| {
+            Problem::new(
+                origin,
+                format!("{key} {flaw}"),
+                "provide AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, then retry",
+            )
+        };
+        let optional = |key: &str| match lookup(key).as_deref().map(str::trim) {
+            None | Some("") => Ok(None),
+            Some(text) if text.contains(char::is_control) || !text.is_ascii() => {
+                Err(problem(key, "is not one line of ASCII"))
+            }
+            Some(text) => Ok(Some(text.to_owned())),
+        };
+        let required =
+            |key: &str| optional(key)?.ok_or_else(|| problem(key, "is missing or empty"));
+        Ok(Self::Keys(Arc::new(StaticCredentialProvider::new(
+            AwsCredential {
+                key_id: required("AWS_ACCESS_KEY_ID")?,
+                secret_key: required("AWS_SECRET_ACCESS_KEY")?,
+                token: optional("AWS_SESSION_TOKEN")?,
+            },
+        ))))
+    }
+
+    pub(crate) fn provider(&self, client: &reqwest::Client) -> AwsCredentialProvider {
+        match self {
+            Self::Keys(keys) => keys.clone(),
+            Self::WebIdentity(role) => Arc::new(Exchange {
+                role: role.clone(),
+                client: client.clone(),
+                cached: Mutex::default(),
+            }),
+        }
+    }
+}
+
+/// `object_store` offers its own exchange only as part of a discovery chain that ends at the instance metadata service.
+#[derive(Debug)]
+struct Exchange {
+    role: Role,
+    client: reqwest::Client,
+    cached: Mutex<Option<(Instant, Arc<AwsCredential>)>>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Response {
+    assume_role_with_web_identity_result: Assumed,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Assumed {
+    credentials: Session,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Session {
+    access_key_id: String,
+    secret_access_key: String,
+    #[serde(rename = "SessionToken")]
+    token: String,
+}
+
+impl Exchange {
+    async fn assume(&self) -> std::result::Result<AwsCredential, Failure> {
+        let Role {
+            arn,
+            token_file,
+            endpoint,
+        } = &self.role;
+        let token = std::fs::read_to_string(token_file)
+            .map_err(|error| format!("cannot read {}: {error}", token_file.display()))?;
+        let parameters = [
+            ("Action", "AssumeRoleWithWebIdentity"),
+            ("Version", "2011-06-15"),
+            ("RoleSessionName", "midships-backup"),
+            ("RoleArn", arn),
+            ("WebIdentityToken", token.trim()),
+        ];
+        // The token goes in the body, because error messages quote the URL.
+        let encoded = reqwest::Url::parse_with_params(endpoint, parameters)?;
+        let request = self
+            .client
+            .post(endpoint)
+            .header("content-type", "application/x-www-form-urlencoded");
+        let response = request
+            .body(encoded.query().unwrap_or_default().to_owned())
+            .send()
+            .await?;
+        let (status, text) = (response.status(), response.text().await?);
+        if !status.is_success() {
+            return Err(format!(
+                "cannot assume {arn}: {status}: {}",
+                text.replace(token.trim(), "TOKEN")
+            )
+            .into());
+        }
+        let response: Response = quick_xml::de::from_str(&text)?;
+        let session = response.assume_role_with_web_identity_result.credentials;
+        Ok(AwsCredential {
+            key_id: session.access_key_id,
+            secret_key: session.secret_access_key,
+            token: Some(session.token),
+        })
+    }
+}
+
+#[async_trait::async_trait]
+impl CredentialProvider for Exchange {
+    type Credential = AwsCredential;
+
+    async fn get_credential(&self) -> object_store::Result<Arc<AwsCredential>> {
+        let mut cached = self.cached.lock().await;
+        if let Some((_, keys)) = cached.as_ref().filter(|(at, _)| at.elapsed() < REFRESH) {
+            return Ok(keys.clone());
+        }
+        let keys = self
+            .assume()
+            .await
+            .map_err(|source| object_store::Error::Generic {
+                store: "STS",
+                source,
+            })?;
+        Ok(cached.insert((Instant::now(), Arc::new(keys))).1.clone())
+    }
+}

@@ -1,0 +1,74 @@
+//! Deletes old backups after a successful one.
+
+use jiff::SignedDuration;
+use midships_engine::task::Control;
+
+use crate::Result;
+use crate::catalog::Catalog;
+use crate::manifest::{FILE, Manifest, time_of};
+use crate::store::Store;
+
+/// A directory without a manifest is abandoned after twice the longest Job timeout.
+const ABANDONED_AFTER: SignedDuration = SignedDuration::from_hours(48);
+
+/// Which backups are kept.
+#[derive(Clone, Debug)]
+pub struct Retention {
+    /// The number of most recent backups.
+    pub keep_last: u32,
+    /// All backups that are younger than this.
+    pub keep_days: u32,
+    /// The IDs that unfinished restores need.
+    pub pinned: Vec<String>,
+}
+
+impl Retention {
+    /// Applies the policy after `newest` was written.
+    ///
+    /// It never deletes `newest`, the newest backup that has any content, the backups of another installation, or a backup that it
+    /// cannot read. Unusable backups do not count towards `keep_last`.
+    ///
+    /// # Errors
+    /// When the store fails, or `newest` cannot be read back.
+    pub fn apply(&self, control: &Control, store: &Store, newest: &Manifest) -> Result<()> {
+        let catalog = Catalog::read(store)?;
+        catalog.find(&newest.id)?;
+        let age = |id: &str| Some(time_of(&newest.id)?.duration_since(time_of(id)?));
+        let window = SignedDuration::from_hours(24 * i64::from(self.keep_days));
+        let own = catalog
+            .backups()
+            .flatten()
+            .filter(|it| it.installation == newest.installation && it.id <= newest.id);
+        let mut has_content = false;
+        // Counted apart, so that a series of failing upgrades does not push out the scheduled backups.
+        let (mut regular, mut before_upgrade) = (0, 0);
+        for backup in own {
+            let rank = if backup.trigger == "upgrade" {
+                &mut before_upgrade
+            } else {
+                &mut regular
+            };
+            *rank += 1;
+            let is_last_with_content =
+                !has_content && backup.items().is_some_and(|items| items > 0);
+            has_content |= is_last_with_content;
+            let is_recent = *rank <= self.keep_last.max(1) || age(&backup.id) < Some(window);
+            if is_recent || is_last_with_content || self.pinned.contains(&backup.id) {
+                continue;
+            }
+            control.permit()?;
+            // The manifest goes first, so that a half-deleted backup is not listed.
+            let directory = store.child(&backup.id);
+            directory.delete(FILE)?;
+            directory.delete_all()?;
+            control.log(&format!("retention: deleted backup {}", backup.id));
+        }
+        for name in store.directories()? {
+            if age(&name) > Some(ABANDONED_AFTER) && catalog.ids().all(|id| id != name) {
+                control.permit()?;
+                store.child(&name).delete_all()?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,197 @@
+//! Reads a backup, or plain files, and verifies what it reads.
+
+use std::io::{self, Read};
+
+use midships_engine::journal::hexadecimal;
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use ring::digest::{Context, SHA256};
+
+use crate::Result;
+use crate::catalog::Catalog;
+use crate::codec::{Identities, damaged};
+use crate::manifest::{Manifest, Object};
+use crate::store::Store;
+
+/// The objects to restore or verify.
+#[derive(Clone)]
+pub struct Source {
+    /// The manifest; `None` for plain files.
+    pub manifest: Option<Manifest>,
+    /// The objects. Those of plain files have no checksum.
+    pub objects: Vec<Object>,
+    directory: Store,
+    identities: Identities,
+}
+
+impl Source {
+    /// A backup in a release's directory, by ID or `latest`.
+    ///
+    /// # Errors
+    /// When it does not exist or is incomplete.
+    pub fn backup(store: &Store, id: &str, identities: Identities) -> Result<Self> {
+        let manifest = Catalog::read(store)?.find(id)?;
+        Ok(Self {
+            directory: store.child(&manifest.id),
+            objects: manifest.contents.objects.clone(),
+            manifest: Some(manifest),
+            identities,
+        })
+    }
+
+    /// Files that have no manifest.
+    ///
+    /// # Errors
+    /// When one does not exist.
+    pub fn files(store: &Store, files: &[String], identities: Identities) -> Result<Self> {
+        let object = |file: &String| {
+            let name = file.rsplit('/').next().unwrap_or(file);
+            let name = [".age", ".zst", ".gz"]
+                .iter()
+                .fold(name, |name, suffix| name.trim_end_matches(suffix));
+            Ok(Object {
+                name: name.to_owned(),
+                file: file.clone(),
+                size_bytes: store.size(file)?,
+                ..Object::default()
+            })
+        };
+        Ok(Self {
+            manifest: None,
+            objects: files.iter().map(object).collect::<Result<_>>()?,
+            directory: store.clone(),
+            identities,
+        })
+    }
+
+    /// The backup's ID, or the names of the files.
+    #[must_use]
+    pub fn name(&self) -> String {
+        let files = || {
+            self.objects
+                .iter()
+                .map(|it| it.file.as_str())
+                .collect::<Vec<_>>()
+                .join(", ")
+        };
+        self.manifest
+            .as_ref()
+            .map_or_else(files, |it| it.id.clone())
+    }
+
+    /// The stored size of all objects.
+    #[must_use]
+    pub fn size_bytes(&self) -> u64 {
+        self.objects.iter().map(|it| it.size_bytes).sum()
+    }
+
+    /// Whether it is an encrypted backup and there is no private key.
+    #[must_use]
+    pub fn is_locked(&self) -> bool {
+        self.identities.is_empty() && self.manifest.as_ref().is_some_and(|it| it.encrypted)
+    }
+
+    /// Checks that a backup is of one of these products.
+    ///
+    /// # Errors
+    /// When it is of another.
+    pub fn require_product(&self, products: &[&str]) -> Result<()> {
+        match self
+            .manifest
+            .as_ref()
+            .map(|it| it.contents.product.as_str())
+        {
+            Some(product) if !products.contains(&product) => Err(Problem::new(
+                &self.directory,
+                format!("this is a {product} backup"),
+                format!("choose a backup of {}", products.join(" or ")),
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// Passes the decoded content to `consume`, then verifies the object. The content is untrusted until this returns.
+    ///
+    /// # Errors
+    /// When the store or `consume` fails, or the object is damaged. Damage takes precedence over the errors that it causes.
+    pub fn read<T>(
+        &self,
+        control: &Control,
+        object: &Object,
+        consume: impl FnOnce(&mut dyn Read) -> Result<T>,
+    ) -> Result<T> {
+        self.read_stored(control, object, |stored| {
+            let mut content = self.identities.decoder(stored, &object.file)?;
+            let result = consume(&mut content)?;
+            // Decoders notice a truncation only at the end.
+            io::copy(&mut content, &mut io::sink())
+                .map_err(|error| damaged(&object.file, error))?;
+            Ok(result)
+        })
+    }
+
+    /// Verifies an object's checksum, which needs no private key.
+    ///
+    /// # Errors
+    /// When the store fails or the object is damaged.
+    pub fn verify_checksum(&self, control: &Control, object: &Object) -> Result<()> {
+        self.read_stored(control, object, |_| Ok(()))
+    }
+
+    fn read_stored<T>(
+        &self,
+        control: &Control,
+        object: &Object,
+        consume: impl FnOnce(&mut dyn Read) -> Result<T>,
+    ) -> Result<T> {
+        let mut stored = Metered {
+            inner: self.directory.open(&object.file)?,
+            digest: (!object.sha256.is_empty()).then(|| Context::new(&SHA256)),
+            failure: None,
+            control,
+        };
+        let result = consume(&mut stored);
+        if stored.digest.is_some() && stored.failure.is_none() {
+            // An error is kept in `failure`.
+            let _ = io::copy(&mut stored, &mut io::sink());
+        }
+        control.advance(0)?;
+        if let Some(error) = stored.failure {
+            return Err(self.directory.problem(&object.file, &error));
+        }
+        if stored
+            .digest
+            .is_some_and(|it| hexadecimal(it.finish().as_ref()) != object.sha256)
+        {
+            return Err(damaged(
+                self.directory.child(&object.file),
+                "the SHA-256 checksum does not match the manifest",
+            ));
+        }
+        result
+    }
+}
+
+/// Hashes, reports progress, and keeps a failure of the store apart from damaged content.
+struct Metered<'a> {
+    inner: Box<dyn Read + 'a>,
+    digest: Option<Context>,
+    failure: Option<io::Error>,
+    control: &'a Control,
+}
+
+impl Read for Metered<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = self.inner.read(buffer).map_err(|error| {
+            self.failure = Some(error);
+            io::Error::other("the download failed")
+        })?;
+        if let Some(digest) = &mut self.digest {
+            digest.update(&buffer[..count]);
+        }
+        self.control
+            .advance(count as u64)
+            .map_err(|problem| io::Error::other(problem.why))?;
+        Ok(count)
+    }
+}

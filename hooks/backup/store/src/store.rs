@@ -1,0 +1,224 @@
+//! Blocking access to a directory in a bucket or on a volume.
+
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::fmt;
+use std::io::{self, Read};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use bytes::{Buf, Bytes};
+use futures::stream::BoxStream;
+use futures::{StreamExt, TryStreamExt};
+use midships_engine::step::Problem;
+use object_store::local::LocalFileSystem;
+use object_store::path::Path;
+use object_store::{GetResultPayload, ObjectMeta, ObjectStore, ObjectStoreExt};
+use tokio::runtime::Runtime;
+use tokio::sync::Semaphore;
+
+use crate::Result;
+use crate::s3::Bucket;
+
+/// Upload parts in flight, over all objects.
+const PARTS_IN_FLIGHT: usize = 4;
+
+/// A directory of a storage backend.
+#[derive(Clone, Debug)]
+pub struct Store {
+    pub(crate) runtime: Arc<Runtime>,
+    pub(crate) backend: Arc<dyn ObjectStore>,
+    pub(crate) upload_slots: Arc<Semaphore>,
+    root: Path,
+    name: String,
+    volume: Option<PathBuf>,
+}
+
+impl fmt::Display for Store {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}/{}", self.name, self.root)
+    }
+}
+
+impl Store {
+    /// Opens an existing directory.
+    ///
+    /// # Errors
+    /// When it does not exist.
+    pub fn directory(path: &std::path::Path) -> Result<Self> {
+        let name = path.display().to_string();
+        let backend = LocalFileSystem::new_with_prefix(path)
+            .map_err(|error| Problem::new(&name, error, "name an existing directory"))?;
+        Self::new(
+            Arc::new(backend.with_fsync(true)),
+            name,
+            Some(path.to_owned()),
+        )
+    }
+
+    /// Prepares access to a bucket, without sending a request.
+    ///
+    /// # Errors
+    /// When a setting is invalid.
+    pub fn s3(bucket: &Bucket) -> Result<Self> {
+        let name = format!("s3://{}", bucket.name);
+        let backend = bucket
+            .connect()
+            .map_err(|error| Problem::new(&name, describe(&*error), "correct the S3 settings"))?;
+        Self::new(Arc::new(backend), name, None)
+    }
+
+    fn new(backend: Arc<dyn ObjectStore>, name: String, volume: Option<PathBuf>) -> Result<Self> {
+        let runtime = tokio::runtime::Builder::new_multi_thread()
+            .worker_threads(2)
+            .enable_all()
+            .build();
+        Ok(Self {
+            runtime: Arc::new(runtime.map_err(|error| Problem::new(&name, error, "retry"))?),
+            backend,
+            upload_slots: Arc::new(Semaphore::new(PARTS_IN_FLIGHT)),
+            root: Path::default(),
+            name,
+            volume,
+        })
+    }
+
+    /// A subdirectory.
+    #[must_use]
+    pub fn child(&self, path: &str) -> Self {
+        Self {
+            root: self.path(path),
+            ..self.clone()
+        }
+    }
+
+    /// Segments such as `..` are escaped, so no path leaves the root.
+    pub(crate) fn path(&self, relative: &str) -> Path {
+        let path = format!("{}/{relative}", self.root);
+        Path::parse(&path).unwrap_or_else(|_| Path::from(path))
+    }
+
+    pub(crate) fn problem(&self, file: &str, error: &dyn Error) -> Problem {
+        let remedy = match self.volume {
+            Some(_) => "check the path, and the volume's permissions and free space, then retry",
+            None => "check the endpoint, the bucket, the path and the credentials, then retry",
+        };
+        Problem::new(self.child(file), describe(error), remedy)
+    }
+
+    /// The names of the subdirectories.
+    pub(crate) fn directories(&self) -> Result<Vec<String>> {
+        let listed = self
+            .runtime
+            .block_on(self.backend.list_with_delimiter(Some(&self.root)));
+        let paths = listed
+            .map_err(|error| self.problem("", &error))?
+            .common_prefixes;
+        Ok(paths
+            .iter()
+            .filter_map(Path::filename)
+            .map(str::to_owned)
+            .collect())
+    }
+
+    /// The sizes of all files at any depth, by relative path.
+    pub(crate) fn files(&self) -> Result<BTreeMap<String, u64>> {
+        let listed = self
+            .runtime
+            .block_on(async { self.backend.list(Some(&self.root)).try_collect().await });
+        let files: Vec<ObjectMeta> = listed.map_err(|error| self.problem("", &error))?;
+        let relative = |file: &ObjectMeta| {
+            let path: Path = file.location.prefix_match(&self.root)?.collect();
+            Some((path.to_string(), file.size))
+        };
+        Ok(files.iter().filter_map(relative).collect())
+    }
+
+    pub(crate) fn size(&self, file: &str) -> Result<u64> {
+        let found = self.runtime.block_on(self.backend.head(&self.path(file)));
+        Ok(found.map_err(|error| self.problem(file, &error))?.size)
+    }
+
+    pub(crate) fn open(&self, file: &str) -> Result<Box<dyn Read + '_>> {
+        let found = self.runtime.block_on(self.backend.get(&self.path(file)));
+        Ok(
+            match found.map_err(|error| self.problem(file, &error))?.payload {
+                GetResultPayload::File(file, _) => Box::new(file),
+                GetResultPayload::Stream(stream) => Box::new(Download {
+                    runtime: &self.runtime,
+                    stream: stream.fuse().boxed(),
+                    chunk: Bytes::new(),
+                }),
+            },
+        )
+    }
+
+    /// Writes a file atomically.
+    pub(crate) fn put(&self, file: &str, content: Vec<u8>) -> Result<()> {
+        let written = self
+            .runtime
+            .block_on(self.backend.put(&self.path(file), content.into()));
+        written
+            .map(drop)
+            .map_err(|error| self.problem(file, &error))
+    }
+
+    pub(crate) fn delete(&self, file: &str) -> Result<()> {
+        match self.runtime.block_on(self.backend.delete(&self.path(file))) {
+            Ok(()) | Err(object_store::Error::NotFound { .. }) => Ok(()),
+            Err(error) => Err(self.problem(file, &error)),
+        }
+    }
+
+    /// Deletes this directory with its content.
+    pub(crate) fn delete_all(&self) -> Result<()> {
+        match &self.volume {
+            // Listings hide the staging files of interrupted uploads.
+            Some(volume) => std::fs::remove_dir_all(volume.join(self.root.as_ref()))
+                .map_err(|error| self.problem("", &error)),
+            None => self.files()?.keys().try_for_each(|file| self.delete(file)),
+        }
+    }
+}
+
+/// An error on one line, with its root cause, such as a refused connection or an untrusted certificate.
+fn describe(error: &dyn Error) -> String {
+    let mut text = error.to_string();
+    let cause = std::iter::successors(error.source(), |&cause| cause.source())
+        .last()
+        .map(ToString::to_string);
+    if let Some(cause) = cause.filter(|cause| !text.contains(cause)) {
+        text = format!("{text}: {cause}");
+    }
+    // After its message, an S3 error can quote the signed request, which includes the session token.
+    let text = text.split("</Message>").next().unwrap_or_default();
+    let text = match (text.split_once('<'), text.split_once("<Code>")) {
+        (Some((request, _)), Some((_, reason))) => format!(
+            "{request}{}",
+            reason.replace("</Code>", ": ").replace("<Message>", "")
+        ),
+        _ => text.to_owned(),
+    };
+    text.split_whitespace()
+        .take(100)
+        .collect::<Vec<_>>()
+        .join(" ")
+}
+
+struct Download<'a> {
+    runtime: &'a Runtime,
+    stream: BoxStream<'static, object_store::Result<Bytes>>,
+    chunk: Bytes,
+}
+
+impl Read for Download<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        while self.chunk.is_empty() {
+            match self.runtime.block_on(self.stream.try_next())? {
+                Some(chunk) => self.chunk = chunk,
+                None => return Ok(0),
+            }
+        }
+        (&mut self.chunk).reader().read(buffer)
+    }
+}
