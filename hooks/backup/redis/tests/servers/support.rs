@@ -1,0 +1,235 @@
+//! Real servers on loopback, and a store in a temporary directory.
+
+use std::net::TcpListener;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use midships_backup::Result;
+use midships_backup::codec::{Encoding, Identities};
+use midships_backup::draft::Destination;
+use midships_backup::source::Source;
+use midships_backup::store::Store;
+use midships_backup_redis::connection::Connection;
+use midships_backup_redis::restore::{Overwrite, Restore, Restored};
+use midships_backup_redis::{Servers, backup};
+use midships_client_redis::Client;
+use midships_engine::task::{Control, Task};
+use tempfile::TempDir;
+
+pub fn program() -> String {
+    std::env::var("MIDSHIPS_REDIS_SERVER").unwrap_or_else(|_| "redis-server".to_owned())
+}
+
+/// The major version. Redis 5.0 lacks the write pause, and functions came with 7.0.
+pub fn major() -> u32 {
+    let output = Command::new(program())
+        .arg("--version")
+        .output()
+        .unwrap()
+        .stdout;
+    String::from_utf8(output)
+        .unwrap()
+        .split(['=', '.'])
+        .nth(1)
+        .unwrap()
+        .parse()
+        .unwrap()
+}
+
+pub fn in_task<T: Send + Sync>(work: impl Fn(&Control) -> T + Sync) -> T {
+    let result = OnceLock::new();
+    let _ = Task {
+        name: "test",
+        yields: false,
+        log: |line| println!("{line}"),
+    }
+    .run_detached(&|control| {
+        result.get_or_init(|| work(control));
+        Ok(String::new())
+    });
+    result.into_inner().unwrap()
+}
+
+pub fn until(mut holds: impl FnMut() -> bool) {
+    let failures = (0..3_000)
+        .take_while(|_| !holds())
+        .inspect(|_| std::thread::sleep(Duration::from_millis(20)));
+    assert!(failures.count() < 3_000, "timed out");
+}
+
+pub struct Server {
+    process: Child,
+    pub port: u16,
+    pub directory: TempDir,
+}
+
+impl Server {
+    pub fn start(settings: &str) -> Self {
+        Self::load(settings, None).unwrap()
+    }
+
+    /// `None` if the server refuses the file.
+    pub fn load(settings: &str, file: Option<&Path>) -> Option<Self> {
+        let directory = tempfile::tempdir().unwrap();
+        if let Some(file) = file {
+            std::fs::copy(file, directory.path().join("dump.rdb")).unwrap();
+        }
+        // The cluster bus needs the port 10,000 higher.
+        let bind = |port: u16| {
+            Some(
+                TcpListener::bind(("127.0.0.1", port))
+                    .ok()?
+                    .local_addr()
+                    .ok()?
+                    .port(),
+            )
+        };
+        let port = (0..1_000).find_map(|_| bind(bind(0)? - 10_000)).unwrap();
+        let is_sentinel = settings.starts_with("sentinel");
+        let debug = if major() >= 7 {
+            "enable-debug-command yes"
+        } else {
+            ""
+        };
+        let text = format!("bind 127.0.0.1\nport {port}\nsave \"\"\n{debug}\n{settings}\n");
+        std::fs::write(directory.path().join("conf"), text).unwrap();
+        let mut command = Command::new(program());
+        command
+            .arg("conf")
+            .args(is_sentinel.then_some("--sentinel"))
+            .current_dir(&directory);
+        let mut server = Self {
+            process: command
+                .stdout(Stdio::null())
+                .stderr(Stdio::null())
+                .spawn()
+                .unwrap(),
+            port,
+            directory,
+        };
+        until(|| {
+            server.process.try_wait().unwrap().is_some()
+                || server
+                    .connect()
+                    .and_then(|mut it| it.call(&["PING"]))
+                    .is_ok()
+        });
+        server
+            .process
+            .try_wait()
+            .unwrap()
+            .is_none()
+            .then_some(server)
+    }
+
+    pub fn address(&self) -> String {
+        format!("127.0.0.1:{}", self.port)
+    }
+
+    pub fn connect(&self) -> Result<Connection> {
+        Connection::open(&Client::default(), &self.address())
+    }
+
+    /// Runs one command per line, and returns the last reply or error.
+    pub fn run(&self, commands: &str) -> String {
+        let (mut connection, mut last) = (self.connect().unwrap(), String::new());
+        for line in commands.lines() {
+            let reply = connection
+                .try_call(&line.split(' ').collect::<Vec<_>>())
+                .unwrap();
+            last = reply.map_or_else(
+                |error| error,
+                |items| String::from_utf8_lossy(&items.join(&b' ')).into_owned(),
+            );
+        }
+        last
+    }
+
+    /// The server's own digest of all keys, and its function libraries.
+    pub fn state(&self) -> (String, Vec<String>) {
+        let digest = self.run("DEBUG DIGEST");
+        assert_eq!(digest.len(), 40, "{digest}");
+        let mut functions: Vec<_> = self
+            .run("FUNCTION LIST WITHCODE")
+            .split(' ')
+            .map(str::to_owned)
+            .collect();
+        functions.sort();
+        (digest, functions)
+    }
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}
+
+pub fn cluster(shards: usize) -> Vec<Server> {
+    let nodes: Vec<_> = (0..shards)
+        .map(|_| Server::start("cluster-enabled yes"))
+        .collect();
+    for (index, node) in nodes.iter().enumerate() {
+        let slots: Vec<_> = (index * 16_384 / shards..(index + 1) * 16_384 / shards)
+            .map(|slot| slot.to_string())
+            .collect();
+        node.run(&format!(
+            "CLUSTER ADDSLOTS {}\nCLUSTER MEET 127.0.0.1 {}",
+            slots.join(" "),
+            nodes[0].port
+        ));
+    }
+    until(|| {
+        nodes
+            .iter()
+            .all(|node| node.run("CLUSTER INFO").contains("state:ok"))
+    });
+    nodes
+}
+
+pub fn servers(list: &[&Server]) -> Servers {
+    Servers {
+        client: Client::default(),
+        addresses: list.iter().map(|it| it.address()).collect(),
+        patience: Duration::ZERO,
+    }
+}
+
+/// Stores the backup in the first server's directory.
+pub fn back_up(list: &[&Server], pause: Duration) -> Result<Source> {
+    let store = Store::directory(list[0].directory.path())?.child("backups");
+    let to = Destination {
+        store,
+        encoding: Encoding::default(),
+        installation: String::new(),
+        trigger: "manual",
+    };
+    let manifest = in_task(|control| backup::create(control, &servers(list), &to, pause))?;
+    Source::backup(&to.store, &manifest.id, Identities::default())
+}
+
+pub fn plain(path: &Path) -> Source {
+    let name = path.file_name().unwrap().to_string_lossy().into_owned();
+    Source::files(
+        &Store::directory(path.parent().unwrap()).unwrap(),
+        &[name],
+        Identities::default(),
+    )
+    .unwrap()
+}
+
+pub fn restore(source: &Source, target: &Server, overwrite: Overwrite) -> Result<Restored> {
+    in_task(|control| {
+        Restore {
+            control,
+            servers: &servers(&[target]),
+            source,
+            overwrite,
+            save: &|_| Ok(()),
+        }
+        .run(None)
+    })
+}

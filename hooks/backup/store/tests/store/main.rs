@@ -1,0 +1,236 @@
+//! Backups in a temporary directory: formats, damage and retention.
+
+#![allow(clippy::unwrap_used, reason = "a test that cannot continue fails")]
+
+mod s3;
+
+use std::fs;
+use std::path::Path;
+use std::sync::OnceLock;
+
+use age::secrecy::ExposeSecret;
+use midships_backup::Result;
+use midships_backup::catalog::Catalog;
+use midships_backup::codec::{Compression, Encoding, Identities};
+use midships_backup::draft::{Destination, Draft};
+use midships_backup::manifest::{Contents, Manifest};
+use midships_backup::metadata::{self, Document, Export};
+use midships_backup::retention::Retention;
+use midships_backup::source::Source;
+use midships_backup::store::Store;
+use midships_engine::step::Problem;
+use midships_engine::task::{Control, Task};
+
+const FIXTURE: &str = include_str!("../format-1/20260131T020000Z-0013fa/manifest.json");
+
+fn in_task<T: Send + Sync>(work: impl Fn(&Control) -> T + Sync) -> T {
+    let result = OnceLock::new();
+    let _ = Task {
+        name: "test",
+        yields: false,
+        log: |_| (),
+    }
+    .run_detached(&|control| {
+        result.get_or_init(|| work(control));
+        Ok(String::new())
+    });
+    result.into_inner().unwrap()
+}
+
+fn destination(path: &Path) -> Destination {
+    Destination {
+        store: Store::directory(path).unwrap(),
+        encoding: Encoding::default(),
+        installation: "a".to_owned(),
+        trigger: "schedule",
+    }
+}
+
+fn write(draft: &Draft, content: &[u8]) -> Result<Contents> {
+    let documents = vec![Document {
+        name: "data".to_owned(),
+        content: content.to_vec(),
+        items: content.len() as u64,
+    }];
+    metadata::write(
+        draft,
+        Export {
+            product: "test".to_owned(),
+            version: "1".to_owned(),
+            documents,
+        },
+    )
+}
+
+fn create(destination: &Destination, content: &[u8]) -> Manifest {
+    in_task(|control| destination.create(control, &|draft| write(draft, content))).unwrap()
+}
+
+fn read(store: &Store, identities: Identities) -> Result<Vec<u8>> {
+    let source = Source::backup(store, "latest", identities)?;
+    Ok(in_task(|control| metadata::read(control, &source))?
+        .remove(0)
+        .content)
+}
+
+#[allow(deprecated, reason = "the product uses X25519 keys")]
+fn key_pair() -> (String, Identities) {
+    let key = age::x25519::Identity::generate();
+    let file = format!("# comment\n{}\n", key.to_string().expose_secret());
+    (
+        key.to_public().to_string(),
+        Identities::parse(&file, "key").unwrap(),
+    )
+}
+
+/// Never regenerate the fixture. Add one for each new format.
+#[test]
+fn format_1_is_read_and_written_unchanged() {
+    let store = Store::directory(Path::new("tests/format-1")).unwrap();
+    assert!(
+        read(&store, Identities::default())
+            .unwrap()
+            .starts_with(b"REDIS0010")
+    );
+    let manifest = Catalog::read(&store).unwrap().find("latest").unwrap();
+    assert_eq!(
+        serde_json::to_string_pretty(&manifest).unwrap(),
+        FIXTURE.trim_end()
+    );
+}
+
+#[test]
+fn new_fields_are_ignored_but_newer_formats_and_paths_are_refused() {
+    let parse = |old, new| Manifest::parse(FIXTURE.replace(old, new).as_bytes(), "manifest");
+    assert!(parse("\"format\": 1", "\"format\": 1, \"later\": []").is_ok());
+    assert!(
+        parse("\"format\": 1", "\"format\": 2")
+            .unwrap_err()
+            .why
+            .contains("format 2 is newer")
+    );
+    assert!(parse("shard-0", "../shard-0").is_err());
+}
+
+#[test]
+fn every_encoding_is_read_back_and_its_damage_is_named() {
+    let (recipient, identities) = key_pair();
+    for compression in [Compression::Zstd, Compression::Gzip, Compression::None] {
+        for recipients in [vec![], vec![recipient.clone()]] {
+            let directory = tempfile::tempdir().unwrap();
+            let to = Destination {
+                encoding: Encoding::new(compression, &recipients).unwrap(),
+                ..destination(directory.path())
+            };
+            let manifest = create(&to, b"some content");
+            assert_eq!(
+                read(&to.store, identities.clone()).unwrap(),
+                b"some content"
+            );
+            let refusal = |identities| read(&to.store, identities).unwrap_err().why;
+            if manifest.encrypted {
+                assert!(refusal(key_pair().1).contains("a different key"));
+                assert!(refusal(Identities::default()).contains("no private key"));
+            }
+            let path = directory
+                .path()
+                .join(&manifest.id)
+                .join(&manifest.contents.objects[0].file);
+            let mut bytes = fs::read(&path).unwrap();
+            bytes[10] ^= 1;
+            fs::write(&path, &bytes).unwrap();
+            assert!(refusal(identities.clone()).contains("SHA-256"));
+            fs::write(&path, &bytes[..10]).unwrap();
+            assert!(refusal(identities.clone()).contains("truncated"));
+            fs::remove_file(&path).unwrap();
+            assert!(refusal(identities.clone()).contains("missing"));
+        }
+    }
+}
+
+#[test]
+fn objects_around_the_part_size_are_complete() {
+    for size in [5 << 20, (5 << 20) + 1, 10 << 20] {
+        let directory = tempfile::tempdir().unwrap();
+        let to = Destination {
+            encoding: Encoding::new(Compression::None, &[]).unwrap(),
+            ..destination(directory.path())
+        };
+        let content = &b"0123456".repeat(size / 7 + 1)[..size];
+        create(&to, content);
+        assert!(read(&to.store, Identities::default()).is_ok_and(|found| found == content));
+    }
+}
+
+#[test]
+fn a_partial_backup_is_never_listed_and_is_removed() {
+    let directory = tempfile::tempdir().unwrap();
+    let to = destination(directory.path());
+    let failing = |draft: &Draft| {
+        write(draft, b"x")?;
+        assert_eq!(Catalog::read(&to.store)?.ids().count(), 0);
+        Err(Problem::new("server", "down", "retry"))
+    };
+    assert_eq!(
+        in_task(|control| to.create(control, &failing))
+            .unwrap_err()
+            .why,
+        "down"
+    );
+    assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 0);
+}
+
+#[test]
+fn retention_deletes_only_what_newer_good_backups_replace() {
+    let directory = tempfile::tempdir().unwrap();
+    let own = destination(directory.path());
+    let id = |day: u8| format!("202001{day:02}T000000Z-000000");
+    let path = |day| directory.path().join(id(day));
+    let dated = |day, to: &Destination, content| {
+        fs::rename(directory.path().join(create(to, content).id), path(day)).unwrap()
+    };
+    dated(
+        1,
+        &Destination {
+            installation: "earlier".to_owned(),
+            ..own.clone()
+        },
+        &b"x"[..],
+    );
+    dated(
+        2,
+        &Destination {
+            trigger: "upgrade",
+            ..own.clone()
+        },
+        b"x",
+    );
+    for day in 3..=13 {
+        dated(day, &own, if day <= 6 { b"x" } else { b"" });
+    }
+    // 5 was abandoned, 11 is damaged, and 12 may still be running.
+    for (day, file) in [
+        (5, "manifest.json"),
+        (11, "data.zst"),
+        (12, "manifest.json"),
+    ] {
+        fs::remove_file(path(day).join(file)).unwrap();
+    }
+    fs::create_dir(directory.path().join("unrelated")).unwrap();
+    let newest = Catalog::read(&own.store).unwrap().find("latest").unwrap();
+    let remaining = |keep_last, keep_days| {
+        let retention = Retention {
+            keep_last,
+            keep_days,
+            pinned: vec![id(3)],
+        };
+        in_task(|control| retention.apply(control, &own.store, &newest)).unwrap();
+        (1..=13)
+            .filter(|day| path(*day).exists())
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(remaining(1, 5), [1, 2, 3, 6, 9, 10, 11, 12, 13]);
+    assert_eq!(remaining(2, 0), [1, 2, 3, 6, 10, 11, 12, 13]);
+    assert_eq!(remaining(0, 0), [1, 2, 3, 6, 11, 12, 13]);
+    assert!(directory.path().join("unrelated").exists());
+}
