@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
+pub mod backup;
 pub mod redis;
 
 /// Run, preview and inspect operations on midships releases of Redis, Valkey, RocketMQ and RabbitMQ.
@@ -40,6 +41,9 @@ pub enum Action {
     Watch(Watch),
     /// Mark a pending-install, pending-upgrade or pending-rollback release as failed, to unblock `helm upgrade`.
     Unlock(Unlock),
+    /// Create, list, verify and restore backups.
+    #[command(subcommand)]
+    Backup(Box<backup::Backup>),
     /// Print a shell completion script.
     Completions {
         /// Shell to generate the script for

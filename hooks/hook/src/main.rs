@@ -1,6 +1,8 @@
 //! The binary midships-hook: runs, plans and explains operations.
 
 mod arguments;
+mod backup;
+mod backup_subject;
 mod certificates;
 mod check;
 mod clock;
@@ -76,6 +78,7 @@ fn dispatch() -> Result<Exit, clap::Error> {
         Action::Status(arguments) => status::status(&arguments),
         Action::Watch(arguments) => watch::watch(&arguments),
         Action::Unlock(arguments) => unlock::unlock(&arguments),
+        Action::Backup(command) => backup::run(&command),
         Action::Completions { shell } => completions(shell),
         Action::MakePassword(arguments) => password::make(&arguments),
         Action::CountNodes(arguments) => nodes::count(&arguments),

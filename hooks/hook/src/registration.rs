@@ -5,6 +5,7 @@ use midships_engine::step::Problem;
 use serde_json::Value;
 
 use crate::arguments::{Access, Phase};
+use crate::backup_subject::Subject;
 use crate::clock::Clock;
 use crate::desired::{self, File};
 use crate::exit::Exit;
@@ -71,6 +72,15 @@ pub trait Release {
     /// Runs the family's checks before a first install, when no server exists yet.
     fn check_new(&self, _access: &Access) -> Result<(), Problem> {
         Ok(())
+    }
+
+    /// The servers as `backup create` and `backup restore` use them. Called outside any async runtime.
+    fn backup_subject(&self, _access: &Access) -> Result<Subject, Problem> {
+        Err(Problem::new(
+            "release",
+            "this chart has no backups",
+            "name a release that has servers",
+        ))
     }
 
     /// Reads the credentials and connects to Kubernetes.

@@ -100,6 +100,15 @@ pub struct Succession {
 }
 
 impl Succession {
+    /// The place of a Job that is not identified by its name, such as a backup.
+    pub fn new(trigger: Trigger, full_name: &str, created: Moment) -> Self {
+        Self {
+            trigger,
+            full_name: full_name.to_owned(),
+            created,
+        }
+    }
+
     /// Identifies the Job that this process runs in. Returns `None` outside a Job.
     ///
     /// # Errors

@@ -94,6 +94,11 @@ impl<F: Family> RealWorld<F> {
         self.succession = succession;
     }
 
+    /// Ranks this Job among the others, without diagnosing pods.
+    pub fn rank(&mut self, succession: Succession) {
+        self.succession = Some(succession);
+    }
+
     /// Why pods did not start, as of the last wait or failure.
     pub fn findings(&self) -> &[Finding] {
         self.reporter.findings()

@@ -1,5 +1,7 @@
 //! Reads the hook Jobs of a release, so that concurrent runs can tell which is newer.
 
+pub mod manual;
+
 use k8s_openapi::api::batch::v1 as batch;
 use kube::api::Api;
 use midships_engine::step::Moment;

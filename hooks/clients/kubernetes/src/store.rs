@@ -117,6 +117,18 @@ impl Kept {
     }
 }
 
+impl Client {
+    /// The UID of a ConfigMap, if it exists.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn config_map_uid(&self, name: &str) -> Result<Option<String>> {
+        let api: Api<core::ConfigMap> = Api::namespaced(self.api.clone(), &self.namespace);
+        let found = self.bounded(format!("ConfigMap {name}"), api.get_opt(name));
+        Ok(found.await?.and_then(|map| map.metadata.uid))
+    }
+}
+
 impl Store {
     /// Access to the journal `F-journal` and the lease `F-operations` of the cluster with the full name `F`.
     #[must_use]

@@ -1,11 +1,15 @@
 //! Registers the Redis and Valkey charts.
 
+use std::time::Duration;
+
 use clap::Subcommand;
+use midships_engine::step::Problem;
 use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX};
 use midships_model::{redis, redis_cluster, redis_sentinel};
 use midships_operations_redis::{Desired, Shown};
 use serde_json::Value;
 
+use crate::backup_subject::Subject;
 use crate::desired::{Error, File};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -68,6 +72,27 @@ fn secret(values: &Value) -> Option<SecretReference> {
 }
 
 impl Release for Desired {
+    fn backup_subject(&self, access: &arguments::Access) -> Result<Subject, Problem> {
+        // The Job's mounts follow other values than the running servers do: those of an upgrade, or of redis-restore.
+        let uses_tls = self.port == redis::TLS_PORT;
+        if uses_tls && access.tls.is_none() {
+            return Err(Problem::new(
+                "tls.secretName",
+                "empty, but the running servers use TLS",
+                "set it to their TLS Secret",
+            ));
+        }
+        let access = arguments::Access {
+            credentials: access
+                .credentials
+                .clone()
+                .filter(|it| it.join(PASSWORD_KEY).exists()),
+            tls: access.tls.clone().filter(|_| uses_tls),
+        };
+        let addresses = self.servers().map(|server| server.address.clone());
+        Subject::redis(addresses.collect(), &access, Duration::from_mins(1))
+    }
+
     fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
         let credentials = signing::of_redis(context.access.credentials.as_deref())?;
         let encryption = certificates::of_redis(context.access.tls.as_deref())?;

@@ -1,0 +1,140 @@
+//! Starts a Job from a CronJob, as `kubectl create job --from` does, and follows it.
+
+use k8s_openapi::api::batch::v1::{CronJob, Job};
+use k8s_openapi::api::core::v1::{Pod, PodStatus};
+use kube::Resource;
+use kube::api::{Api, ListParams, LogParams};
+
+use crate::client::{Client, writing};
+use crate::error::Result;
+
+/// The state of a Job that has one pod.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Run {
+    /// Its container has not started, for this reason.
+    Pending(String),
+    /// Its container runs or has ended.
+    Started {
+        /// The log so far.
+        log: String,
+        /// `None` while it runs.
+        exit_code: Option<i32>,
+    },
+    /// It ended without a result.
+    Lost,
+}
+
+impl Client {
+    /// Starts a Job without retries, with edited container arguments. If `counts`, its success updates the CronJob's
+    /// `lastSuccessfulTime`. Returns its name, or `None` if the CronJob does not exist.
+    ///
+    /// # Errors
+    /// When a request fails.
+    pub async fn start_job(
+        &self,
+        cron_job: &str,
+        counts: bool,
+        edit: impl FnOnce(&mut Vec<String>),
+    ) -> Result<Option<String>> {
+        let api: Api<CronJob> = Api::namespaced(self.api.clone(), &self.namespace);
+        let Some(found) = self
+            .bounded(format!("CronJob {cron_job}"), api.get_opt(cron_job))
+            .await?
+        else {
+            return Ok(None);
+        };
+        let owner = if counts {
+            found.controller_owner_ref(&())
+        } else {
+            found.owner_ref(&())
+        };
+        let template = found.spec.unwrap_or_default().job_template;
+        let (mut metadata, mut spec) = (
+            template.metadata.unwrap_or_default(),
+            template.spec.unwrap_or_default(),
+        );
+        metadata.generate_name = Some(format!("{cron_job}-"));
+        metadata.owner_references = Some(Vec::from_iter(owner));
+        (spec.backoff_limit, spec.pod_failure_policy) = (Some(0), None);
+        if !counts {
+            spec.ttl_seconds_after_finished = Some(60);
+        }
+        if let Some(container) = spec
+            .template
+            .spec
+            .as_mut()
+            .and_then(|pod| pod.containers.first_mut())
+        {
+            edit(container.args.get_or_insert_default());
+        }
+        let job = Job {
+            metadata,
+            spec: Some(spec),
+            status: None,
+        };
+        let api: Api<Job> = Api::namespaced(self.api.clone(), &self.namespace);
+        Ok(self
+            .bounded("Jobs".to_owned(), api.create(&writing(), &job))
+            .await?
+            .metadata
+            .name)
+    }
+
+    /// The state of a Job that [`Client::start_job`] created.
+    ///
+    /// # Errors
+    /// When a request fails.
+    pub async fn job_run(&self, job: &str) -> Result<Run> {
+        let is_unfinished = self.job_unfinished(job).await?;
+        let api: Api<Pod> = Api::namespaced(self.api.clone(), &self.namespace);
+        let selector = ListParams::default().labels(&format!("job-name={job}"));
+        let pod = self
+            .bounded("Pods".to_owned(), api.list(&selector))
+            .await?
+            .items
+            .pop()
+            .unwrap_or_default();
+        let (name, status) = (
+            pod.metadata.name.unwrap_or_default(),
+            pod.status.unwrap_or_default(),
+        );
+        let container = status
+            .container_statuses
+            .iter()
+            .flatten()
+            .find(|it| it.name == CONTAINER);
+        let state = container
+            .and_then(|it| it.state.clone())
+            .unwrap_or_default();
+        if state.running.is_some() || state.terminated.is_some() {
+            let options = LogParams {
+                container: Some(CONTAINER.to_owned()),
+                ..LogParams::default()
+            };
+            let log = self
+                .bounded(format!("Pod {name}"), api.logs(&name, &options))
+                .await?;
+            return Ok(Run::Started {
+                log,
+                exit_code: state.terminated.map(|end| end.exit_code),
+            });
+        }
+        let reason = state
+            .waiting
+            .and_then(|it| it.message.or(it.reason))
+            .or_else(|| condition(status));
+        let reason = reason
+            .unwrap_or_else(|| format!("no pod has started; see `kubectl describe job {job}`"));
+        Ok(if is_unfinished {
+            Run::Pending(reason)
+        } else {
+            Run::Lost
+        })
+    }
+}
+
+const CONTAINER: &str = "hook";
+
+fn condition(status: PodStatus) -> Option<String> {
+    status.conditions?.into_iter().find_map(|it| it.message)
+}

@@ -1,0 +1,187 @@
+//! `backup create`: takes a backup, then applies the retention policy.
+
+use std::time::Duration;
+
+use indicatif::HumanBytes;
+use midships_backup::catalog::Catalog;
+use midships_backup::codec::{Compression, Encoding};
+use midships_backup::draft::Destination;
+use midships_backup::metadata;
+use midships_backup::retention::Retention;
+use midships_engine::step::Problem;
+use midships_engine::task::{Control, Task};
+use midships_engine::world::Stored;
+use midships_model::backup as values;
+
+use super::job::{LOCAL_PATIENCE, Settings, note, succeeded};
+use super::{restore, storage};
+use crate::arguments::Access;
+use crate::arguments::backup::{self as flags, Create};
+use crate::backup_subject::Subject;
+use crate::failure::Failure;
+use crate::operate::told;
+use crate::succession::job_name;
+
+const TASK: Task = Task {
+    name: "create_backup",
+    yields: true,
+    log: note,
+};
+
+struct Request {
+    subject: Subject,
+    destination: Destination,
+    write_pause_milliseconds: u32,
+    retention: Option<Retention>,
+}
+
+pub fn run(arguments: &Create) -> Result<(), Failure> {
+    let Some(path) = &arguments.place.desired else {
+        return succeeded(TASK.run_detached(&|control| Request::local(arguments)?.run(control)));
+    };
+    let (settings, access) = (Settings::read(path)?, &arguments.place.access);
+    if arguments.before_upgrade {
+        // No lease: its holder may be a stuck Job that yields only to the pre-upgrade Job, which runs after this one.
+        return succeeded(TASK.run_detached(&|control| {
+            before_upgrade(control, &settings, access).map_err(|mut problem| {
+                problem.remedy += "; to upgrade without a backup, set backup.beforeUpgrade=false";
+                problem
+            })
+        }));
+    }
+    // The CronJob controller appends the scheduled time in minutes since 1970.
+    let minutes = job_name().and_then(|name| name.rsplit('-').next()?.parse::<u64>().ok());
+    let trigger = if minutes.is_some_and(|it| (25_000_000..100_000_000).contains(&it)) {
+        "schedule"
+    } else {
+        "manual"
+    };
+    settings.release.run(&TASK, &|control| {
+        if restore::is_pending(&settings, control.journal())? {
+            let why = "the restore has not finished, so a backup would be incomplete";
+            return Err(Problem::new(
+                "restore.enabled",
+                why,
+                "run `helm upgrade` to finish it, or set restore.enabled=false",
+            ));
+        }
+        Request::of_release(&settings, access, control.journal(), trigger)?.run(control)
+    })
+}
+
+fn before_upgrade(
+    control: &Control,
+    settings: &Settings,
+    access: &Access,
+) -> Result<String, Problem> {
+    let journal = settings.release.journal()?;
+    // Argo CD also runs pre-upgrade hooks on the first sync.
+    if settings.release.applied()?.is_none() {
+        return Ok("no backup taken: the release is not installed yet".to_owned());
+    }
+    if restore::is_pending(settings, &journal)? {
+        return Ok("WARNING: no backup taken: the restore has not finished".to_owned());
+    }
+    Request::of_release(settings, access, &journal, "upgrade")?.run(control)
+}
+
+impl Request {
+    fn local(arguments: &Create) -> Result<Self, Problem> {
+        let compression = match arguments.compression {
+            flags::Compression::Zstd => Compression::Zstd,
+            flags::Compression::Gzip => Compression::Gzip,
+            flags::Compression::None => Compression::None,
+        };
+        Ok(Self {
+            subject: Subject::redis(
+                arguments.addresses.servers.clone(),
+                &arguments.place.access,
+                LOCAL_PATIENCE,
+            )?,
+            destination: Destination {
+                store: storage::local(&arguments.place)?,
+                encoding: Encoding::new(compression, &arguments.recipient)?,
+                installation: "local".to_owned(),
+                trigger: "manual",
+            },
+            write_pause_milliseconds: arguments.write_pause_milliseconds,
+            retention: arguments.keep_last.map(|keep_last| Retention {
+                keep_last,
+                keep_days: 0,
+                pinned: Vec::new(),
+            }),
+        })
+    }
+
+    fn of_release(
+        settings: &Settings,
+        access: &Access,
+        journal: &Stored,
+        trigger: &'static str,
+    ) -> Result<Self, Problem> {
+        let backup = settings.backup()?;
+        let compression = match backup.common.compression {
+            values::Compression::Zstd => Compression::Zstd,
+            values::Compression::Gzip => Compression::Gzip,
+            values::Compression::None => Compression::None,
+        };
+        let values::Retention {
+            keep_last,
+            keep_days,
+        } = backup.common.retention;
+        Ok(Self {
+            subject: settings.release.subject(access)?,
+            destination: Destination {
+                store: settings.store()?,
+                encoding: Encoding::new(compression, &backup.common.encryption.recipients)?,
+                installation: settings.release.installation()?,
+                trigger,
+            },
+            write_pause_milliseconds: backup.write_pause_milliseconds,
+            retention: Some(Retention {
+                keep_last,
+                keep_days,
+                pinned: restore::backups_in_use(journal),
+            }),
+        })
+    }
+
+    fn run(&self, control: &Control) -> Result<String, Problem> {
+        let Self { destination, .. } = self;
+        // An unusable store must not cost the servers a fork.
+        control.begin(&format!("backing up to {}", destination.store), 0);
+        Catalog::read(&destination.store)?;
+        let (manifest, unit) = match &self.subject {
+            Subject::Redis(servers) => {
+                let pause = Duration::from_millis(self.write_pause_milliseconds.into());
+                (
+                    midships_backup_redis::backup::create(control, servers, destination, pause)?,
+                    "keys",
+                )
+            }
+            Subject::Metadata(family) => {
+                let manifest = destination
+                    .create(control, &|draft| metadata::write(draft, family.export()?))?;
+                (manifest, "definitions (messages are not included)")
+            }
+        };
+        if let Some(Err(problem)) = self
+            .retention
+            .as_ref()
+            .map(|it| it.apply(control, &destination.store, &manifest))
+        {
+            control.log(&format!(
+                "WARNING: old backups were not deleted: {}",
+                told(&problem)
+            ));
+        }
+        let items = manifest
+            .items()
+            .map_or_else(String::new, |items| format!(", {items} {unit}"));
+        Ok(format!(
+            "created backup {}: {}{items}",
+            manifest.id,
+            HumanBytes(manifest.size_bytes())
+        ))
+    }
+}

@@ -1,0 +1,262 @@
+//! A backup or restore Job's view of a release: its values, its journal and its lease.
+
+use std::convert::Infallible;
+use std::path::Path;
+use std::time::Duration;
+
+use midships_backup::store::Store;
+use midships_client_kubernetes::{self as kubernetes, Answer, Client, Query};
+use midships_engine::journal::Record;
+use midships_engine::report::Outcome;
+use midships_engine::step::{Problem, Unanswered};
+use midships_engine::task::{Task, Work};
+use midships_engine::world::{CommandFault, Interrupted, Stored, World};
+use midships_model::redis::backup::ClusterBackup;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use super::storage;
+use crate::arguments::Access;
+use crate::backup_subject::Subject;
+use crate::clock::Clock;
+use crate::desired::File;
+use crate::failure::Failure;
+use crate::family::Family;
+use crate::succession::{Succession, Trigger};
+use crate::{families, log, operate};
+
+/// How long a local command waits for its servers.
+pub const LOCAL_PATIENCE: Duration = Duration::from_secs(4);
+
+/// Writes a line to the log.
+pub fn note(text: &str) {
+    log::line(Clock::start().now(), text);
+}
+
+/// Turns an outcome other than Done into a failure.
+pub fn succeeded(outcome: Outcome) -> Result<(), Failure> {
+    match outcome {
+        Outcome::Done { .. } => Ok(()),
+        outcome => Err(Failure::Ended(outcome, Vec::new())),
+    }
+}
+
+/// The names of a release's objects.
+#[derive(Clone, Debug)]
+pub struct Release {
+    pub namespace: String,
+    pub full_name: String,
+}
+
+/// A `desired.json` of any family.
+pub struct Settings {
+    pub file: File,
+    pub release: Release,
+    values: Value,
+}
+
+impl Settings {
+    pub fn read(path: &Path) -> Result<Self, Failure> {
+        Ok(Self::of(File::read(path)?)?)
+    }
+
+    fn of(file: File) -> Result<Self, Problem> {
+        let desired = file
+            .untyped()
+            .ok_or_else(|| mismatch("unknown structure"))?;
+        let release = Release {
+            namespace: desired.namespace,
+            full_name: desired.full_name,
+        };
+        Ok(Self {
+            file,
+            release,
+            values: desired.values,
+        })
+    }
+
+    /// A top-level section of the values.
+    pub fn section<T: Default + DeserializeOwned>(&self, name: &str) -> Result<T, Problem> {
+        self.values.get(name).map_or_else(
+            || Ok(T::default()),
+            |section| T::deserialize(section).map_err(mismatch),
+        )
+    }
+
+    /// The `backup` section. That of Redis Cluster has the fields of all other charts.
+    pub fn backup(&self) -> Result<ClusterBackup, Problem> {
+        self.section("backup")
+    }
+
+    /// The directory of the release's own backups.
+    pub fn store(&self) -> Result<Store, Problem> {
+        Ok(storage::mounted(&self.backup()?.common.destination)?.child(&self.release.directory()))
+    }
+}
+
+fn mismatch(why: impl std::fmt::Display) -> Problem {
+    Problem::new(
+        "desired.json",
+        why,
+        "use charts and a hook image of the same midships version",
+    )
+}
+
+impl Release {
+    /// Where its backups are, relative to the prefix.
+    pub fn directory(&self) -> String {
+        format!("{}/{}", self.namespace, self.full_name)
+    }
+
+    /// Sends a request from any thread, with a few retries.
+    fn request<T>(&self, send: impl AsyncFn(Client) -> Result<T, String>) -> Result<T, Problem> {
+        let attempt = || {
+            operate::runtime()?.block_on(async {
+                send(
+                    Client::connect(Some(&self.namespace))
+                        .await
+                        .map_err(|error| error.to_string())?,
+                )
+                .await
+            })
+        };
+        let retry = |_| {
+            std::thread::sleep(Duration::from_secs(2));
+            attempt()
+        };
+        let result = (0..5).fold(attempt(), |result, _| result.or_else(retry));
+        result.map_err(|why| Problem::new("Kubernetes API", why, "retry"))
+    }
+
+    fn config_map(&self, suffix: &str) -> Result<Option<Stored>, Problem> {
+        let query = Query::ConfigMap {
+            name: format!("{}-{suffix}", self.full_name),
+        };
+        Ok(
+            match self.request(async |client| {
+                client.ask(&query).await.map_err(|error| error.to_string())
+            })? {
+                Answer::ConfigMap(Some(map)) => Some(Stored {
+                    version: map.version,
+                    data: map.data,
+                }),
+                _ => None,
+            },
+        )
+    }
+
+    /// The journal; empty if there is none.
+    pub fn journal(&self) -> Result<Stored, Problem> {
+        Ok(self.config_map("journal")?.unwrap_or_default())
+    }
+
+    /// Writes a record without the lease, for a release that has only one Job.
+    pub fn record(&self, task: &str, record: &Record) -> Result<(), Problem> {
+        self.request(async |client| {
+            let mut store = kubernetes::Store::new(client, &self.full_name);
+            let mut journal = store
+                .read_journal()
+                .await
+                .map_err(|fault| format!("{fault:?}"))?;
+            record.clone().write(&mut journal, task);
+            store
+                .write_journal(&journal)
+                .await
+                .map(drop)
+                .map_err(|fault| format!("{fault:?}"))
+        })
+    }
+
+    /// Identifies this installation: the journal's UID changes only when the release is installed again.
+    pub fn installation(&self) -> Result<String, Problem> {
+        let name = format!("{}-journal", self.full_name);
+        let uid = self.request(async |client| {
+            client
+                .config_map_uid(&name)
+                .await
+                .map_err(|error| error.to_string())
+        })?;
+        Ok(uid.unwrap_or_default())
+    }
+
+    /// What Helm applied last, which may differ from the file that this Job started with.
+    pub fn applied(&self) -> Result<Option<Settings>, Problem> {
+        let text = self
+            .config_map("after")?
+            .and_then(|mut map| map.data.remove("desired.json"));
+        text.map(|text| {
+            Settings::of(File::parse(&self.full_name, text.as_bytes(), None).map_err(mismatch)?)
+        })
+        .transpose()
+    }
+
+    /// The servers that run now.
+    pub fn subject(&self, access: &Access) -> Result<Subject, Problem> {
+        let applied = self.applied()?.ok_or_else(|| {
+            let why = format!(
+                "no release has this full name in namespace {}",
+                self.namespace
+            );
+            Problem::new(
+                &self.full_name,
+                why,
+                "use the value of the label midships/cluster of its pods, such as orders-redis",
+            )
+        })?;
+        families::release(&applied.file)
+            .map_err(mismatch)?
+            .backup_subject(access)
+    }
+
+    /// Runs a task under the release's lease. A task that yields starts again after the upgrade.
+    pub fn run(&self, task: &Task, work: Work) -> Result<(), Failure> {
+        let (clock, runtime) = (Clock::start(), operate::runtime().map_err(Failure::Crash)?);
+        let mut world =
+            operate::world(runtime, clock, (&self.namespace, &self.full_name), NoSteps)?;
+        let identity = world.identity().to_owned();
+        let trigger = if task.yields {
+            Trigger::Schedule
+        } else {
+            Trigger::Manual
+        };
+        let mut is_waiting = false;
+        let Interrupted { why } = loop {
+            world.rank(Succession::new(trigger, &self.full_name, clock.now()));
+            match task.run(&mut world, &identity, work) {
+                Ok(Outcome::Superseded) if task.yields => {}
+                Ok(Outcome::Superseded) => {
+                    return Err(Failure::Crash(
+                        "another Job took the lease; retrying".to_owned(),
+                    ));
+                }
+                Ok(outcome) => return succeeded(outcome),
+                Err(interrupted) => break interrupted,
+            }
+            if !std::mem::replace(&mut is_waiting, true) {
+                note("waiting for an install, upgrade or rollback to finish");
+            }
+            if let Err(interrupted) = world.pause(5_000) {
+                break interrupted;
+            }
+        };
+        world.leave();
+        Err(Failure::Crash(format!("interrupted: {why}")))
+    }
+}
+
+/// Tasks use the world only for its lease, its journal and its Events.
+struct NoSteps;
+
+impl Family for NoSteps {
+    type Query = Infallible;
+    type Answer = Infallible;
+    type Command = Infallible;
+
+    async fn ask(&self, _: &Client, query: &Infallible) -> Result<Infallible, Unanswered> {
+        match *query {}
+    }
+
+    async fn perform(&self, _: &Client, command: &Infallible) -> Result<(), CommandFault> {
+        match *command {}
+    }
+}

@@ -1,0 +1,119 @@
+//! Opens the store and reads the private key, from chart values and mounted Secrets or from the command line.
+
+use std::path::Path;
+
+use midships_backup::Result;
+use midships_backup::codec::Identities;
+use midships_backup::credentials::{Credentials, Role};
+use midships_backup::s3::{Bucket, aws_endpoint};
+use midships_backup::store::Store;
+use midships_engine::step::Problem;
+use midships_model::backup::Location;
+use midships_model::backup::location::{Addressing, Authentication, S3, StoreType};
+
+use crate::arguments::backup::Place;
+
+// The mount points in the template shared/backup.
+const VOLUME: &str = "/backup/volume";
+const CREDENTIALS: &str = "/backup/credentials";
+const AUTHORITY: &str = "/backup/ca/ca.crt";
+const IDENTITY: &str = "/backup/age/identity";
+
+/// The prefix of a location in the values.
+pub fn mounted(location: &Location) -> Result<Store> {
+    let store = match location.kind {
+        StoreType::Pvc => Store::directory(Path::new(VOLUME))?,
+        StoreType::S3 => Store::s3(&bucket(&location.s3)?)?,
+    };
+    Ok(store.child(&location.prefix))
+}
+
+fn bucket(s3: &S3) -> Result<Bucket> {
+    let endpoint = |service, candidates: &[&String]| {
+        let set = candidates.iter().find(|url| !url.is_empty());
+        set.map_or_else(|| aws_endpoint(service, &s3.region), |url| (*url).clone())
+    };
+    let credentials = match s3.authentication {
+        Authentication::Secret => Credentials::from_directory(
+            Path::new(CREDENTIALS),
+            &format!("Secret {}", s3.secret_name),
+        )?,
+        Authentication::WebIdentity => Credentials::WebIdentity(Role {
+            arn: s3.role_arn.clone(),
+            token_file: Path::new(CREDENTIALS).join("token"),
+            endpoint: endpoint("sts", &[&s3.sts_endpoint, &s3.endpoint]),
+        }),
+    };
+    Ok(Bucket {
+        name: s3.bucket.clone(),
+        endpoint: endpoint("s3", &[&s3.endpoint]),
+        region: s3.region.clone(),
+        is_virtual_host: s3.addressing == Addressing::VirtualHost,
+        credentials,
+        authorities: secret_key(&s3.ca_secret_name, AUTHORITY)?
+            .unwrap_or_default()
+            .into(),
+    })
+}
+
+/// The private keys in the named Secret; none if the name is empty.
+pub fn mounted_identities(secret: &str) -> Result<Identities> {
+    secret_key(secret, IDENTITY)?.map_or_else(
+        || Ok(Identities::default()),
+        |text| Identities::parse(&text, &format!("Secret {secret}")),
+    )
+}
+
+fn secret_key(secret: &str, path: &str) -> Result<Option<String>> {
+    let key = path.rsplit('/').next().unwrap_or(path);
+    let missing = |_| {
+        Problem::new(
+            format!("Secret {secret}"),
+            format!("does not exist or lacks the key {key}"),
+            "create it, then retry",
+        )
+    };
+    (!secret.is_empty())
+        .then(|| std::fs::read_to_string(path).map_err(missing))
+        .transpose()
+}
+
+/// The location that `--store` names.
+pub fn local(place: &Place) -> Result<Store> {
+    let location = place.store.as_deref().unwrap_or_default();
+    let Some(path) = location.strip_prefix("s3://") else {
+        return Store::directory(Path::new(location));
+    };
+    let (name, prefix) = path.split_once('/').unwrap_or((path, ""));
+    let bucket = Bucket {
+        name: name.to_owned(),
+        endpoint: place
+            .endpoint
+            .clone()
+            .unwrap_or_else(|| aws_endpoint("s3", &place.region)),
+        region: place.region.clone(),
+        is_virtual_host: place.virtual_host,
+        credentials: Credentials::from_lookup("environment", &|key| std::env::var(key).ok())?,
+        authorities: place
+            .store_ca
+            .as_deref()
+            .map(read)
+            .transpose()?
+            .unwrap_or_default()
+            .into(),
+    };
+    Ok(Store::s3(&bucket)?.child(prefix))
+}
+
+/// The private keys in the file that `--identity` names.
+pub fn local_identities(file: Option<&Path>) -> Result<Identities> {
+    file.map_or_else(
+        || Ok(Identities::default()),
+        |file| Identities::parse(&read(file)?, &file.to_string_lossy()),
+    )
+}
+
+fn read(file: &Path) -> Result<String> {
+    std::fs::read_to_string(file)
+        .map_err(|error| Problem::new(file.display(), error, "check the path"))
+}
