@@ -105,9 +105,12 @@ def parts():
 def extras():
     """The parts that the bed runs without; each is built only when a scenario asks for it by name."""
     stamp = f"-X sigs.k8s.io/release-utils/version.gitVersion=v{COSIGN}"
+    conda = ["micromamba", "create", "-y", "-q", "-p", "OUT", "-c", "conda-forge"]
     monitoring, unpack = ["prometheus", "promtool", "alertmanager", "amtool"], ["python3", "-B", "monitoring.py", "OUT"]
     return [
         go_part("cosign", f"cosign {COSIGN}", "about 2 minutes", ["cosign"], ["github.com/sigstore/cosign/v3/cmd/cosign"], stamp),
+        Part("seaweedfs", "SeaweedFS", "a few seconds", ["weed"], [*conda, "seaweedfs=4.18"], [], "bin"),
+        Part("age", "age", "a few seconds", ["age", "age-keygen"], [*conda, "age=1.3.1"], [], "bin"),
         Part("monitoring", "Prometheus and Alertmanager", "half a minute", monitoring, unpack, [PARTS / "monitoring.py"], "usr/bin"),
     ]
 

@@ -1,0 +1,154 @@
+"""Backup and restore of three Redis shards, compared with redis-cli, gzip and curl."""
+
+from __future__ import annotations
+
+import binascii
+import os
+import random
+import shlex
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+from .measure import CACHE, ROOT, TIME, Failed, built, given_inside, measure_apart
+
+sys.path.insert(0, str(ROOT / "ci/testbed-parts"))
+
+import binaries  # noqa: E402 (the parts of the test bed are in another directory)
+import images  # noqa: E402
+import seaweedfs  # noqa: E402
+
+IMAGE = "redis:8.8"
+PORTS = [7_000, 7_001, 7_002]
+SLOTS = 16_384
+# Megabytes of values, and the most runs at that size.
+SIZES = {100: 3, 1_000: 1}
+VALUE_BYTES = 500
+
+
+def shard_of(slot: int) -> int:
+    """The index of the master that owns a slot."""
+    return slot * len(PORTS) // SLOTS
+
+
+class Bench:
+    """The programs and servers of one measurement."""
+
+    def __init__(self, hook: Path, programs: Path, work: Path, s3_port: int) -> None:
+        self.hook, self.programs, self.work, self.endpoint = hook, programs, work, f"http://127.0.0.1:{s3_port}"
+        self.megabytes: dict[str, float] = {}
+
+    def cli(self, port: int, *words: object) -> str:
+        """A server's reply."""
+        command = [str(word) for word in (self.programs / "redis-cli", "-p", port, *words)]
+        return subprocess.run(command, capture_output=True, text=True, check=False).stdout
+
+    def await_reply(self, text: str, *words: str) -> None:
+        """Waits until every server's reply contains a text."""
+        deadline = time.monotonic() + 60
+        while not all(text in self.cli(port, *words) for port in PORTS):
+            if time.monotonic() > deadline:
+                raise Failed(f"the servers do not report {text}")
+            time.sleep(0.1)
+
+    @contextmanager
+    def cluster(self) -> Iterator[None]:
+        """Three masters without persistence. The fork delay is off, which favors redis-cli."""
+        with ExitStack() as stack:
+            for port in PORTS:
+                options = f"--port {port} --cluster-enabled yes --cluster-config-file {port}.conf --repl-diskless-sync-delay 0"
+                command = [str(self.programs / "redis-server"), *options.split(), "--bind", "127.0.0.1", "--save", ""]
+                stack.callback(subprocess.Popen(command, cwd=self.work, stdout=subprocess.DEVNULL).kill)
+            self.await_reply("PONG", "PING")
+            for index, port in enumerate(PORTS):
+                self.cli(port, "CLUSTER", "ADDSLOTS", *(slot for slot in range(SLOTS) if shard_of(slot) == index))
+                self.cli(port, "CLUSTER", "MEET", "127.0.0.1", PORTS[0])
+            self.await_reply("cluster_state:ok", "CLUSTER", "INFO")
+            yield
+
+    def write_commands(self, keys: int) -> None:
+        """Writes each shard's input for `redis-cli --pipe`. The values are hexadecimal, so they compress to about half."""
+        generator = random.Random(1)
+        with ExitStack() as stack:
+            files = [stack.enter_context((self.work / f"{port}.resp").open("wb")) for port in PORTS]
+            for number in range(keys):
+                key, value = b"key:%09d" % number, binascii.hexlify(generator.randbytes(VALUE_BYTES // 2))
+                command = b"*3\r\n$3\r\nSET\r\n$%d\r\n%b\r\n$%d\r\n%b\r\n" % (len(key), key, len(value), value)
+                files[shard_of(binascii.crc_hqx(key, 0) % SLOTS)].write(command)
+        os.sync()
+
+    def per_shard(self, script: str) -> float:
+        """Runs a shell script for all shards at once, with the client in $0 and the port in $1. Returns the seconds."""
+        begun, client = time.monotonic(), str(self.programs / "redis-cli")
+        commands = [["bash", "-eo", "pipefail", "-c", script, client, str(port)] for port in PORTS]
+        processes = [subprocess.Popen(command, cwd=self.work, stdout=subprocess.DEVNULL) for command in commands]
+        if any(process.wait() for process in processes):
+            raise Failed(f"`{script}` failed")
+        return time.monotonic() - begun
+
+    def midships(self, verb: str) -> float:
+        """Runs a backup subcommand, records its peak memory, and returns the seconds."""
+        command = [str(TIME), "--format=%M", str(self.hook), "backup", verb, "--servers", f"127.0.0.1:{PORTS[0]}"]
+        command += ["--store", f"s3://{seaweedfs.BUCKET}/bench", "--endpoint", self.endpoint]
+        keys = {"AWS_ACCESS_KEY_ID": seaweedfs.ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": seaweedfs.SECRET_KEY}
+        begun = time.monotonic()
+        result = subprocess.run(command, env=keys, capture_output=True, text=True, check=False)
+        if result.returncode != 0:
+            raise Failed(f"backup {verb} failed: {result.stdout}{result.stderr}")
+        self.megabytes[verb] = max(self.megabytes.get(verb, 0), int(result.stderr.split()[-1]) * 1_024 / 1e6)
+        return time.monotonic() - begun
+
+    @contextmanager
+    def refilled(self, keys: int) -> Iterator[None]:
+        """Empties the servers, and checks their key count after the block."""
+        for port in PORTS:
+            self.cli(port, "FLUSHALL", "SYNC")
+        yield
+        if (found := sum(int(self.cli(port, "DBSIZE")) for port in PORTS)) != keys:
+            raise Failed(f"the servers have {found} keys instead of {keys}")
+
+    def once(self, keys: int) -> list[float]:
+        """The seconds of: our backup, the baseline backup, our restore, the baseline restore."""
+        with self.refilled(keys):
+            pipe = self.per_shard('"$0" -p $1 --pipe <$1.resp')
+        upload = f"{shlex.join(seaweedfs.CURL)} --upload-file $1.gz {self.endpoint}/{seaweedfs.BUCKET}/$1.gz"
+        baseline = self.per_shard(f'"$0" -p $1 --rdb - 2>/dev/null | gzip >$1.gz; {upload}')
+        backup = self.midships("create")
+        with self.refilled(keys):
+            return [backup, baseline, self.midships("restore"), pipe]
+
+    def report(self, megabytes: int, runs: int) -> None:
+        """Measures one size and prints its rows."""
+        keys = megabytes * 1_000_000 // VALUE_BYTES
+        self.write_commands(keys)
+        self.megabytes.clear()
+        seconds = [statistics.median(column) for column in zip(*(self.once(keys) for _ in range(runs)), strict=True)]
+        for verb, (ours, theirs), name in (("create", seconds[:2], "--rdb`, gzip, upload"), ("restore", seconds[2:], "--pipe`")):
+            cells = f"{ours:.2f} s | {self.megabytes[verb]:.0f} MB | `redis-cli {name}: {theirs:.2f} s | {theirs / ours:.2f}x"
+            print(f"| {megabytes} MB, {keys:,} keys | `backup {verb}` | {cells} | {runs} |", flush=True)
+
+
+def measure(hook: Path, programs: Path, sizes: dict[int, int]) -> None:
+    """Prints the table."""
+    with tempfile.TemporaryDirectory(dir=CACHE) as work, seaweedfs.server(Path(work)) as port:
+        bench = Bench(hook, programs, Path(work), port)
+        print("| Data | Command | Time | Peak memory | Baseline | Speedup | Runs |\n" + "| --- " * 7 + "|")
+        with bench.cluster():
+            for megabytes, runs in sizes.items():
+                bench.report(megabytes, runs)
+
+
+def run(runs: int) -> None:
+    """Measures in a network namespace of its own."""
+    if given := given_inside():
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+        measure(given[0], given[1], {size: min(runs, most) for size, most in SIZES.items()})
+        return
+    binaries.build(["weed"])
+    with images.unpacked(IMAGE) as root:
+        measure_apart("redis-backup", runs, built("--bin", "midships-hook"), root / "usr/local/bin")
