@@ -18,8 +18,8 @@ pub struct Value {
     pub entries: u64,
     /// Whether it is a collection without elements, which servers skip when loading.
     pub is_empty: bool,
-    /// Whether it is a hash that disappears when its fields have expired.
-    pub has_field_expiry: bool,
+    /// For a hash with expiring fields, a time in Unix milliseconds before which it cannot disappear.
+    pub field_expiry: Option<i64>,
     /// The name of its module type.
     pub module: Option<String>,
 }
@@ -81,21 +81,24 @@ pub(crate) fn is_known(format: Format, kind: u8) -> bool {
 
 /// Consumes a value. Every loop consumes input, so a false count ends at the end of the file.
 pub(crate) fn walk(input: &mut Cursor, format: Format, kind: u8) -> Result<Value> {
+    let field_expiry = match kind {
+        24 | 25 => Some(i64::from_le_bytes(input.array()?)),
+        22 | 23 => Some(0),
+        _ => None,
+    };
     let mut value = Value {
-        has_field_expiry: matches!(kind, 22..=25),
+        field_expiry,
         ..Value::default()
     };
-    if matches!(kind, 24 | 25) {
-        // The earliest field expiry.
-        input.skip(TIME)?;
-    }
     value.memory = match layout(format, kind).ok_or_else(|| input.invalid("unknown value type"))? {
         Layout::Blob => string(input)?,
         Layout::Collection(shape) => {
             let count = input.length()?;
             value.is_empty = count == 0;
             value.entries = count;
-            (0..count).try_fold(64, |sum, _| element(input, shape).map(|size| sum + size))?
+            (0..count).try_fold(64, |sum, _| {
+                element(input, shape, &mut value).map(|size| sum + size)
+            })?
         }
         Layout::Stream(revision) => stream(input, revision)?,
         Layout::Array => array(input)?,
@@ -117,7 +120,7 @@ fn list(input: &mut Cursor, mut item: impl FnMut(&mut Cursor) -> Result<u64>) ->
     (0..input.length()?).try_fold(0, |sum, _| Ok(sum + item(input)?))
 }
 
-fn element(input: &mut Cursor, shape: Element) -> Result<u64> {
+fn element(input: &mut Cursor, shape: Element, value: &mut Value) -> Result<u64> {
     const SKIP_LIST_NODE: u64 = 48;
     if matches!(shape, Element::TaggedNode | Element::ExpiryThenField) {
         input.length()?;
@@ -133,7 +136,11 @@ fn element(input: &mut Cursor, shape: Element) -> Result<u64> {
         }
         Element::Scored => input.skip(8).map(|()| SKIP_LIST_NODE)?,
         Element::Field | Element::ExpiryThenField => string(input)?,
-        Element::FieldThenExpiry => string(input)? + input.skip(TIME).map(|()| TIME)?,
+        Element::FieldThenExpiry => {
+            let (memory, expiry) = (string(input)?, i64::from_le_bytes(input.array()?));
+            value.field_expiry = value.field_expiry.max(Some(expiry));
+            memory + TIME
+        }
     };
     Ok(first + rest)
 }

@@ -27,15 +27,19 @@ impl Overhead {
         let line = (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0));
         // These versions embed the name in the value's object and have denser hash tables.
         if line >= if product == "valkey" { (8, 1) } else { (8, 2) } {
-            Self { key: 28, entry: 16 }
+            Self { key: 32, entry: 24 }
         } else {
             Self { key: 52, entry: 32 }
         }
     }
 
     pub fn memory(self, name: &[u8], key: &Key, value: &Value) -> u64 {
-        let entries = value.entries + u64::from(key.expiry.is_some());
-        self.key + allocation(name.len() as u64) + value.memory + entries * self.entry
+        let expiry = if key.expiry.is_some() { 32 } else { 0 };
+        self.key
+            + allocation(name.len() as u64)
+            + value.memory
+            + expiry
+            + value.entries * self.entry
     }
 }
 
@@ -80,10 +84,9 @@ impl Tally {
 
     /// Counts a key that has not expired.
     pub fn add(&mut self, master: usize, key: &Key, value: &Value, memory: u64) {
-        let until = match key.expiry {
-            _ if value.has_field_expiry => 0,
+        let until = match key.expiry.into_iter().chain(value.field_expiry).min() {
             // Rounding the TTL down to a power of two bounds the size of the map.
-            Some(expiry) => self.began + (1 << (expiry - self.began).max(1).ilog2()),
+            Some(expiry) => self.began + (1 << expiry.saturating_sub(self.began).max(1).ilog2()),
             None => i64::MAX,
         };
         let share = &mut self.shares[master];
