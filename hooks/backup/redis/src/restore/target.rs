@@ -103,9 +103,12 @@ impl<'a> Target<'a> {
 
     /// Servers list modules but not their types, so this only rules out what is certain.
     pub fn lacks_module_type(&self, name: &str) -> bool {
-        self.modules
-            .iter()
-            .all(|module| (module == b"vectorset") != (name == "vectorset"))
+        self.modules.iter().all(|module| match &module[..] {
+            // Built into Valkey 9.1 and Redis 8.
+            b"lua" => true,
+            b"vectorset" => name != "vectorset",
+            _ => name == "vectorset",
+        })
     }
 
     /// Refuses keys, and function libraries that one of `functions` would change.
