@@ -6,7 +6,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 use indicatif::HumanBytes;
-use midships_answers::table::{Column, or_nothing, table};
+use midships_answers::{Column, or_nothing, table};
 use midships_backup::catalog::Catalog;
 use midships_backup::manifest::Manifest;
 use midships_backup::source::Source;
@@ -62,9 +62,11 @@ fn conclude(output: Output, mut document: Value, problems: &[&Problem]) -> Exit 
     document["problems"] = json!(problems);
     match output {
         Output::Json => log::say(&document.to_string()),
-        Output::Text => problems
-            .iter()
-            .for_each(|problem| log::say(&format!("problem: {problem}"))),
+        Output::Text => {
+            for problem in &problems {
+                log::say(&format!("problem: {problem}"));
+            }
+        }
     }
     if problems.is_empty() {
         Exit::Done
