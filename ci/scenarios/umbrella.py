@@ -63,7 +63,7 @@ def write_parent(trial: Trial, directory: Path) -> None:
 def parent_values(redis: RedisRelease, broker: Broker, storage_class: str) -> dict[str, Any]:
     """Values in which only `global` names the registry, and the two Redis subcharts still collide."""
     shared = {"imageRegistry": None, "podSecurityContext": SECURITY}
-    image = f"{redis.bed.registry}/{redis.image}"
+    image = f"{redis.bed.registry}/library/{redis.image}"
     data = [{"name": "data", "mountPath": "/data"}]
     extended = {
         "server": {
