@@ -3,6 +3,7 @@
 use futures::future::join_all;
 use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
 use midships_client_kubernetes::{Client, Error};
+use midships_model::model::release_reference;
 use midships_questions_releases::access::Access;
 use midships_questions_releases::families;
 use midships_questions_releases::family::Family;
@@ -59,7 +60,7 @@ impl Told for Listed {
                 let pods = release.pods;
                 [
                     release.namespace.clone(),
-                    release.name.clone(),
+                    release_reference(&release.chart, &release.name, &release.full_name),
                     release.chart.clone(),
                     format!("{:?}", release.health),
                     or_nothing(pods.map(|pods| format!("{}/{}", pods.ready, pods.wanted))),

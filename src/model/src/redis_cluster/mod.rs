@@ -59,13 +59,13 @@ pub struct Values {
     #[schemars(title = "Version")]
     #[schemars(extend("x-title-zh" = "版本", "x-help-zh" = "Redis 或 Valkey 的版本。不能改为无法读取当前 RDB 和 AOF 格式的版本。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub version: Version,
-    /// Registry prepended to each image repository. Leave empty to use the repositories unchanged.
+    /// Registry prepended to each image repository. Leave empty for Docker Hub.
     #[schemars(
         title = "Image registry",
         regex(pattern = IMAGE_REGISTRY_PATTERN),
         length(max = 255)
     )]
-    #[schemars(extend("x-title-zh" = "镜像仓库地址", "x-help-zh" = "添加在每个镜像仓库名之前的 Registry 地址。留空则不添加。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "镜像仓库地址", "x-help-zh" = "添加在每个镜像仓库名之前的 Registry 地址。留空则使用 Docker Hub。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub image_registry: String,
     /// Names of the Secrets used to pull images (`imagePullSecrets`).
     #[schemars(title = "Image pull Secrets", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]

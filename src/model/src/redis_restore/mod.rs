@@ -119,13 +119,13 @@ pub struct Values {
     #[schemars(title = "TLS")]
     #[schemars(extend("x-title-zh" = "TLS", "x-help-zh" = "目标的证书。"))]
     pub tls: Tls,
-    /// Registry prepended to each image repository. Leave empty to use the repositories unchanged.
+    /// Registry prepended to each image repository. Leave empty for Docker Hub.
     #[schemars(
         title = "Image registry",
         regex(pattern = IMAGE_REGISTRY_PATTERN),
         length(max = 255)
     )]
-    #[schemars(extend("x-title-zh" = "镜像仓库地址", "x-help-zh" = "添加在每个镜像仓库名之前的 Registry 地址。留空则不添加。", "x-level" = "basic", "x-mutability" = "online"))]
+    #[schemars(extend("x-title-zh" = "镜像仓库地址", "x-help-zh" = "添加在每个镜像仓库名之前的 Registry 地址。留空则使用 Docker Hub。", "x-level" = "basic", "x-mutability" = "online"))]
     pub image_registry: String,
     /// Names of the Secrets used to pull images (`imagePullSecrets`).
     #[schemars(title = "Image pull Secrets", inner(regex(pattern = NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
