@@ -270,6 +270,7 @@ const ALERTS: &[Alert] = &[
                       unconsumed for {{ $value | humanizeDuration }}.",
     },
     // Brokers stop reporting lag when the last consumer leaves, which resolves the two alerts above.
+    // The temporary topic of `helm test` is exempt.
     Alert {
         name: "ConsumerGroupOffline",
         severity: Warning,
@@ -277,7 +278,7 @@ const ALERTS: &[Alert] = &[
         requires: "brokers",
         trigger: When(
             r#"max by (consumer_group, topic) (last_over_time(
-            rocketmq_consumer_lag_messages{@servers@,is_system="false"}[@consumerOfflineHours@h]))
+            rocketmq_consumer_lag_messages{@servers@,is_system="false",topic!~"midships-check-.+"}[@consumerOfflineHours@h]))
             unless on (consumer_group, topic) rocketmq_consumer_lag_messages{@servers@,is_system="false"}
             and on () rocketmq_broker_permission{@servers@}"#,
         ),

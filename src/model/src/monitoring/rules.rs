@@ -1,6 +1,7 @@
 //! Validation rules for the `alerts` values.
 
 use super::values::Alerts;
+use crate::fields::monitoring::ServiceMonitor;
 use crate::rules::shared::{accepted, because, one_if, refused};
 use crate::rules::{Rule, Subject, Violation};
 
@@ -39,6 +40,40 @@ alerts.enabled|true
 pub(crate) fn without_metrics<T>(alerts: &Alerts<T>, metrics: bool) -> Vec<Violation> {
     let violations = one_if(alerts.enabled && !metrics, "alerts.enabled", true);
     because(violations, &["metrics.enabled"])
+}
+
+/// Rates need two samples in five minutes, and a server without one counts as down. The check is [`slow_scrapes`].
+pub(crate) const fn need_recent_samples<V>(check: fn(&Subject<V>) -> Vec<Violation>) -> Rule<V> {
+    Rule {
+        id: "alerts-need-recent-samples",
+        allowed: "at most 120 while alerts.enabled is true",
+        hint: "shorten the scrape interval",
+        check,
+        template: r"{{- $interval := int .Values.metrics.serviceMonitor.intervalSeconds }}
+{{- if and .Values.alerts.enabled (gt $interval 120) }}
+metrics.serviceMonitor.intervalSeconds|{{ $interval }}
+{{- end }}",
+        sections: &[""],
+        examples: const {
+            &[
+                accepted(
+                    r#"{"metrics":{"enabled":true,"serviceMonitor":{"enabled":true,"intervalSeconds":600}}}"#,
+                ),
+                refused(
+                    r#"{"metrics":{"enabled":true,"serviceMonitor":{"enabled":true,"intervalSeconds":121}},"alerts":{"enabled":true}}"#,
+                    &["metrics.serviceMonitor.intervalSeconds"],
+                ),
+            ]
+        },
+    }
+}
+
+/// A violation if the scrape interval is too long for the alerts.
+pub(crate) fn slow_scrapes<T>(alerts: &Alerts<T>, monitor: &ServiceMonitor) -> Vec<Violation> {
+    let interval = monitor.interval_seconds;
+    let path = "metrics.serviceMonitor.intervalSeconds";
+    let violations = one_if(alerts.enabled && interval > 120, path, interval);
+    because(violations, &["alerts.enabled"])
 }
 
 /// Extra labels must not replace those that the rules set. The check is [`reserved`].

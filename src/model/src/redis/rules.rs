@@ -324,6 +324,10 @@ Release.Name|{{ $name }} with {{ len $name }} characters
     alerts::need_metrics(|subject| {
         alerts::without_metrics(&subject.values.alerts, subject.values.metrics.enabled)
     }),
+    alerts::need_recent_samples(|subject| {
+        let values = subject.values;
+        alerts::slow_scrapes(&values.alerts, &values.metrics.service_monitor)
+    }),
     alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
     access_rules::bundled_modules_exist(),
     access_rules::disabled_commands_are_optional(),

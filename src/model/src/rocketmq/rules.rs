@@ -1619,6 +1619,10 @@ brokers.replicasPerGroup|{{ int $brokers.replicasPerGroup }}
     alerts::need_metrics(|subject| {
         alerts::without_metrics(&subject.values.alerts, subject.values.metrics.enabled)
     }),
+    alerts::need_recent_samples(|subject| {
+        let values = subject.values;
+        alerts::slow_scrapes(&values.alerts, &values.metrics.service_monitor)
+    }),
     alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
     crate::zones::majority_survives(
         &["controllers.count"],

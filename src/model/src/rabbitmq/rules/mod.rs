@@ -253,6 +253,10 @@ pub(super) const RULES: &[Rule<Values>] = &[
     alerts::need_metrics(|subject| {
         alerts::without_metrics(&subject.values.alerts, subject.values.metrics.enabled)
     }),
+    alerts::need_recent_samples(|subject| {
+        let values = subject.values;
+        alerts::slow_scrapes(&values.alerts, &values.metrics.service_monitor)
+    }),
     alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
 ];
