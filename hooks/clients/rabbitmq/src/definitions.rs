@@ -172,7 +172,13 @@ impl Client {
     /// # Errors
     /// When the request fails.
     pub async fn definitions(&self, address: &str) -> Result<Definitions, Error> {
-        self.get(address, &["definitions"], &[]).await.map(index)
+        let mut export: serde_json::Map<String, Value> =
+            self.get(address, &["definitions"], &[]).await?;
+        // Newer servers export exchanges without their `internal` property.
+        let query = [("disable_stats", "true")];
+        let exchanges: Value = self.get(address, &["exchanges"], &query).await?;
+        export.insert("exchanges".to_owned(), exchanges);
+        Ok(index(Value::Object(export)))
     }
 
     /// Creates or updates a definition.

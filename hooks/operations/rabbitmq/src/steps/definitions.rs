@@ -43,15 +43,13 @@ impl Condition for DefinitionsApplied {
                 .get(id)
                 .is_none_or(|found| difference(id, wanted, found).is_some())
         });
+        let names = listed(differing.clone().map(|(id, _)| id));
         let writes = claim
             .into_iter()
             .chain(differing.map(|(id, fields)| Write::Declare(id.clone(), fields.clone())));
         require!(act(
             writes.map(|write| write.on(entry.ordinal)),
-            format!(
-                "declaring {}",
-                listed(self.declared.iter().map(|(id, _)| id))
-            ),
+            format!("declaring {names}"),
         ));
         owned.retain(|id| !self.removed.contains(id));
         let release = (owned.len() < known).then(|| Ledger::OWNED.write(&owned));
