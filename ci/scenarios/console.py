@@ -107,8 +107,9 @@ def endpoints(names: dict[str, str]) -> list[dict]:
         for name, value in names.items():
             path = path.replace(f"{{{name}}}", value)
         path += next((f"?{asked}=a" for end, asked in (("/value", "key"), (f"/{names['pod']}", "uid")) if path.endswith(end)), "")
+        body = {names["operation"]: '{"act": "Start"}', "backups": '{"action": "List"}'}.get(path.rpartition("/")[2], "{}")
         for method in operations:
-            requests.append({"method": method.upper(), "path": path, "body": '{"act": "Start"}' if path.endswith(names["operation"]) else "{}" if method == "post" else ""})
+            requests.append({"method": method.upper(), "path": path, "body": body if method == "post" else ""})
     return requests
 
 
@@ -227,8 +228,8 @@ def described(trial: Trial) -> None:
         lines += ["[[operations]]", 'include-operation-id = "previewChange"', without_model]
         # Whatever is asked for here would be done.
         reader = f'headers = {{ Authorization = "Bearer {token(trial, shop, "reader")}" }}'
-        for name in ("orderOperation", "restartRelease", "evictPod"):
-            lines += ["[[operations]]", f'include-operation-id = "{name}"', reader, *([without_model] if name == "orderOperation" else [])]
+        for name in ("orderOperation", "restartRelease", "evictPod", "startBackupJob"):
+            lines += ["[[operations]]", f'include-operation-id = "{name}"', reader, *([without_model] if name in ("orderOperation", "startBackupJob") else [])]
         with TemporaryDirectory(prefix="midships-accept-") as directory:
             settings = Path(directory, "schemathesis.toml")
             settings.write_text("\n".join(["[parameters]", *lines, ""]), encoding="utf-8")

@@ -1,0 +1,68 @@
+// Checks one group of a release's tabs.
+//
+//   node console-views.mjs rabbitmq|backups|monitoring ADDRESS RELEASE DIRECTORY
+//
+// The token is the first line of the input.
+import { browse } from "./browsing.mjs";
+import { nextLine, openRelease } from "./console-session.mjs";
+
+/** @typedef {import("./console-session.mjs").Browser} Browser */
+
+const [group, address, release, directory] = process.argv.slice(2);
+
+/** @type {Record<string, (browser: Browser) => Promise<void>>} */
+const groups = {
+  async rabbitmq({ page, judge, tab }) {
+    await tab("Servers");
+    await page.getByText(`→ ${release}-server-2: connected`).nth(1).waitFor();
+    await judge("members");
+    await tab("Queues");
+    await page.getByRole("row", { name: "orders quorum running 1 0 0 3/3" }).waitFor();
+    await judge("queues");
+    await page.getByLabel("Search").fill("stream");
+    await page.getByRole("cell", { name: "orders" }).waitFor({ state: "detached" });
+    await page.getByRole("cell", { name: "events" }).waitFor();
+    console.log("healthy");
+    await nextLine();
+    await tab("Servers");
+    await page.getByText(`${release}-server-2 is down`).waitFor();
+    await page.getByText(`→ ${release}-server-2: disconnected`).nth(1).waitFor();
+    await judge("member-down");
+  },
+
+  async backups({ page, judge, tab }) {
+    await tab("Backups");
+    await page.getByRole("button", { name: "Back up now" }).click();
+    await page.getByText("Backup: Complete").waitFor();
+    await page.getByRole("button", { name: "List backups" }).click();
+    await page.getByRole("row", { name: /manual/ }).getByRole("button").click();
+    await page.getByText("Verification: Complete").waitFor();
+    await page.getByText("The backup is intact.").waitFor();
+    await judge("backups");
+    console.log("verified");
+    await nextLine();
+    await page.getByRole("button", { name: "Verify newest" }).click();
+    await page.getByText("Verification: Failed").waitFor();
+    await page.getByText("Verification failed.").waitFor();
+    await judge("damaged-backup");
+    await page.getByRole("link", { name: "All releases" }).click();
+    await page.getByRole("row", { name: "redis Serving 1/1" }).waitFor();
+    await page.getByRole("row", { name: "redis-restore Completed –" }).waitFor();
+    await judge("releases");
+  },
+
+  async monitoring({ page, judge, tab }) {
+    await tab("Monitoring");
+    await page.getByText("No alert is firing.").waitFor();
+    await page.getByRole("figure").getByText(/: \d/).first().waitFor();
+    console.log("healthy");
+    await nextLine();
+    await page.getByRole("alert").filter({ hasText: "RedisMemory" }).getByRole("link", { name: "Runbook" }).first().waitFor();
+    await judge("monitoring");
+  },
+};
+
+await browse(directory, async (/** @type {Browser} */ browser) => {
+  await openRelease(browser.page, address, release, await nextLine());
+  await groups[group](browser);
+});

@@ -1,0 +1,136 @@
+"""The console's RabbitMQ, Backups and Monitoring tabs, against real servers."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from .alerting import alert_values
+from .bed import command_result, output, program
+from .chart_release import ChartRelease
+from .console import account, bearer, browsing, reached, screenshots, token
+from .object_store import ObjectStore, listed_backups
+from .prometheus import free_address, monitoring
+from .rabbitmq_release import RabbitMQ, declared
+from .redis_backup import directory, restorer
+from .redis_release import RedisRelease
+from .trial import Trial, scenario
+
+
+def browse(release: ChartRelease, host: str, group: str, role: str, cues: dict[str, Callable[[], object]]) -> None:
+    """Checks a group of tabs with a role's token, and runs a function whenever the browser prints its cue."""
+    trial, pictures = release.trial, screenshots(group)
+    account(trial, release.namespace, "user", role)
+    with browsing(trial, "console-views.mjs", group, f"http://{host}/", release.full_name, pictures) as (browser, tell):
+        tell(token(trial, release.namespace, "user"))
+        for line in browser.stdout or ():
+            trial.note(line.strip())
+            if cue := cues.get(line.strip()):
+                cue()
+                tell("done")
+    trial.note(f"screenshots: {pictures}")
+
+
+def query(release: RabbitMQ, exit_code: int, *words: object) -> str:
+    """The output of `midships-hook rabbitmq`."""
+    result = command_result(release.bed.net(program("midships-hook"), "rabbitmq", *words))
+    release.trial.equal(result.returncode, exit_code, f"exit code of {words}: {result.stdout}{result.stderr}")
+    return result.stdout
+
+
+def check_queries(release: RabbitMQ) -> None:
+    """Both queries work by release name and by address."""
+    trial, by_name = release.trial, ("--release", release.name, "-n", release.namespace)
+    queues = json.loads(query(release, 0, "queues", *by_name, "--output", "json"))["queues"]
+    trial.equal([(queue["name"], queue["type"]) for queue in queues], [("events", "stream"), ("orders", "quorum")], "queues")
+    trial.check("was not found" in query(release, 1, "queues", *by_name, "--vhost", "typo"), "an unknown vhost is not reported")
+    with TemporaryDirectory() as credentials:
+        by_address = ("--nodes", release.host(0), "--credentials", credentials)
+        username, password = release.login()
+        Path(credentials, "username").write_text(username)
+        Path(credentials, "password").write_text("wrong")
+        trial.check("rejected the login" in query(release, 1, "status", *by_address), "a wrong password is not reported")
+        Path(credentials, "password").write_text(password)
+        nodes = json.loads(query(release, 0, "status", *by_address, "--output", "json"))["nodes"]
+    trial.equal([node["members"] for node in nodes], [[release.node(ordinal) for ordinal in range(3)]] * 3, "members that each node lists")
+
+
+@scenario("console-rabbitmq")
+def rabbitmq(trial: Trial) -> None:
+    """RabbitMQ members and queues in Chromium and on the command line, before and after a node stops."""
+    with trial.bed.namespace("accept-console-rabbitmq") as namespace:
+        console = reached(trial, namespace)
+        release = RabbitMQ(trial, namespace, values=declared(["orders"], ["events"]))
+        release.install()
+        message = {"routing_key": "orders", "properties": {}, "payload": "1", "payload_encoding": "string"}
+        release.api("exchanges/%2F/amq.default/publish", "POST", message)
+        check_queries(release)
+        browse(release, console.host, "rabbitmq", "edit", {"healthy": lambda: release.run(2, "rabbitmqctl", "stop_app")})
+        for name, problem in (("status", "-server-2 is down"), ("queues", "has offline replicas")):
+            text = query(release, 1, name, "--release", release.name, "-n", namespace)
+            trial.note(text)
+            trial.check(problem in text, f"`rabbitmq {name}` does not report the stopped node")
+
+
+@scenario("console-backups", needs_power=True)
+def backups(trial: Trial) -> None:
+    """In Chromium: create, list and verify a backup, detect damage, and see a restore's state. A read-only token starts nothing."""
+    with trial.bed.namespace("accept-console-backups") as namespace:
+        store = ObjectStore(trial, namespace)
+        release = RedisRelease(trial, namespace, "Redis 7.0", values={"backup": {"enabled": True, "destination": store.location}})
+        release.install()
+        [pod] = release.pod_names()
+        release.cli(pod, "SET", "cart", "apples")
+        console = reached(trial, namespace)
+        account(trial, namespace, "reader", "view")
+        headers = [*bearer(token(trial, namespace, "reader")), ("Content-Type", "application/json")]
+        request = {"path": f"/api/v1/namespaces/{namespace}/releases/{release.full_name}/backups", "headers": headers}
+        responses = console.answers([request, {**request, "method": "POST", "body": '{"action": "Create"}'}])
+        trial.equal([response["status"] for response in responses], [200, 403], "a reader's GET and POST")
+
+        def restore_and_damage() -> None:
+            release.cli(pod, "DEL", "cart")
+            restorer(release, {"source": store.location}).succeed("install")
+            trial.equal(release.cli(pod, "GET", "cart").strip(), "apples", "the restored key")
+            [backup] = listed_backups(release)
+            prefix = f"{directory(release)}/{backup['id']}"
+            store.put(f"{prefix}/{json.loads(store.get(f'{prefix}/manifest.json'))['objects'][0]['file']}", b"damaged")
+
+        browse(release, console.host, "backups", "edit", {"verified": restore_and_damage})
+
+
+@contextmanager
+def local_console(trial: Trial, configuration: dict) -> Iterator[str]:
+    """Runs the console outside a pod, where it can reach the test bed's Prometheus on loopback, and yields its address."""
+    cluster = json.loads(output([*trial.bed.kubectl, "config", "view", "--output", "json"]))["clusters"][0]["cluster"]
+    address = free_address()
+    with TemporaryDirectory() as files:
+        path = Path(files, "configuration.json")
+        path.write_text(json.dumps(configuration))
+        api = ["--api-server", cluster["server"], "--api-server-ca", cluster["certificate-authority"]]
+        command = trial.bed.net(program("midships-console"), "serve", "--listen", address, "--configuration", path, *api)
+        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as server:
+            try:
+                first = next(iter(server.stderr or ()), "")
+                trial.check("listening" in first, f"the console did not start: {first}")
+                yield address
+            finally:
+                server.kill()
+
+
+@scenario("console-monitoring", needs_power=True)
+def alerts_and_metrics(trial: Trial) -> None:
+    """In Chromium, with a read-only token: key metrics from Prometheus, and an alert for a real fault."""
+    trial.bed.images("redis_exporter:1")
+    with trial.bed.namespace("accept-console-monitoring") as namespace, monitoring(trial.bed, namespace) as stack:
+        release = RedisRelease(trial, namespace, "Redis 7.0", values=alert_values("Redis", "MemoryHigh"))
+        release.change({"metrics": {"image": {"tag": "1"}}})
+        release.install()
+        stack.load(release.full_name)
+        [pod] = release.pod_names()
+        with local_console(trial, {"prometheus": {"url": f"http://{stack.address}"}}) as host:
+            browse(release, host, "monitoring", "view", {"healthy": lambda: release.cli(pod, "CONFIG", "SET", "maxmemory", "500kb")})
