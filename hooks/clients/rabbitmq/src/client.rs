@@ -74,10 +74,26 @@ impl Client {
     /// # Errors
     /// When the request fails.
     pub async fn export_definitions(&self, address: &str) -> Result<String, Error> {
-        Ok(self
+        let text = self
             .library(address)
             .export_cluster_wide_definitions()
-            .await?)
+            .await?;
+        let mut export: serde_json::Map<String, Value> = serde_json::from_str(&text)?;
+        // RabbitMQ 4.3 omits internal exchanges but keeps their bindings, which then cannot be imported.
+        let query = [
+            ("disable_stats", "true"),
+            (
+                "columns",
+                "vhost,name,type,durable,auto_delete,internal,arguments",
+            ),
+        ];
+        let mut exchanges: Vec<Value> = self.get(address, &["exchanges"], &query).await?;
+        exchanges.retain(|exchange| {
+            let name = exchange["name"].as_str().unwrap_or_default();
+            !name.is_empty() && !name.starts_with("amq.")
+        });
+        export.insert("exchanges".to_owned(), Value::Array(exchanges));
+        Ok(Value::Object(export).to_string())
     }
 
     /// Merges definitions into the cluster, except for those that belong to midships or identify the source cluster.
