@@ -104,6 +104,7 @@ def backup_restore(trial: Trial) -> None:
         from_sentinel(single, store, recover)
         recover.succeed("upgrade", {"source": VOLUME, "release": ""})
         check_restored(single, expected, acknowledged, "the pre-upgrade backup from a PVC")
+        trial.check("restored it earlier" in recover.refused("upgrade", source), "reverted values were not refused")
 
 
 def back_up_cluster(trial: Trial, namespace: str, store: ObjectStore) -> tuple[Values, Values, int]:

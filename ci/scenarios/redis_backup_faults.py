@@ -5,11 +5,13 @@ from __future__ import annotations
 import json
 import math
 import re
+import signal
 
 from .bed import output
 from .object_store import ObjectStore, backup_command, listed_backups
 from .redis_backup import Values, check_restored, contents, directory, installed, restorer
 from .redis_release import CLUSTER, RedisRelease
+from .sabotage import PROGRAM, pod_processes
 from .trial import Trial, scenario, until
 
 # At these rates, a shard of 4 MB takes long enough to be interrupted.
@@ -46,9 +48,8 @@ def await_streaming(release: RedisRelease) -> None:
 
 def kill(release: RedisRelease, job: str) -> None:
     """Sends SIGKILL to the process of a Job, which leaves its lease held."""
-    [pod] = [pod for pod in release.bed.api.list("pods", release.namespace, f"job-name={job}") if pod["status"]["phase"] == "Running"]
-    container = pod["status"]["containerStatuses"][0]["containerID"].partition("://")[2]
-    release.bed.testbed("node", pod["spec"]["nodeName"], "ctr", "--namespace", "k8s.io", "task", "kill", "--signal", "KILL", container)
+    [process] = pod_processes(release, f"job-name={job}", PROGRAM)  # type: ignore[arg-type]
+    release.trial.check(process.signal(signal.SIGKILL), f"Job {job} ended before it was killed")
     release.trial.note(f"killed Job {job}")
 
 
@@ -80,7 +81,7 @@ def during_scale_out(release: RedisRelease, store: ObjectStore) -> Values:
     store.limit(SLOW)
     release.succeed("upgrade", {"backup": {"schedule": "* * * * *"}})
     await_streaming(release)
-    jobs = release.bed.api.list("jobs", release.namespace)
+    jobs = [job for job in release.bed.api.list("jobs", release.namespace) if job["status"].get("active")]
     [job] = [job["metadata"]["name"] for job in jobs if re.search(r"-backup-\d{8}$", job["metadata"]["name"])]
     store.limit(CRAWL)
     upgrade = release.begin("upgrade", {"shards": {"count": 4}, "backup": {"schedule": ""}})

@@ -151,11 +151,14 @@ impl Connection {
         Ok(self.line.trim_ascii_end())
     }
 
-    /// Reads the one-line replies to `count` pipelined commands, and returns the first error.
+    /// Reads the one-line replies to `count` pipelined commands, and returns the first error. A `RESTORE` that leaves an existing
+    /// key alone is not one.
     pub(crate) fn first_error(&mut self, count: usize) -> Result<Option<String>> {
         let mut first = None;
         for _ in 0..count {
-            if let Some(error) = self.line()?.strip_prefix(b"-") {
+            if let Some(error) = self.line()?.strip_prefix(b"-")
+                && !error.starts_with(b"BUSYKEY")
+            {
                 first.get_or_insert_with(|| String::from_utf8_lossy(error).into_owned());
             }
         }

@@ -107,21 +107,22 @@ impl Restore<'_> {
 
     /// The first pass.
     fn check(&self, resumed: Option<&Position>) -> Result<(Target<'_>, Inspection)> {
-        let target = Target::observe(self.control, self.servers)?;
+        let mut target = Target::observe(self.control, self.servers)?;
         let is_protected = self.overwrite == Overwrite::Never;
         if is_protected && resumed.is_none() {
             target.require_empty(&[])?;
         }
         let inspection = Inspection::of(self.control, self.source, &target)?;
         // A plain file may have been replaced since the interrupted run.
-        let is_resumed = resumed.is_some_and(|position| position.files == inspection.digest);
-        if is_protected && !is_resumed {
+        let resumed = resumed.filter(|position| position.files == inspection.digest);
+        if is_protected && resumed.is_none() {
             target.require_empty(&inspection.functions)?;
         }
-        target.require_room(
-            &inspection.tally,
-            self.overwrite == Overwrite::MatchingKeys && !is_resumed,
-        )?;
+        // Clients may have written since the interruption, and nothing permits overwriting that.
+        target.keeps_keys = is_protected && resumed.is_some();
+        let written = resumed.map_or(0, |position| position.keys.iter().sum::<u64>());
+        let merged = (self.overwrite == Overwrite::MatchingKeys).then_some(written);
+        target.require_room(&inspection.tally, merged)?;
         Ok((target, inspection))
     }
 

@@ -73,6 +73,28 @@ impl<'a> Catalog<'a> {
         ))
     }
 
+    /// Checks that `latest` is worth restoring. A release that lost its data keeps taking backups, which are empty.
+    ///
+    /// # Errors
+    /// When the newest backup is empty and an older one is not.
+    pub fn check_latest(&self) -> Result<()> {
+        let newest = self.find("latest")?;
+        match self.backups().flatten().find(|it| it.items() != Some(0)) {
+            Some(older) if older.id != newest.id => {
+                let why = format!(
+                    "the newest backup, {}, is empty, but {} is not",
+                    newest.id, older.id
+                );
+                Err(Problem::new(
+                    self.store,
+                    why,
+                    "name one of them instead of latest",
+                ))
+            }
+            _ => Ok(()),
+        }
+    }
+
     fn manifest(&self, id: &str) -> Result<Manifest> {
         let directory = self.store.child(id);
         let mut bytes = Vec::new();

@@ -49,8 +49,7 @@ impl Retention {
                 &mut regular
             };
             *rank += 1;
-            let is_last_with_content =
-                !has_content && backup.items().is_some_and(|items| items > 0);
+            let is_last_with_content = !has_content && backup.items() != Some(0);
             has_content |= is_last_with_content;
             let is_recent = *rank <= self.keep_last.max(1) || age(&backup.id) < Some(window);
             if is_recent || is_last_with_content || self.pinned.contains(&backup.id) {

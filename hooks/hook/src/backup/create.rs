@@ -76,8 +76,12 @@ fn before_upgrade(
 ) -> Result<String, Problem> {
     let journal = settings.release.journal()?;
     // Argo CD also runs pre-upgrade hooks on the first sync.
-    if settings.release.applied()?.is_none() {
+    let Some(applied) = settings.release.applied()? else {
         return Ok("no backup taken: the release is not installed yet".to_owned());
+    };
+    // A standby that has lost its primary serves no snapshot, and its promotion must not fail for that.
+    if applied.section::<serde_json::Value>("replication")?["role"] == "Standby" {
+        return Ok("no backup taken: the release is a standby".to_owned());
     }
     if restore::is_pending(settings, &journal)? {
         return Ok("WARNING: no backup taken: the restore has not finished".to_owned());

@@ -1,14 +1,15 @@
 //! A backup or restore Job's view of a release: its values, its journal and its lease.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::path::Path;
 use std::time::Duration;
 
 use midships_backup::store::Store;
 use midships_client_kubernetes::{self as kubernetes, Answer, Client, Query};
-use midships_engine::journal::Record;
+use midships_engine::journal::{Ending, FORMAT, Journal, Plan, PlannedStep};
 use midships_engine::report::Outcome;
-use midships_engine::step::{Problem, Unanswered};
+use midships_engine::step::{Limits, Moment, Problem, Unanswered};
 use midships_engine::task::{Task, Work};
 use midships_engine::world::{CommandFault, Interrupted, Stored, World};
 use midships_model::redis::backup::ClusterBackup;
@@ -150,17 +151,54 @@ impl Release {
         Ok(self.config_map("journal")?.unwrap_or_default())
     }
 
-    /// Writes a record without the lease, for a release that has only one Job.
-    pub fn record(&self, task: &str, record: &Record) -> Result<(), Problem> {
+    /// The fingerprints in the journal's history, oldest first.
+    pub fn finished(&self) -> Result<Vec<String>, Problem> {
+        let journal = Journal::verify(&self.journal()?)
+            .map_err(|error| Problem::new("journal", error, "reinstall this release"))?;
+        Ok(journal
+            .history()
+            .iter()
+            .map(|it| it.fingerprint.clone())
+            .collect())
+    }
+
+    /// Adds a finished task to the history. It takes no lease, so the release must have only one Job.
+    pub fn add_finished(
+        &self,
+        task: &str,
+        fingerprint: &str,
+        began: Moment,
+    ) -> Result<(), Problem> {
+        let step = PlannedStep {
+            name: task.to_owned(),
+            undoable: false,
+            limits: Limits::default(),
+            step: Value::Null,
+            shared: BTreeMap::new(),
+        };
+        let plan = Plan {
+            format: FORMAT,
+            operation: task.to_owned(),
+            phase: "after".to_owned(),
+            fingerprint: fingerprint.to_owned(),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            epoch: 0,
+            made: began,
+            steps: vec![step],
+            shared: Vec::new(),
+        };
         self.request(async |client| {
             let mut store = kubernetes::Store::new(client, &self.full_name);
-            let mut journal = store
+            let stored = store
                 .read_journal()
                 .await
                 .map_err(|fault| format!("{fault:?}"))?;
-            record.clone().write(&mut journal, task);
+            let next = Journal::verify(&stored)
+                .and_then(|journal| journal.with_plan(plan.clone()))
+                .and_then(|journal| journal.closed(0, Clock::start().now(), Ending::Done))
+                .map_err(|error| error.to_string())?;
             store
-                .write_journal(&journal)
+                .write_journal(next.stored())
                 .await
                 .map(drop)
                 .map_err(|fault| format!("{fault:?}"))

@@ -1,5 +1,6 @@
 //! `backup restore`: decides whether a restore is new, interrupted or finished, and runs it.
 
+use midships_backup::catalog::Catalog;
 use midships_backup::codec::Identities;
 use midships_backup::metadata;
 use midships_backup::source::Source;
@@ -20,6 +21,7 @@ use crate::backup_subject::Subject;
 use crate::clock::Clock;
 use crate::failure::Failure;
 
+const REPEAT: &str = "to restore it again, reinstall this release";
 const AT_INSTALL: Task = Task {
     name: "restore_at_install",
     yields: false,
@@ -134,35 +136,27 @@ fn on_demand(settings: &Settings, access: &Access) -> Result<(), Failure> {
         request: digest(&target, &wanted),
         ..Checkpoint::default()
     };
-    let last = checkpoint(&target.journal()?, &ON_DEMAND);
-    // The target remembers only its last restore, so this release also records its own success.
-    let last = if last.owner == fresh.owner {
-        last
-    } else {
-        checkpoint(&own.journal()?, &ON_DEMAND)
-    };
-    if last.request == fresh.request && last.result.is_some() {
-        note("this backup was already restored; to restore it again, reinstall this release");
-    } else if let Subject::Metadata(_) = target.subject(access)? {
-        return Err(Problem::new("target", "not a Redis release", "name a Redis release").into());
-    } else {
-        target.run(&ON_DEMAND, &|control| {
-            Request::of_release(&target, &wanted, overwrite, access)?.run(control, fresh.clone())
-        })?;
+    // The target remembers only its last restore, so this release also records its own.
+    let finished = own.finished()?;
+    if finished.contains(&fresh.request) {
+        let last = checkpoint(&target.journal()?, &ON_DEMAND);
+        let is_replaced = last.owner == fresh.owner && last.request != fresh.request;
+        if is_replaced || finished.last() != Some(&fresh.request) {
+            // Reverting a commit must not overwrite the target again.
+            let why = "this release restored it earlier, and then another one";
+            return Err(Problem::new("backup", why, REPEAT).into());
+        }
+        note(&format!("this backup was already restored; {REPEAT}"));
+        return Ok(());
     }
-    let status = format!("Done: restored into {}", target.full_name);
-    let checkpoint = json!(Checkpoint {
-        result: Some(status.clone()),
-        ..fresh
-    });
-    Ok(own.record(
-        ON_DEMAND.name,
-        &Record {
-            status,
-            moment: Clock::start().now(),
-            checkpoint,
-        },
-    )?)
+    if let Subject::Metadata(_) = target.subject(access)? {
+        return Err(Problem::new("target", "not a Redis release", "name a Redis release").into());
+    }
+    let began = Clock::start().now();
+    target.run(&ON_DEMAND, &|control| {
+        Request::of_release(&target, &wanted, overwrite, access)?.run(control, fresh.clone())
+    })?;
+    Ok(own.add_finished(ON_DEMAND.name, &fresh.request, began)?)
 }
 
 fn digest(target: &Release, wanted: &values::Restore) -> String {
@@ -245,12 +239,12 @@ impl<'a> Request<'a> {
         if let Some(result) = state.result {
             return Ok(result);
         }
+        let id = state.backup.as_deref().unwrap_or(self.backup);
+        if id == "latest" && self.files.is_empty() {
+            Catalog::read(&self.store)?.check_latest()?;
+        }
         let source = match self.files {
-            [] => Source::backup(
-                &self.store,
-                state.backup.as_deref().unwrap_or(self.backup),
-                self.identities,
-            )?,
+            [] => Source::backup(&self.store, id, self.identities)?,
             files => Source::files(&self.store, files, self.identities)?,
         };
         state.backup = source.manifest.as_ref().map(|manifest| manifest.id.clone());

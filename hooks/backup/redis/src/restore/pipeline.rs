@@ -29,6 +29,7 @@ pub(super) struct Pipeline<'a> {
     slot: u16,
     database: u64,
     evicted: Option<u64>,
+    replaces: bool,
     /// The cause of the last error of [`Write::write`].
     failure: Option<Problem>,
 }
@@ -48,6 +49,7 @@ impl<'a> Pipeline<'a> {
             pair_count: 0,
             slot: 0,
             database: 0,
+            replaces: !target.keeps_keys,
             failure: None,
         })
     }
@@ -100,7 +102,8 @@ impl<'a> Pipeline<'a> {
             .frequency
             .map(|count| ("FREQ", count.into()))
             .or(key.idle.map(|seconds| ("IDLETIME", seconds)));
-        put_header(&mut self.batch, b'*', if usage.is_some() { 8 } else { 6 });
+        let words = 5 + u64::from(self.replaces) + 2 * u64::from(usage.is_some());
+        put_header(&mut self.batch, b'*', words);
         put_bulk(&mut self.batch, b"RESTORE");
         put_bulk(&mut self.batch, name);
         put_bulk(
@@ -111,8 +114,10 @@ impl<'a> Pipeline<'a> {
         );
         put_header(&mut self.batch, b'$', length);
         payload(self).map_err(|problem| self.failure.take().unwrap_or(problem))?;
-        self.batch
-            .extend_from_slice(b"\r\n$7\r\nREPLACE\r\n$6\r\nABSTTL\r\n");
+        self.batch.extend_from_slice(b"\r\n$6\r\nABSTTL\r\n");
+        if self.replaces {
+            put_bulk(&mut self.batch, b"REPLACE");
+        }
         if let Some((option, number)) = usage {
             put_bulk(&mut self.batch, option.as_bytes());
             put_bulk(

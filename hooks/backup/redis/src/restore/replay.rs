@@ -107,7 +107,8 @@ impl Replay<'_> {
                 }
             });
         }
-        if key.kind == 0 && (key.expiry, key.idle, key.frequency) == (None, None, None) {
+        let is_bare = (key.expiry, key.idle, key.frequency) == (None, None, None);
+        if key.kind == 0 && is_bare && !self.target.keeps_keys {
             reader.string_value(&mut self.value).map_err(failed)?;
             return pipeline.set(slot, reader.name(), &self.value);
         }

@@ -31,6 +31,8 @@ pub(super) struct Target<'a> {
     /// The longest argument that all masters accept.
     pub max_payload: u64,
     pub overhead: Overhead,
+    /// Whether a key that exists wins over the source.
+    pub keeps_keys: bool,
     modules: Vec<Vec<u8>>,
 }
 
@@ -67,6 +69,7 @@ impl<'a> Target<'a> {
             format: Format(version),
             max_payload,
             overhead,
+            keeps_keys: false,
             modules,
         })
     }
@@ -143,15 +146,16 @@ impl<'a> Target<'a> {
         })
     }
 
-    pub fn require_room(&self, tally: &Tally, keeps_data: bool) -> Result<()> {
+    /// `merged` is `None` if the source will be all that the target holds. Otherwise it is the number of keys already written.
+    pub fn require_room(&self, tally: &Tally, merged: Option<u64>) -> Result<()> {
         for (Shard { head, .. }, share) in self.shards.iter().zip(&tally.shares) {
             let backlog = head.number("repl_backlog_active") * head.number("repl_backlog_size");
             let empty = head.number("used_memory_startup") + backlog;
-            let used = if keeps_data {
-                empty.max(head.number("used_memory"))
-            } else {
-                empty
-            };
+            let used = merged.map_or(empty, |keys| {
+                let written =
+                    (share.memory / (tally.live + tally.expired).max(1)).saturating_mul(keys);
+                empty.max(head.number("used_memory").saturating_sub(written))
+            });
             let (needed, limit) = (
                 used + share.memory + BUFFER_MEMORY,
                 head.number("maxmemory"),

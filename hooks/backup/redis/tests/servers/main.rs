@@ -246,6 +246,8 @@ fn a_resumed_restore_keeps_later_writes_and_replaces_lost_keys() {
     target.run("SET text later");
     run(&target, Everything, positions.last());
     assert_eq!(target.run("GET text"), "later");
+    run(&target, Never, positions.first());
+    assert_eq!(target.run("GETSET text hello"), "later");
     let restarted = Server::start("");
     for (server, position) in [
         (&target, positions.first()),

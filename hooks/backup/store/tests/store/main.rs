@@ -218,6 +218,8 @@ fn retention_deletes_only_what_newer_good_backups_replace() {
     }
     fs::create_dir(directory.path().join("unrelated")).unwrap();
     let newest = Catalog::read(&own.store).unwrap().find("latest").unwrap();
+    let refusal = Catalog::read(&own.store).unwrap().check_latest();
+    assert!(refusal.unwrap_err().why.contains(&id(6)));
     let remaining = |keep_last, keep_days| {
         let retention = Retention {
             keep_last,
