@@ -128,7 +128,7 @@ def alerts_and_metrics(trial: Trial) -> None:
     trial.bed.images("redis_exporter:1")
     with trial.bed.namespace("accept-console-monitoring") as namespace, monitoring(trial.bed, namespace) as stack:
         release = RedisRelease(trial, namespace, "Redis 7.0", values=alert_values("Redis", "MemoryHigh"))
-        release.change({"metrics": {"image": {"tag": "1"}}})
+        release.change({"metrics": {"image": {"tag": "1"}}, "alerts": {"runbookUrl": "https://docs.example/runbook"}})
         release.install()
         stack.load(release.full_name)
         [pod] = release.pod_names()

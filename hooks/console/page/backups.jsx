@@ -71,7 +71,7 @@ export function Backups({ place, family }) {
     order(`${place}/backups`, { action, backup }).then(setStarted, setRefusal);
   };
   const isRunning = (/** @type {string} */ action) => runs.some((run) => run.action === action && run.state === "Running");
-  const list = runs.find((run) => run.action === "List");
+  const list = runs.find((run) => run.action === "List" && run.result?.backups);
   const isListStale = list && runs.some((run) => run.action === "Create" && run.state === "Complete" && (lastSuccess ?? run.created) > list.created);
   return (
     <>

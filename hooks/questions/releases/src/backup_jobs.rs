@@ -56,6 +56,44 @@ impl BackupAction {
         let on_demand = Self::ALL
             .into_iter()
             .find(|action| action.job(full_name) == job.name_any());
-        on_demand.or_else(|| [Self::Create, Self::Drill].into_iter().find(is_owned))
+        on_demand.or_else(|| {
+            let action = match subcommand(job) {
+                Some("list") => Self::List,
+                Some("verify") => Self::Verify,
+                _ => Self::Create,
+            };
+            [action, Self::Drill].into_iter().find(is_owned)
+        })
+    }
+}
+
+/// The argument after `backup`.
+fn subcommand(job: &Job) -> Option<&str> {
+    let pod = job.spec.as_ref()?.template.spec.as_ref()?;
+    let arguments = pod.containers.first()?.args.as_ref()?;
+    arguments.get(1).map(String::as_str)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_job_with_any_name_is_recognized_by_its_owner_and_arguments() {
+        for (owner, subcommand, expected) in [
+            ("carts-backup", "create", Some(BackupAction::Create)),
+            ("carts-backup", "list", Some(BackupAction::List)),
+            ("carts-drill", "drill", Some(BackupAction::Drill)),
+            ("carts-after", "create", None),
+        ] {
+            let job = json!({
+                "metadata": {"name": "any", "ownerReferences": [{"name": owner}]},
+                "spec": {"template": {"spec": {"containers": [{"args": ["backup", subcommand]}]}}}
+            });
+            let job: Job = serde_json::from_value(job).unwrap();
+            assert_eq!(BackupAction::of_job("carts", &job), expected);
+        }
     }
 }
