@@ -12,7 +12,7 @@ use midships_model::fields::{
 use midships_model::manifest::MANIFEST_PATTERN;
 use midships_model::monitoring::values::{DURATION_PATTERN, LABEL_NAME_PATTERN, RUNBOOK_PATTERN};
 use midships_model::{
-    backup, midships_console, nfs_storage, redis, redis_sentinel, rocketmq_topic_transfer,
+    backup, midships_console, nfs_storage, redis, redis_sentinel, rocketmq, rocketmq_topic_transfer,
 };
 use serde_json::{Value, json};
 
@@ -237,6 +237,8 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         pattern if pattern.ends_with(SCHEDULE_PATTERN) => {
             "a cron schedule such as \"0 2 * * *\", a macro such as @daily, or empty"
         }
+        rocketmq::jvm::OPTION_PATTERN => "a JVM option without spaces, such as -Dname=value",
+        rocketmq::topics::NAME_PATTERN => "letters, digits, _, -, | and %, not starting with %",
         backup::ID_PATTERN => "latest, or a backup ID such as 20260131T020000Z-3fa9c1",
         backup::RECIPIENT_PATTERN => "an age public key, which starts with age1",
         backup::RELEASE_PATTERN => "NAMESPACE/FULLNAME such as shop/orders-redis, or empty",

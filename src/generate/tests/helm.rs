@@ -12,6 +12,7 @@ mod hook_jobs;
 mod ordinary_values;
 mod platforms;
 mod rabbitmq_chart;
+mod rocketmq_pods;
 mod trees;
 mod zones;
 

@@ -5,7 +5,7 @@ use crate::rules::shared::{accepted, refused};
 use crate::rules::{Rule, Violation};
 
 /// One option, or several separated by spaces. Start scripts split at spaces, so a value cannot contain any.
-pub(super) const OPTION_PATTERN: &str = "^-[!-~]+( +-[!-~]+)*$";
+pub const OPTION_PATTERN: &str = "^-[!-~]+( +-[!-~]+)*$";
 
 /// Options that would bypass the check that heap and direct memory fit the memory limit.
 const MEMORY_OPTIONS: [&str; 5] = [

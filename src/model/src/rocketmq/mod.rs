@@ -4,7 +4,7 @@ pub mod access_control;
 pub mod advertising;
 pub mod console;
 pub mod controllers;
-mod jvm;
+pub mod jvm;
 pub mod name_server_settings;
 pub mod names;
 pub mod properties;

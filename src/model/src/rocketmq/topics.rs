@@ -14,7 +14,7 @@ use crate::rules::{Rule, Violation};
 pub const DEFAULT_QUEUES: u32 = 8;
 
 /// The characters that RocketMQ allows in a name. A leading `%` is reserved for retry and dead-letter topics.
-const NAME_PATTERN: &str = "^[A-Za-z0-9_|-][A-Za-z0-9_%|-]*$";
+pub const NAME_PATTERN: &str = "^[A-Za-z0-9_|-][A-Za-z0-9_%|-]*$";
 
 /// The kind of messages that a topic accepts.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
