@@ -45,6 +45,8 @@ impl<V: Serialize> Desired<V> {
         let mut file = serde_json::to_value(self)?;
         for (group, key, affects_plans) in [
             ("/values", "selfHealing", false),
+            ("/values", "backup", false),
+            ("/values", "restore", false),
             ("/values", "alerts", false),
             ("/values", "grafanaDashboard", false),
             ("/values/sentinels", "metrics", false),
@@ -87,7 +89,7 @@ mod tests {
     #[test]
     fn a_file_without_the_newer_values_is_read_and_keeps_its_fingerprint() {
         let mut values = serde_json::to_value(rocketmq::Values::default()).unwrap();
-        for group in ["alerts", "grafanaDashboard"] {
+        for group in ["alerts", "grafanaDashboard", "backup", "restore"] {
             values.as_object_mut().unwrap().shift_remove(group);
         }
         let values = values

@@ -3,6 +3,7 @@
 mod adapter;
 mod agent;
 mod background;
+mod backup;
 mod check;
 mod credentials;
 mod nodes;
@@ -23,6 +24,7 @@ use self::adapter::Adapter;
 use self::credentials::Credentials;
 use self::nodes::Nodes;
 use crate::arguments::Access;
+use crate::backup_subject::Subject;
 use crate::certificates::{self, Presented};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -95,6 +97,10 @@ impl Release for RabbitmqRelease {
             .as_deref()
             .filter(|directory| credentials::has_keys(directory));
         tls.map(check_tls).transpose().map(drop)
+    }
+
+    fn backup_subject(&self, access: &Access) -> Result<Subject, Problem> {
+        backup::subject(&self.file, access)
     }
 
     fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {

@@ -1,5 +1,6 @@
 //! Registers the RocketMQ charts.
 
+mod backup;
 mod preflight;
 mod service_address;
 
@@ -10,6 +11,7 @@ use midships_model::{rocketmq, rocketmq_topic_transfer};
 use serde_json::Value;
 
 use crate::arguments::{self, Access, Phase};
+use crate::backup_subject::Subject;
 use crate::desired::Wanted;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -90,6 +92,17 @@ impl Release for Wanted {
             preflight::check_names(file, access)?;
         }
         Ok(())
+    }
+
+    fn backup_subject(&self, access: &Access) -> Result<Subject, Problem> {
+        match self {
+            Self::Rocketmq { file, .. } => backup::subject(file, access),
+            Self::TopicTransfer(_) => Err(Problem::new(
+                "release",
+                "a topic transfer has no backups",
+                "name a rocketmq release",
+            )),
+        }
     }
 
     fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {

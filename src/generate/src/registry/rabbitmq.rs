@@ -31,6 +31,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/NOTES.txt",
         "templates/_names.tpl",
         "templates/_rules.tpl",
+        "templates/backup.yaml",
         "templates/check.yaml",
         "templates/configuration.yaml",
         "templates/hooks.yaml",

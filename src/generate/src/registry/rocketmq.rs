@@ -51,6 +51,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/_rules.tpl",
         "templates/_unchanged.tpl",
         "templates/advertising.yaml",
+        "templates/backup.yaml",
         "templates/brokers.yaml",
         "templates/check.yaml",
         "templates/configuration.yaml",

@@ -11,6 +11,7 @@ use super::security::{Authentication, Cookie, Tls};
 use super::server::{Agent, Ingress, Metrics, Persistence, Server, Tuning, Volume};
 use super::topology::Topology;
 use super::version::Version;
+use crate::backup::{Backup, Restore};
 use crate::fields::hook::Hook;
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::NetworkPolicy;
@@ -154,6 +155,14 @@ pub struct Values {
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
     pub self_healing: SelfHealing,
+    /// Backups of definitions, such as users, queues and policies. Messages are not included.
+    #[serde(default)]
+    #[schemars(title = "Metadata backup", extend("x-title-zh" = "元数据备份", "x-help-zh" = "备份用户、队列、策略等定义，不包含消息。"))]
+    pub backup: Backup,
+    /// Create the objects of a metadata backup that the release lacks, once. Messages are not restored.
+    #[serde(default)]
+    #[schemars(title = "Metadata restore", extend("x-title-zh" = "元数据恢复", "x-help-zh" = "从元数据备份创建本 Release 缺少的对象，仅执行一次。不恢复消息。"))]
+    pub restore: Restore,
     /// Sidecar that lets a node start only when it cannot split the cluster. It uses the hook image.
     #[schemars(title = "Agent")]
     #[schemars(extend("x-title-zh" = "Agent", "x-help-zh" = "仅在不会造成集群分裂时才允许节点启动的 sidecar，使用 Hook 镜像。"))]
@@ -284,6 +293,8 @@ impl Default for Values {
             grafana_dashboard: GrafanaDashboard::default(),
             zones: Zones::default(),
             self_healing: SelfHealing::default(),
+            backup: Backup::default(),
+            restore: Restore::default(),
             agent: Agent {
                 resources: resources("10m", "16Mi", "64Mi"),
             },

@@ -2,6 +2,7 @@
 
 pub mod access_control;
 pub mod advertising;
+mod backup;
 pub mod console;
 pub mod controllers;
 pub mod jvm;
@@ -25,6 +26,7 @@ use self::console::Console;
 use self::controllers::Controllers;
 use self::tls::Tls;
 use self::topics::{ConsumerGroup, Topic};
+use crate::backup::{Backup, Restore};
 use crate::description::{Description, DescriptionError};
 use crate::fields::configuration::ConfigurationValue;
 use crate::fields::hook::{Hook, OutputLogs};
@@ -600,6 +602,14 @@ pub struct Values {
     #[serde(default)]
     #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
     pub self_healing: SelfHealing,
+    /// Backups of topics, consumer groups, users and ACLs. Messages are not included.
+    #[serde(default)]
+    #[schemars(title = "Metadata backup", extend("x-title-zh" = "元数据备份", "x-help-zh" = "备份主题、消费组、用户和 ACL，不包含消息。"))]
+    pub backup: Backup,
+    /// Create the objects of a metadata backup that the release lacks, once. Messages are not restored.
+    #[serde(default)]
+    #[schemars(title = "Metadata restore", extend("x-title-zh" = "元数据恢复", "x-help-zh" = "从元数据备份创建本 Release 缺少的对象，仅执行一次。不恢复消息。"))]
+    pub restore: Restore,
     /// Helm hook Jobs that run operations before and after an upgrade.
     #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
     pub hook: Hook,
@@ -711,6 +721,8 @@ impl Default for Values {
             grafana_dashboard: GrafanaDashboard::default(),
             zones: Zones::default(),
             self_healing: SelfHealing::default(),
+            backup: Backup::default(),
+            restore: Restore::default(),
             hook: default_hook(),
         }
     }

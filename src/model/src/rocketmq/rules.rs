@@ -12,6 +12,7 @@ use super::{
     BROKER_MEMORY_BESIDE_HEAP, LEAST_HEAP, NAME_SERVER_MEMORY_BESIDE_HEAP, NameServerSource,
     ORDER_CONFIGURATION, PROXY_MEMORY_BESIDE_HEAP, Proxy, Timing, Values,
 };
+use crate::backup::rules as backup_rules;
 use crate::fields::network::{FIRST_NODE_PORT, LAST_NODE_PORT, ServiceType};
 use crate::fields::{Pod, Resources, StorageMode};
 use crate::monitoring::rules as alerts;
@@ -1634,6 +1635,10 @@ brokers.replicasPerGroup|{{ int $brokers.replicasPerGroup }}
             ),
         ],
     ),
+    super::backup::NEEDS_BROKERS,
+    backup_rules::ranges_ascend(|subject| {
+        backup_rules::descending_ranges(&subject.values.backup.schedule, None)
+    }),
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
 ];
 

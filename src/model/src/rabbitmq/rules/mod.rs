@@ -6,6 +6,7 @@ mod topology;
 mod zones;
 
 use super::values::Values;
+use crate::backup::rules as backup_rules;
 use crate::monitoring::rules as alerts;
 use crate::rules::shared::{self, accepted, named, refused};
 use crate::rules::text::text_is_printable;
@@ -258,6 +259,9 @@ pub(super) const RULES: &[Rule<Values>] = &[
         alerts::slow_scrapes(&values.alerts, &values.metrics.service_monitor)
     }),
     alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
+    backup_rules::ranges_ascend(|subject| {
+        backup_rules::descending_ranges(&subject.values.backup.schedule, None)
+    }),
     schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
 ];
 

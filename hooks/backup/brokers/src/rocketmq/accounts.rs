@@ -1,0 +1,110 @@
+//! Users and ACLs of RocketMQ 5 (ACL 2.0). They hold passwords, so they are not part of the client's `Request` type, which is logged.
+
+use std::collections::BTreeMap;
+
+use midships_backup::Result;
+use midships_client_rocketmq::answer::DONE;
+use midships_client_rocketmq::{Client, Credentials, Frame};
+use midships_engine::step::Problem;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// The request codes for one kind of record, and the field that identifies a record.
+struct Kind {
+    list: i32,
+    create: i32,
+    key: &'static str,
+}
+
+const USERS: Kind = Kind {
+    list: 3005,
+    create: 3001,
+    key: "username",
+};
+const ACLS: Kind = Kind {
+    list: 3010,
+    create: 3006,
+    key: "subject",
+};
+
+/// The records as brokers report them, by user name and by subject.
+#[derive(Default, Deserialize, Serialize)]
+pub(super) struct Accounts {
+    users: BTreeMap<String, Value>,
+    acls: BTreeMap<String, Value>,
+}
+
+impl Accounts {
+    pub fn count(&self) -> usize {
+        self.users.len() + self.acls.len()
+    }
+}
+
+/// An administrator's access to the accounts of one broker.
+pub(super) struct AccountStore<'a> {
+    pub client: &'a Client,
+    pub credentials: &'a Credentials,
+    pub address: &'a str,
+}
+
+impl AccountStore<'_> {
+    /// Adds the broker's records that `accounts` lacks.
+    pub async fn export(&self, accounts: &mut Accounts) -> Result<()> {
+        for (kind, records) in [(USERS, &mut accounts.users), (ACLS, &mut accounts.acls)] {
+            for (name, record) in self.list(&kind).await? {
+                records.entry(name).or_insert(record);
+            }
+        }
+        Ok(())
+    }
+
+    /// Creates the records that the broker lacks.
+    pub async fn import(&self, accounts: &Accounts) -> Result<()> {
+        for (kind, records) in [(USERS, &accounts.users), (ACLS, &accounts.acls)] {
+            let existing = self.list(&kind).await?;
+            for (name, record) in records
+                .iter()
+                .filter(|(name, _)| !existing.contains_key(*name))
+            {
+                let mut frame = Frame::request(kind.create, 1);
+                frame.fields.insert(kind.key.to_owned(), name.clone());
+                frame.body = record.to_string().into_bytes();
+                self.call(frame).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn list(&self, kind: &Kind) -> Result<BTreeMap<String, Value>> {
+        let body = self.call(Frame::request(kind.list, 1)).await?;
+        if body.is_empty() {
+            return Ok(BTreeMap::new());
+        }
+        let named = |record: Value| Some((record[kind.key].as_str()?.to_owned(), record));
+        let records = serde_json::from_slice::<Vec<Value>>(&body).ok();
+        records
+            .and_then(|records| records.into_iter().map(named).collect())
+            .ok_or_else(|| self.failure("the response is malformed"))
+    }
+
+    async fn call(&self, mut frame: Frame) -> Result<Vec<u8>> {
+        self.credentials.sign(&mut frame);
+        match self
+            .client
+            .exchange(self.address, &frame, "users and ACLs")
+            .await
+        {
+            Ok(response) if response.code == DONE => Ok(response.body),
+            Ok(response) => Err(self.failure(&response.remark.unwrap_or_default())),
+            Err(error) => Err(self.failure(&error.after_address(self.address))),
+        }
+    }
+
+    fn failure(&self, why: &str) -> Problem {
+        Problem::new(
+            format!("users and ACLs of broker {}", self.address),
+            why,
+            "check that the broker is ready and accessControl.secretName holds a Super user",
+        )
+    }
+}

@@ -1,0 +1,37 @@
+//! Connects the backup commands to a RabbitMQ release.
+
+use std::time::Duration;
+
+use midships_backup_brokers::rabbitmq::Rabbitmq;
+use midships_client_rabbitmq::{Client, INTERNAL_USER};
+use midships_engine::step::Problem;
+use midships_model::rabbitmq::{self, MANAGEMENT_PORT};
+use midships_operations_rabbitmq::Desired;
+
+use super::credentials::{self, HOOK_PASSWORD};
+use crate::arguments::Access;
+use crate::backup_subject::Subject;
+
+/// One request imports all definitions, and each quorum queue among them holds an election.
+const TIMEOUT: Duration = Duration::from_mins(5);
+
+pub(super) fn subject(file: &rabbitmq::Desired, access: &Access) -> Result<Subject, Problem> {
+    let password =
+        credentials::read(credentials::directory(access), HOOK_PASSWORD).map_err(|error| {
+            Problem::new(
+                format!("Secret {}-hook", file.full_name),
+                error,
+                "restore the Secret",
+            )
+        })?;
+    let client = Client::new(INTERNAL_USER, password, TIMEOUT)
+        .map_err(|error| Problem::new("RabbitMQ client", error, "retry"))?;
+    let names = Desired::new(file, None, String::new()).names;
+    Ok(Subject::Metadata(Box::new(Rabbitmq {
+        client,
+        addresses: (0..file.values.replicas)
+            .map(|ordinal| names.address(ordinal, MANAGEMENT_PORT))
+            .collect(),
+        plugins: file.values.plugins.clone(),
+    })))
+}

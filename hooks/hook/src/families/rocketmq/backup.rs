@@ -1,0 +1,37 @@
+//! Connects the backup commands to a RocketMQ release.
+
+use std::time::Duration;
+
+use midships_backup_brokers::rocketmq::Rocketmq;
+use midships_client_rocketmq::{Client, Timeouts};
+use midships_engine::step::Problem;
+use midships_model::rocketmq;
+use midships_operations_rocketmq::Desired;
+
+use crate::arguments::Access;
+use crate::backup_subject::Subject;
+use crate::{certificates, signing};
+
+/// Longer than in a step, because calls are not retried.
+const TIMEOUTS: Timeouts = Timeouts {
+    connect: Duration::from_secs(15),
+    call: Duration::from_mins(1),
+};
+
+pub(super) fn subject(file: &rocketmq::Desired, access: &Access) -> Result<Subject, Problem> {
+    let credentials = signing::read(access.credentials.as_deref())?;
+    // Before an upgrade, the mounts follow the new values and `file` has the running ones.
+    let tls = &file.values.tls;
+    let mount = access
+        .tls
+        .as_deref()
+        .filter(|_| !tls.secret_name.is_empty());
+    let client = Client::new(TIMEOUTS)
+        .signing_with(credentials.clone())
+        .encrypting_with(certificates::encryption(mount, tls.enforced)?);
+    Ok(Subject::Metadata(Box::new(Rocketmq {
+        client,
+        credentials,
+        desired: Desired::of(file, None),
+    })))
+}
