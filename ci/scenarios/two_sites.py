@@ -39,6 +39,7 @@ def two_sites(trial: Trial) -> None:
     for family in (rocketmq_sites, rabbitmq_sites):
         with trial.bed.namespace("accept-site-east") as east, trial.bed.namespace("accept-site-west") as west:
             family(trial, east, west)
+            trial.note(f"{family.__name__} passed: {trial.figures}")
 
 
 @contextmanager

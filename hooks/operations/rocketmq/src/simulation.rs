@@ -432,7 +432,7 @@ impl Cluster {
             self.name_servers
                 .entry(address.clone())
                 .or_insert_with(|| NameServer {
-                    configuration: BTreeMap::new(),
+                    configuration: [("orderMessageEnable".to_owned(), "false".to_owned())].into(),
                     pod,
                     generation: 1,
                     template: template.clone(),
