@@ -37,34 +37,12 @@ pub struct Rabbitmq {
 }
 
 impl Rabbitmq {
-    async fn read(&self, address: &str) -> std::result::Result<Value, Error> {
-        let mut definitions: Value =
-            serde_json::from_str(&self.client.export_definitions(address).await?)?;
-        // The export of 4.3 omits `internal`, so clients could publish to such an exchange after a restore.
-        let columns = [
-            ("columns", "vhost,name,internal"),
-            ("disable_stats", "true"),
-        ];
-        let listed: Vec<Value> = self.client.get(address, &["exchanges"], &columns).await?;
-        let id = |exchange: &Value| Id::of("exchanges", exchange);
-        let internal: BTreeSet<_> = listed
-            .iter()
-            .filter(|exchange| exchange["internal"] == true)
-            .map(id)
-            .collect();
-        if let Some(Value::Array(exchanges)) = definitions.get_mut("exchanges") {
-            for exchange in exchanges.iter_mut().filter(|exchange| exchange.is_object()) {
-                exchange["internal"] = internal.contains(&id(exchange)).into();
-            }
-        }
-        Ok(definitions)
-    }
-
     /// The first node that responds, and its definitions without those of midships itself.
     async fn definitions(&self) -> Result<(&str, Value)> {
         let mut errors = Vec::new();
         for address in &self.addresses {
-            match self.read(address).await {
+            let exported = self.client.export_definitions(address).await;
+            match exported.and_then(|text| Ok(serde_json::from_str::<Value>(&text)?)) {
                 Ok(mut definitions) => {
                     remove_internal(&mut definitions);
                     return Ok((address, definitions));
