@@ -2,7 +2,7 @@
 questions:
   - variable: imageRegistry
     label: "镜像仓库地址"
-    description: "添加在每个镜像仓库名之前的 Registry 地址。留空则不添加。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    description: "添加在每个镜像仓库名之前的 Registry 地址。留空则使用 Docker Hub。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "常规"
     type: "string"
     max_length: 255
@@ -21,6 +21,18 @@ questions:
     description: "所有对象（不含 Pod）的注解。更改随升级生效，不重启任何 Pod。"
     group: "常规 – 高级"
     type: "map[string]"
+  - variable: nameOverride
+    label: "名称覆盖"
+    description: "替换对象名称中的 Chart 名（RELEASE-NAME）。父 Chart 两次引用本 Chart 时必须设置。安装后不能更改。"
+    group: "常规 – 专家"
+    type: "string"
+    max_length: 63
+  - variable: fullnameOverride
+    label: "完整名称覆盖"
+    description: "替换对象名称的整个前缀。安装后不能更改。"
+    group: "常规 – 专家"
+    type: "string"
+    max_length: 63
   - variable: console.replicas
     label: "副本数"
     description: "控制台 Pod 的数量，Pod 均无状态。更改随升级生效，不重启任何 Pod。"
@@ -33,6 +45,17 @@ questions:
     description: "调用者无权在集群范围列出 Release 时所搜索的命名空间。ServiceAccount 自身的命名空间总会被搜索，且始终受 RBAC 限制。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "控制台"
     type: "array[string]"
+  - variable: console.terminal.enabled
+    label: "终端：启用终端"
+    description: "允许用户在 Release 的 Pod 中打开 Shell。用户须具有 pods/exec 的 create 和 get 权限。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "控制台"
+    type: "boolean"
+  - variable: console.prometheus.url
+    label: "Prometheus 数据源：Prometheus 地址"
+    description: "Prometheus API 的基础 URL，如 http://prometheus-operated.monitoring:9090。留空则不显示告警和指标。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "控制台"
+    type: "string"
+    max_length: 500
   - variable: console.image.tag
     label: "镜像：标签"
     description: "镜像标签，可在其后附加摘要。更改会以滚动更新的方式替换 Pod，其连接会断开。"
@@ -82,6 +105,26 @@ questions:
     group: "控制台 – 高级"
     type: "string"
     max_length: 253
+  - variable: console.terminal.idleTimeoutSeconds
+    label: "终端：空闲超时 (s)"
+    description: "超过此时间没有键盘输入即关闭会话，即使命令仍在输出。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "控制台 – 高级"
+    type: "int"
+    min: 10
+    max: 86400
+    show_if: "console.terminal.enabled=true"
+  - variable: console.prometheus.tokenSecretName
+    label: "Prometheus 数据源：令牌 Secret"
+    description: "在键 token 中保存 Prometheus Bearer 令牌的 Secret。留空则不发送令牌。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "控制台 – 高级"
+    type: "string"
+    max_length: 253
+  - variable: console.prometheus.caSecretName
+    label: "Prometheus 数据源：CA Secret"
+    description: "在键 ca.crt 中保存 Prometheus CA 证书的 Secret。留空则信任公共 CA。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "控制台 – 高级"
+    type: "string"
+    max_length: 253
   - variable: console.image.repository
     label: "镜像：镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。更改会以滚动更新的方式替换 Pod，其连接会断开。"
@@ -115,6 +158,12 @@ questions:
     group: "控制台 – 高级"
     type: "string"
     max_length: 253
+  - variable: console.terminal.allowedOrigins
+    label: "终端：允许的来源（Origin）"
+    description: "控制台的对外地址，如 https://console.example.org。仅在代理改写 Host 请求头时需要。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "控制台 – 专家"
+    type: "array[string]"
+    show_if: "console.terminal.enabled=true"
   - variable: console.limits.connections
     label: "请求限制：最大连接数"
     description: "每个 Pod 同时处理的连接数，超出的连接等待。更改会以滚动更新的方式替换 Pod，其连接会断开。"
@@ -124,7 +173,7 @@ questions:
     max: 100000
   - variable: console.limits.watchers
     label: "请求限制：最大监听数"
-    description: "每个 Pod 的最大并发监听和日志流数量，超出的调用者须稍后重试。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    description: "每个 Pod 的最大并发监听、日志和终端流数量，超出的调用者须稍后重试。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "控制台 – 专家"
     type: "int"
     min: 1
@@ -156,6 +205,21 @@ questions:
     group: "控制台 – 专家"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
+  - variable: console.resources.requests.other
+    label: "资源：请求：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "控制台 – 专家"
+    type: "map[string]"
+  - variable: console.resources.limits.other
+    label: "资源：上限：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "控制台 – 专家"
+    type: "map[string]"
+  - variable: console.pod.hostNetwork
+    label: "Pod 设置：主机网络"
+    description: "使用节点的网络。每个 Pod 需要一个节点和 privileged 安全标准，通常还需关闭 networkPolicy.enabled。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "控制台 – 专家"
+    type: "boolean"
   - variable: service.type
     label: "类型"
     description: "不经 Ingress 或 Gateway 时从哪里可以访问服务器。未设置 tlsSecretName 时流量（包括令牌）未加密：只有前面有 TLS 时才选择 ClusterIP 以外的类型。更改随升级生效，不重启任何 Pod。"
@@ -234,3 +298,32 @@ questions:
     description: "只允许集群内的 Pod 连接，除非 Service 的类型对外开放。更改随升级生效，不重启任何 Pod。"
     group: "网络策略 – 高级"
     type: "boolean"
+  - variable: serviceAccount.annotations
+    label: "注解"
+    description: "ServiceAccount 的注解，例如用于工作负载身份。更改随升级生效，不重启任何 Pod。"
+    group: "ServiceAccount – 专家"
+    type: "map[string]"
+  - variable: platform.openShift
+    label: "OpenShift"
+    description: "省略默认的用户和组 ID，由集群分配。Auto 检测 security.openshift.io API。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.serviceMesh
+    label: "服务网格"
+    description: "为 Job 请求原生 sidecar，并在网络策略中放行网格隧道端口。Auto 检测 Istio 和 Linkerd。更改随升级生效，不重启任何 Pod。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.uniqueObjects
+    label: "对象名称唯一"
+    description: "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于 helm template 和装有 Flux 的集群。更改随升级生效，不重启任何 Pod。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.legacyDefaults
+    label: "旧版默认值"
+    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release（Argo CD 下除外）。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]

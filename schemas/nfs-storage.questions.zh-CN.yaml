@@ -2,7 +2,7 @@
 questions:
   - variable: imageRegistry
     label: "镜像仓库地址"
-    description: "添加在每个镜像仓库名之前的 Registry 地址。留空则不添加。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    description: "添加在每个镜像仓库名之前的 Registry 地址。留空则使用 Docker Hub。更改会以滚动更新的方式替换 Pod，其连接会断开。"
     group: "常规"
     type: "string"
     max_length: 255
@@ -21,6 +21,18 @@ questions:
     description: "所有对象（不含 Pod）的注解。更改随升级生效，不重启任何 Pod。"
     group: "常规 – 高级"
     type: "map[string]"
+  - variable: nameOverride
+    label: "名称覆盖"
+    description: "替换对象名称中的 Chart 名（RELEASE-NAME）。父 Chart 两次引用本 Chart 时必须设置。安装后不能更改。"
+    group: "常规 – 专家"
+    type: "string"
+    max_length: 63
+  - variable: fullnameOverride
+    label: "完整名称覆盖"
+    description: "替换对象名称的整个前缀。安装后不能更改。"
+    group: "常规 – 专家"
+    type: "string"
+    max_length: 63
   - variable: nfs.server
     label: "NFS 服务器"
     description: "NFS 服务器的主机名（节点能够解析）或地址，不含协议和端口。安装后不能更改。"
@@ -166,8 +178,52 @@ questions:
     group: "供应程序 – 专家"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
+  - variable: provisioner.resources.requests.other
+    label: "资源：请求：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "供应程序 – 专家"
+    type: "map[string]"
+  - variable: provisioner.resources.limits.other
+    label: "资源：上限：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "供应程序 – 专家"
+    type: "map[string]"
+  - variable: provisioner.pod.hostNetwork
+    label: "Pod 设置：主机网络"
+    description: "使用节点的网络。每个 Pod 需要一个节点和 privileged 安全标准，通常还需关闭 networkPolicy.enabled。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "供应程序 – 专家"
+    type: "boolean"
   - variable: networkPolicy.enabled
     label: "启用网络策略"
     description: "是否创建网络策略。启用后任何 Pod 都不能连接供应程序，它也不监听端口。卷由节点挂载，不受网络策略限制。更改随升级生效，不重启任何 Pod。"
     group: "网络策略 – 高级"
     type: "boolean"
+  - variable: serviceAccount.annotations
+    label: "注解"
+    description: "ServiceAccount 的注解，例如用于工作负载身份。更改随升级生效，不重启任何 Pod。"
+    group: "ServiceAccount – 专家"
+    type: "map[string]"
+  - variable: platform.openShift
+    label: "OpenShift"
+    description: "省略默认的用户和组 ID，由集群分配。Auto 检测 security.openshift.io API。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.serviceMesh
+    label: "服务网格"
+    description: "为 Job 请求原生 sidecar，并在网络策略中放行网格隧道端口。Auto 检测 Istio 和 Linkerd。更改随升级生效，不重启任何 Pod。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.uniqueObjects
+    label: "对象名称唯一"
+    description: "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于 helm template 和装有 Flux 的集群。更改随升级生效，不重启任何 Pod。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.legacyDefaults
+    label: "旧版默认值"
+    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release（Argo CD 下除外）。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]

@@ -5,10 +5,11 @@ questions:
     description: "Redis 或 Valkey 的版本。不能改为无法读取当前 RDB 和 AOF 格式的版本。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
     group: "常规"
     type: "enum"
-    options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 8.0", "Valkey 8.1", "Valkey 9.1"]
+    options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 7.2", "Redis 7.4", "Redis 8.0", "Redis 8.2", "Redis 8.4", "Redis 8.6", "Redis 8.8", "Redis 8.10", "Valkey 8.1", "Valkey 9.1"]
+    default: "Redis 8.8"
   - variable: imageRegistry
     label: "镜像仓库地址"
-    description: "添加在每个镜像仓库名之前的 Registry 地址。留空则不添加。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
+    description: "添加在每个镜像仓库名之前的 Registry 地址。留空则使用 Docker Hub。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
     group: "常规"
     type: "string"
     max_length: 255
@@ -27,6 +28,18 @@ questions:
     description: "所有对象（不含 Pod 与卷）的注解。更改随升级生效，不重启任何 Pod。"
     group: "常规 – 高级"
     type: "map[string]"
+  - variable: nameOverride
+    label: "名称覆盖"
+    description: "替换对象名称中的 Chart 名（RELEASE-NAME）。父 Chart 两次引用本 Chart 时必须设置。安装后不能更改。"
+    group: "常规 – 专家"
+    type: "string"
+    max_length: 63
+  - variable: fullnameOverride
+    label: "完整名称覆盖"
+    description: "替换对象名称的整个前缀。安装后不能更改。"
+    group: "常规 – 专家"
+    type: "string"
+    max_length: 63
   - variable: server.resources.requests.cpu
     label: "资源：请求：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
@@ -85,6 +98,16 @@ questions:
     group: "服务器 – 专家"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
+  - variable: server.resources.requests.other
+    label: "资源：请求：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
+    group: "服务器 – 专家"
+    type: "map[string]"
+  - variable: server.resources.limits.other
+    label: "资源：上限：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
+    group: "服务器 – 专家"
+    type: "map[string]"
   - variable: server.pod.terminationGracePeriodSeconds
     label: "Pod 设置：终止宽限期 (s)"
     description: "服务器停止（包括写入数据）允许的时间（terminationGracePeriodSeconds）。0 表示一分钟，再按内存上限每 32 MB 加一秒。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
@@ -99,6 +122,11 @@ questions:
     type: "int"
     min: 60
     max: 86400
+  - variable: server.pod.hostNetwork
+    label: "Pod 设置：主机网络"
+    description: "使用节点的网络。每个 Pod 需要一个节点和 privileged 安全标准，通常还需关闭 networkPolicy.enabled。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
+    group: "服务器 – 专家"
+    type: "boolean"
   - variable: memory.policy
     label: "淘汰策略"
     description: "数据内存用满时的处理方式（maxmemory-policy）。更改随升级生效，不重启任何 Pod。"
@@ -240,6 +268,17 @@ questions:
     description: "键移除后是否在后台释放内存（lazyfree-*），大键不会让客户端等待。更改随升级生效，不重启任何 Pod。"
     group: "调优 – 高级"
     type: "boolean"
+  - variable: tuning.bundledModules
+    label: "内置模块"
+    description: "加载 Redis 8 官方镜像中的 JSON、Search、时间序列和布隆过滤器模块。缺少某个模块的服务器无法加载该模块写入的数据。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
+    group: "调优 – 高级"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: tuning.disabledCommands
+    label: "禁用的命令"
+    description: "任何客户端都不能执行的命令，如 FLUSHALL、FLUSHDB 和 KEYS（rename-command）。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
+    group: "调优 – 高级"
+    type: "array[string]"
   - variable: tuning.configuration
     label: "附加配置"
     description: "redis.conf 的附加配置项，true 和 false 写作 yes 和 no；由 chart 设置的项会被拒绝。运行中的服务器可接受的项（如 lfu-decay-time）不引起重启。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
@@ -299,6 +338,11 @@ questions:
     type: "int"
     min: 0
     max: 1000000
+  - variable: tuning.modules
+    label: "附加模块"
+    description: "要加载的其他模块：容器内的绝对路径，其后可带参数（loadmodule）。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
+    group: "调优 – 专家"
+    type: "array[string]"
   - variable: authentication.source
     label: "密码来源"
     description: "客户端密码的来源（requirepass）。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
@@ -516,6 +560,24 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "haproxy.enabled=true"
+  - variable: haproxy.resources.requests.other
+    label: "资源：请求：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "HAProxy – 专家"
+    type: "map[string]"
+    show_if: "haproxy.enabled=true"
+  - variable: haproxy.resources.limits.other
+    label: "资源：上限：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "HAProxy – 专家"
+    type: "map[string]"
+    show_if: "haproxy.enabled=true"
+  - variable: haproxy.pod.hostNetwork
+    label: "Pod 设置：主机网络"
+    description: "使用节点的网络。每个 Pod 需要一个节点和 privileged 安全标准，通常还需关闭 networkPolicy.enabled。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "HAProxy – 专家"
+    type: "boolean"
+    show_if: "haproxy.enabled=true"
   - variable: metrics.image.tag
     label: "镜像：标签"
     description: "镜像标签，可在其后附加摘要。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
@@ -585,6 +647,192 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "metrics.enabled=true"
+  - variable: metrics.resources.requests.other
+    label: "资源：请求：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
+    group: "指标 – 专家"
+    type: "map[string]"
+    show_if: "metrics.enabled=true"
+  - variable: metrics.resources.limits.other
+    label: "资源：上限：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
+    group: "指标 – 专家"
+    type: "map[string]"
+    show_if: "metrics.enabled=true"
+  - variable: alerts.enabled
+    label: "启用告警"
+    description: "为此 Release 创建告警规则。需要启用 metrics.enabled。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "boolean"
+  - variable: alerts.format
+    label: "格式"
+    description: "存放规则的对象类型。PrometheusRule 需要 Prometheus Operator 的 CRD。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "enum"
+    options: ["PrometheusRule", "ConfigMap"]
+    show_if: "alerts.enabled=true"
+  - variable: alerts.resourceLabels
+    label: "资源标签"
+    description: "所创建对象的标签，用于匹配 ruleSelector 和 alertmanagerConfigSelector。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.labels
+    label: "告警标签"
+    description: "附加到每条告警的标签，例如 team。取值为纯文本，不是模板。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.runbookUrl
+    label: "处置手册 URL"
+    description: "docs/runbook.md 的访问地址。每条告警链接到其中对应的小节。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "string"
+    max_length: 1024
+    show_if: "alerts.enabled=true"
+  - variable: alerts.disabled
+    label: "停用的告警"
+    description: "要关闭的告警名称。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "array[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.memoryPercent
+    label: "阈值：内存使用率 (%)"
+    description: "已用内存占其上限的百分比。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.volumePercent
+    label: "阈值：存储卷使用率 (%)"
+    description: "已用空间占 PVC 容量的百分比。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.backupAgeHours
+    label: "阈值：备份间隔 (h)"
+    description: "距上次成功备份的时间。须大于备份计划的间隔。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 9000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.connectionsPercent
+    label: "阈值：连接使用率 (%)"
+    description: "客户端连接数占 maxclients 的百分比。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.replicationLagSeconds
+    label: "阈值：复制延迟 (s)"
+    description: "距副本上次确认复制流的时间。超过 repl-timeout 后 Redis 会断开该副本。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 3600
+    show_if: "alerts.enabled=true"
+  - variable: alerts.webhook.enabled
+    label: "Webhook：启用 Webhook"
+    description: "为此 Release 的告警创建 Alertmanager 路由和 Webhook 接收器。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "boolean"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.webhook.secretName
+    label: "Webhook：URL Secret"
+    description: "存有 Webhook URL 的 Secret 的名称。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "alerts.enabled=true&&alerts.webhook.enabled=true"
+  - variable: alerts.webhook.secretKey
+    label: "Webhook：Secret 键"
+    description: "URL 在 Secret 中的键。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "alerts.enabled=true&&alerts.webhook.enabled=true"
+  - variable: alerts.webhook.minimumSeverity
+    label: "Webhook：最低严重级别"
+    description: "只发送不低于此级别的告警。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "enum"
+    options: ["info", "warning", "critical"]
+    show_if: "alerts.enabled=true&&alerts.webhook.enabled=true"
+  - variable: alerts.annotations
+    label: "告警注解"
+    description: "附加到每条告警的注解。取值为纯文本，不是模板。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 专家"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.severities
+    label: "严重级别"
+    description: "按告警名称覆盖严重级别：info、warning 或 critical。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 专家"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.durations
+    label: "持续时间"
+    description: "按告警名称覆盖触发前条件须持续的时间（for），例如 10m。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 专家"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: grafanaDashboard.enabled
+    label: "创建仪表盘"
+    description: "为 Grafana 的仪表盘 sidecar 创建 ConfigMap。仪表盘显示已启用 metrics.enabled 的 Release。更改随升级生效，不重启任何 Pod。"
+    group: "Grafana 仪表盘 – 高级"
+    type: "boolean"
+  - variable: grafanaDashboard.labels
+    label: "标签"
+    description: "ConfigMap 的标签，与默认的 grafana_dashboard=1 合并。更改随升级生效，不重启任何 Pod。"
+    group: "Grafana 仪表盘 – 专家"
+    type: "map[string]"
+    show_if: "grafanaDashboard.enabled=true"
+  - variable: grafanaDashboard.annotations
+    label: "注解"
+    description: "ConfigMap 的注解，例如 grafana_folder。更改随升级生效，不重启任何 Pod。"
+    group: "Grafana 仪表盘 – 专家"
+    type: "map[string]"
+    show_if: "grafanaDashboard.enabled=true"
+  - variable: replication.role
+    label: "站点角色"
+    description: "本 Release 的角色。切换时先将主站点改为 Standby，再将备站点改为 Primary。两个 Release 的密码和 TLS 设置必须相同。更改会提升或降级站点（change_role），备站点拒绝写入。使用 Sentinel 时，角色在 None 与其他值之间更改会触发滚动重启。"
+    group: "跨站点复制 – 高级"
+    type: "enum"
+    options: ["None", "Primary", "Standby"]
+  - variable: replication.primaryHost
+    label: "主站点地址"
+    description: "主站点的域名或 IP 地址，不含端口：其对外 Service，使用 Sentinel 时为 HAProxy Service。更改会提升或降级站点（change_role），备站点拒绝写入。使用 Sentinel 时，角色在 None 与其他值之间更改会触发滚动重启。"
+    group: "跨站点复制 – 高级"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "replication.role=Standby"
+  - variable: replication.primaryPort
+    label: "主站点端口"
+    description: "主站点的端口。设置了 tls.secretName 时请使用 TLS 端口，通常为 6380。更改会提升或降级站点（change_role），备站点拒绝写入。使用 Sentinel 时，角色在 None 与其他值之间更改会触发滚动重启。"
+    group: "跨站点复制 – 高级"
+    type: "int"
+    min: 2
+    max: 65535
+    show_if: "replication.role=Standby"
+  - variable: replication.forcePromotion
+    label: "强制提升"
+    description: "不检查原主站点直接提升。即确认已没有客户端能向其写入，且其尚未复制的写入可以丢失。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 专家"
+    type: "boolean"
+    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
+  - variable: replication.discardLocalData
+    label: "丢弃本地数据"
+    description: "允许备站点覆盖主站点上没有的数据，例如强制提升后原主站点重新加入时。更改随升级生效，不重启任何 Pod。"
+    group: "跨站点复制 – 专家"
+    type: "boolean"
+    if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
   - variable: selfHealing.enabled
     label: "启用自愈"
     description: "按计划自动修复，无需执行 Helm 命令。定时任务只执行不丢数据的修复，会让位于 Helm，且不改动健康的 Release。更改随升级生效，不重启任何 Pod。"
@@ -597,6 +845,314 @@ questions:
     type: "string"
     max_length: 255
     show_if: "selfHealing.enabled=true"
+  - variable: backup.enabled
+    label: "启用备份"
+    description: "创建备份 CronJob。关闭此项或卸载 Release 不会删除任何备份。更改随升级生效，不重启任何 Pod。"
+    group: "备份"
+    type: "boolean"
+  - variable: backup.schedule
+    label: "执行计划"
+    description: "备份的执行时间，cron 格式。留空表示仅按需备份。更改随升级生效，不重启任何 Pod。"
+    group: "备份"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true"
+  - variable: backup.beforeUpgrade
+    label: "升级前备份"
+    description: "每次 helm upgrade 之前先备份，备份失败则拒绝升级。不影响回滚。更改随升级生效，不重启任何 Pod。"
+    group: "备份"
+    type: "boolean"
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.type
+    label: "目标存储：存储类型"
+    description: "存放备份的存储类型。更改随升级生效，不重启任何 Pod。"
+    group: "备份"
+    type: "enum"
+    options: ["S3", "PVC"]
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.s3.bucket
+    label: "目标存储：S3：存储桶"
+    description: "已有存储桶的名称。更改随升级生效，不重启任何 Pod。"
+    group: "备份"
+    type: "string"
+    max_length: 255
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.endpoint
+    label: "目标存储：S3：访问端点"
+    description: "S3 API 的 URL，不含存储桶。留空表示 Amazon S3。更改随升级生效，不重启任何 Pod。"
+    group: "备份"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.region
+    label: "目标存储：S3：区域"
+    description: "存储桶所在的区域。更改随升级生效，不重启任何 Pod。"
+    group: "备份"
+    type: "string"
+    min_length: 1
+    max_length: 64
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.authentication
+    label: "目标存储：S3：凭据来源"
+    description: "凭据的来源。不会使用实例元数据服务提供的节点凭据。更改随升级生效，不重启任何 Pod。"
+    group: "备份"
+    type: "enum"
+    options: ["Secret", "WebIdentity"]
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.secretName
+    label: "目标存储：S3：凭据 Secret"
+    description: "包含 AWS_ACCESS_KEY_ID、AWS_SECRET_ACCESS_KEY 及可选 AWS_SESSION_TOKEN 的 Secret。更改随升级生效，不重启任何 Pod。"
+    group: "备份"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=Secret"
+  - variable: backup.destination.s3.roleArn
+    label: "目标存储：S3：角色 ARN"
+    description: "要扮演的角色，须信任 Job 的 ServiceAccount。更改随升级生效，不重启任何 Pod。"
+    group: "备份"
+    type: "string"
+    max_length: 2048
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: backup.destination.claimName
+    label: "目标存储：PVC 名称"
+    description: "Release 所在命名空间中已有 PVC 的名称。chart 不会删除它。更改随升级生效，不重启任何 Pod。"
+    group: "备份"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=PVC"
+  - variable: backup.retention.keepLast
+    label: "保留策略：保留数量"
+    description: "保留最近的多少个备份，升级前备份单独计数。更早的备份在下一次备份成功后删除。更改随升级生效，不重启任何 Pod。"
+    group: "备份"
+    type: "int"
+    min: 1
+    max: 1000
+    show_if: "backup.enabled=true"
+  - variable: backup.retention.keepDays
+    label: "保留策略：保留天数 (d)"
+    description: "此天数内的备份也全部保留。更改随升级生效，不重启任何 Pod。"
+    group: "备份"
+    type: "int"
+    min: 0
+    max: 3650
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.s3.addressing
+    label: "目标存储：S3：寻址方式"
+    description: "存储桶名称位于路径中还是主机名中。更改随升级生效，不重启任何 Pod。"
+    group: "备份 – 高级"
+    type: "enum"
+    options: ["Path", "VirtualHost"]
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.caSecretName
+    label: "目标存储：S3：CA Secret"
+    description: "除公共 CA 外，还信任该 Secret 中的 ca.crt。更改随升级生效，不重启任何 Pod。"
+    group: "备份 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.prefix
+    label: "目标存储：路径前缀"
+    description: "存储桶或卷中的目录。备份存放在 PREFIX/NAMESPACE/FULLNAME 下。更改随升级生效，不重启任何 Pod。"
+    group: "备份 – 高级"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true"
+  - variable: backup.compression
+    label: "压缩"
+    description: "备份文件的压缩方式。更改随升级生效，不重启任何 Pod。"
+    group: "备份 – 高级"
+    type: "enum"
+    options: ["Zstd", "Gzip", "None"]
+    show_if: "backup.enabled=true"
+  - variable: backup.encryption.recipients
+    label: "加密：公钥"
+    description: "age-keygen 生成的公钥。没有对应的私钥将无法恢复备份。留空表示不加密。更改随升级生效，不重启任何 Pod。"
+    group: "备份 – 高级"
+    type: "array[string]"
+    show_if: "backup.enabled=true"
+  - variable: backup.encryption.identitySecretName
+    label: "加密：私钥 Secret"
+    description: "键 identity 中存有私钥的 Secret，用于检查备份内容。未设置时 backup verify 只检查校验和。更改随升级生效，不重启任何 Pod。"
+    group: "备份 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "backup.enabled=true"
+  - variable: backup.timeoutMinutes
+    label: "超时 (min)"
+    description: "备份 Job 的总时限，包含重试及等待其他操作的时间（activeDeadlineSeconds）。更改随升级生效，不重启任何 Pod。"
+    group: "备份 – 高级"
+    type: "int"
+    min: 1
+    max: 1440
+    show_if: "backup.enabled=true"
+  - variable: backup.drill.enabled
+    label: "恢复演练：启用演练"
+    description: "将最新的备份恢复到临时服务器并比较键的数量。该 Job 需要一台服务器的资源。更改随升级生效，不重启任何 Pod。"
+    group: "备份 – 高级"
+    type: "boolean"
+    show_if: "backup.enabled=true"
+  - variable: backup.drill.schedule
+    label: "恢复演练：演练计划"
+    description: "演练的执行时间，cron 格式。更改随升级生效，不重启任何 Pod。"
+    group: "备份 – 高级"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.drill.enabled=true"
+  - variable: backup.destination.s3.stsEndpoint
+    label: "目标存储：S3：STS 端点"
+    description: "令牌服务的 URL。留空时使用 endpoint，若其也为空则使用该区域的 AWS STS。更改随升级生效，不重启任何 Pod。"
+    group: "备份 – 专家"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: backup.destination.s3.audience
+    label: "目标存储：S3：令牌受众"
+    description: "投射的 ServiceAccount 令牌的 audience。更改随升级生效，不重启任何 Pod。"
+    group: "备份 – 专家"
+    type: "string"
+    min_length: 1
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: restore.enabled
+    label: "安装时恢复"
+    description: "安装后恢复一次备份。之后的升级和 GitOps 同步不会重复执行。更改随升级生效，不重启任何 Pod。"
+    group: "恢复"
+    type: "boolean"
+  - variable: restore.source.type
+    label: "来源：存储类型"
+    description: "存放备份的存储类型。更改随升级生效，不重启任何 Pod。"
+    group: "恢复"
+    type: "enum"
+    options: ["S3", "PVC"]
+    show_if: "restore.enabled=true"
+  - variable: restore.source.s3.bucket
+    label: "来源：S3：存储桶"
+    description: "已有存储桶的名称。更改随升级生效，不重启任何 Pod。"
+    group: "恢复"
+    type: "string"
+    max_length: 255
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.endpoint
+    label: "来源：S3：访问端点"
+    description: "S3 API 的 URL，不含存储桶。留空表示 Amazon S3。更改随升级生效，不重启任何 Pod。"
+    group: "恢复"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.region
+    label: "来源：S3：区域"
+    description: "存储桶所在的区域。更改随升级生效，不重启任何 Pod。"
+    group: "恢复"
+    type: "string"
+    min_length: 1
+    max_length: 64
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.authentication
+    label: "来源：S3：凭据来源"
+    description: "凭据的来源。不会使用实例元数据服务提供的节点凭据。更改随升级生效，不重启任何 Pod。"
+    group: "恢复"
+    type: "enum"
+    options: ["Secret", "WebIdentity"]
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.secretName
+    label: "来源：S3：凭据 Secret"
+    description: "包含 AWS_ACCESS_KEY_ID、AWS_SECRET_ACCESS_KEY 及可选 AWS_SESSION_TOKEN 的 Secret。更改随升级生效，不重启任何 Pod。"
+    group: "恢复"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=Secret"
+  - variable: restore.source.s3.roleArn
+    label: "来源：S3：角色 ARN"
+    description: "要扮演的角色，须信任 Job 的 ServiceAccount。更改随升级生效，不重启任何 Pod。"
+    group: "恢复"
+    type: "string"
+    max_length: 2048
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
+  - variable: restore.source.claimName
+    label: "来源：PVC 名称"
+    description: "Release 所在命名空间中已有 PVC 的名称。chart 不会删除它。更改随升级生效，不重启任何 Pod。"
+    group: "恢复"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=PVC"
+  - variable: restore.release
+    label: "被备份的 Release"
+    description: "被备份的 Release，格式为 NAMESPACE/FULLNAME，如 shop/orders-redis。留空表示本 Release。更改随升级生效，不重启任何 Pod。"
+    group: "恢复"
+    type: "string"
+    max_length: 127
+    show_if: "restore.enabled=true"
+  - variable: restore.backup
+    label: "备份 ID"
+    description: "midships-hook backup list 列出的 ID，或 latest。更改随升级生效，不重启任何 Pod。"
+    group: "恢复"
+    type: "string"
+    show_if: "restore.enabled=true"
+  - variable: restore.source.s3.addressing
+    label: "来源：S3：寻址方式"
+    description: "存储桶名称位于路径中还是主机名中。更改随升级生效，不重启任何 Pod。"
+    group: "恢复 – 高级"
+    type: "enum"
+    options: ["Path", "VirtualHost"]
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.caSecretName
+    label: "来源：S3：CA Secret"
+    description: "除公共 CA 外，还信任该 Secret 中的 ca.crt。更改随升级生效，不重启任何 Pod。"
+    group: "恢复 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.prefix
+    label: "来源：路径前缀"
+    description: "存储桶或卷中的目录。备份存放在 PREFIX/NAMESPACE/FULLNAME 下。更改随升级生效，不重启任何 Pod。"
+    group: "恢复 – 高级"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true"
+  - variable: restore.files
+    label: "普通文件"
+    description: "不使用备份而恢复这些文件，路径相对于来源的前缀，如 Redis 的 dump.rdb。可经 gzip 或 zstd 压缩及 age 加密。更改随升级生效，不重启任何 Pod。"
+    group: "恢复 – 高级"
+    type: "array[string]"
+    show_if: "restore.enabled=true"
+  - variable: restore.identitySecretName
+    label: "私钥 Secret"
+    description: "键 identity 中存有 age 私钥的 Secret。恢复加密的备份时必填。更改随升级生效，不重启任何 Pod。"
+    group: "恢复 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "restore.enabled=true"
+  - variable: restore.timeoutMinutes
+    label: "超时 (min)"
+    description: "恢复 Job 的总时限，包含重试及等待其他操作的时间（activeDeadlineSeconds）。更改随升级生效，不重启任何 Pod。"
+    group: "恢复 – 高级"
+    type: "int"
+    min: 1
+    max: 1440
+    show_if: "restore.enabled=true"
+  - variable: restore.source.s3.stsEndpoint
+    label: "来源：S3：STS 端点"
+    description: "令牌服务的 URL。留空时使用 endpoint，若其也为空则使用该区域的 AWS STS。更改随升级生效，不重启任何 Pod。"
+    group: "恢复 – 专家"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
+  - variable: restore.source.s3.audience
+    label: "来源：S3：令牌受众"
+    description: "投射的 ServiceAccount 令牌的 audience。更改随升级生效，不重启任何 Pod。"
+    group: "恢复 – 专家"
+    type: "string"
+    min_length: 1
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
   - variable: hook.image.tag
     label: "镜像：标签"
     description: "镜像标签，可在其后附加摘要。更改随升级生效，不重启任何 Pod。"
@@ -647,6 +1203,16 @@ questions:
     group: "Hook Job – 专家"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
+  - variable: hook.resources.requests.other
+    label: "资源：请求：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改随升级生效，不重启任何 Pod。"
+    group: "Hook Job – 专家"
+    type: "map[string]"
+  - variable: hook.resources.limits.other
+    label: "资源：上限：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改随升级生效，不重启任何 Pod。"
+    group: "Hook Job – 专家"
+    type: "map[string]"
   - variable: hook.labels
     label: "Pod 标签"
     description: "Hook Pod 的附加标签。更改随升级生效，不重启任何 Pod。"
@@ -662,3 +1228,32 @@ questions:
     description: "运行 Hook Pod 的节点必须具有的标签（nodeSelector）。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job – 专家"
     type: "map[string]"
+  - variable: serviceAccount.annotations
+    label: "注解"
+    description: "ServiceAccount 的注解，例如用于工作负载身份。更改随升级生效，不重启任何 Pod。"
+    group: "ServiceAccount – 专家"
+    type: "map[string]"
+  - variable: platform.openShift
+    label: "OpenShift"
+    description: "省略默认的用户和组 ID，由集群分配。Auto 检测 security.openshift.io API。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.serviceMesh
+    label: "服务网格"
+    description: "为 Job 请求原生 sidecar，并在网络策略中放行网格隧道端口。Auto 检测 Istio 和 Linkerd。更改随升级生效，不重启任何 Pod。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.uniqueObjects
+    label: "对象名称唯一"
+    description: "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于 helm template 和装有 Flux 的集群。更改随升级生效，不重启任何 Pod。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.legacyDefaults
+    label: "旧版默认值"
+    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release（Argo CD 下除外）。更改会重启唯一的 Redis Pod，造成服务中断。使用 EmptyDir 存储或未持久化时，全部数据将丢失。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]

@@ -22,7 +22,7 @@ questions:
     max: 10080
   - variable: imageRegistry
     label: "镜像仓库地址"
-    description: "添加在每个镜像仓库名之前的 Registry 地址。留空则不添加。更改随升级生效，不重启任何 Pod。"
+    description: "添加在每个镜像仓库名之前的 Registry 地址。留空则使用 Docker Hub。更改随升级生效，不重启任何 Pod。"
     group: "常规"
     type: "string"
     max_length: 255
@@ -71,12 +71,24 @@ questions:
     group: "常规 – 专家"
     type: "string"
     max_length: 60
+  - variable: nameOverride
+    label: "名称覆盖"
+    description: "替换对象名称中的 Chart 名（RELEASE-NAME）。父 Chart 两次引用本 Chart 时必须设置。安装后不能更改。"
+    group: "常规 – 专家"
+    type: "string"
+    max_length: 63
+  - variable: fullnameOverride
+    label: "完整名称覆盖"
+    description: "替换对象名称的整个前缀。安装后不能更改。"
+    group: "常规 – 专家"
+    type: "string"
+    max_length: 63
   - variable: source.release
     label: "Release 名称"
-    description: "chart rocketmq 的一个 Release。留空表示由 cluster 指定。更改会重新规划迁移。未完成的迁移会先完成或回滚。"
+    description: "chart rocketmq 的一个 Release；名称被覆盖时写作 RELEASE/FULLNAME。留空表示由 cluster 指定。更改会重新规划迁移。未完成的迁移会先完成或回滚。"
     group: "源"
     type: "string"
-    max_length: 53
+    max_length: 117
   - variable: source.namespace
     label: "命名空间"
     description: "该 Release 所在的命名空间，留空表示相同。更改会重新规划迁移。未完成的迁移会先完成或回滚。"
@@ -96,10 +108,10 @@ questions:
     type: "array[string]"
   - variable: target.release
     label: "Release 名称"
-    description: "chart rocketmq 的一个 Release。留空表示由 cluster 指定。更改会重新规划迁移。未完成的迁移会先完成或回滚。"
+    description: "chart rocketmq 的一个 Release；名称被覆盖时写作 RELEASE/FULLNAME。留空表示由 cluster 指定。更改会重新规划迁移。未完成的迁移会先完成或回滚。"
     group: "目标"
     type: "string"
-    max_length: 53
+    max_length: 117
   - variable: target.namespace
     label: "命名空间"
     description: "该 Release 所在的命名空间，留空表示相同。更改会重新规划迁移。未完成的迁移会先完成或回滚。"
@@ -220,6 +232,16 @@ questions:
     group: "Hook Job – 专家"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
+  - variable: hook.resources.requests.other
+    label: "资源：请求：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改随升级生效，不重启任何 Pod。"
+    group: "Hook Job – 专家"
+    type: "map[string]"
+  - variable: hook.resources.limits.other
+    label: "资源：上限：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改随升级生效，不重启任何 Pod。"
+    group: "Hook Job – 专家"
+    type: "map[string]"
   - variable: hook.labels
     label: "Pod 标签"
     description: "Hook Pod 的附加标签。更改随升级生效，不重启任何 Pod。"
@@ -235,3 +257,32 @@ questions:
     description: "运行 Hook Pod 的节点必须具有的标签（nodeSelector）。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job – 专家"
     type: "map[string]"
+  - variable: serviceAccount.annotations
+    label: "注解"
+    description: "ServiceAccount 的注解，例如用于工作负载身份。更改随升级生效，不重启任何 Pod。"
+    group: "ServiceAccount – 专家"
+    type: "map[string]"
+  - variable: platform.openShift
+    label: "OpenShift"
+    description: "省略默认的用户和组 ID，由集群分配。Auto 检测 security.openshift.io API。更改随升级生效，不重启任何 Pod。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.serviceMesh
+    label: "服务网格"
+    description: "为 Job 请求原生 sidecar，并在网络策略中放行网格隧道端口。Auto 检测 Istio 和 Linkerd。更改随升级生效，不重启任何 Pod。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.uniqueObjects
+    label: "对象名称唯一"
+    description: "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于 helm template 和装有 Flux 的集群。更改随升级生效，不重启任何 Pod。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.legacyDefaults
+    label: "旧版默认值"
+    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release（Argo CD 下除外）。更改随升级生效，不重启任何 Pod。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]

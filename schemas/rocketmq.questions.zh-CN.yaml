@@ -2,7 +2,7 @@
 questions:
   - variable: imageRegistry
     label: "镜像仓库地址"
-    description: "添加在每个镜像仓库名之前的 Registry 地址。留空则不添加。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    description: "添加在每个镜像仓库名之前的 Registry 地址。留空则使用 Docker Hub。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "常规"
     type: "string"
     max_length: 255
@@ -27,6 +27,18 @@ questions:
     group: "常规 – 专家"
     type: "string"
     max_length: 60
+  - variable: nameOverride
+    label: "名称覆盖"
+    description: "替换对象名称中的 Chart 名（RELEASE-NAME）。父 Chart 两次引用本 Chart 时必须设置。安装后不能更改。"
+    group: "常规 – 专家"
+    type: "string"
+    max_length: 63
+  - variable: fullnameOverride
+    label: "完整名称覆盖"
+    description: "替换对象名称的整个前缀。安装后不能更改。"
+    group: "常规 – 专家"
+    type: "string"
+    max_length: 63
   - variable: networkPolicy.enabled
     label: "启用网络策略"
     description: "是否创建网络策略。启用后只有集群内的 Pod 可以连接（对外开放的服务器除外），复制端口仅限本 Release 的 Pod。更改随升级生效，不重启任何 Pod。"
@@ -104,10 +116,10 @@ questions:
     show_if: "nameServers.source=Own"
   - variable: nameServers.release.name
     label: "NameServer 所在 Release：Release 名称"
-    description: "运行 NameServer 的 Release 的名称。更改会更新每个 Broker 的 NameServer 列表（change_name_servers）。4.9.4 之前的 Broker 需要滚动重启。"
+    description: "运行 NameServer 的 Release 的名称；名称被覆盖时写作 RELEASE/FULLNAME。更改会更新每个 Broker 的 NameServer 列表（change_name_servers）。4.9.4 之前的 Broker 需要滚动重启。"
     group: "NameServer – 高级"
     type: "string"
-    max_length: 53
+    max_length: 117
     required: true
     show_if: "nameServers.source=Release"
   - variable: nameServers.release.namespace
@@ -137,6 +149,12 @@ questions:
     description: "除主题顺序配置外，还要复制到新 NameServer 的 KV 配置命名空间；协议无法列出它们。更改随升级生效，不重启任何 Pod。"
     group: "NameServer – 高级"
     type: "array[string]"
+  - variable: nameServers.configuration
+    label: "附加配置"
+    description: "NameServer 的附加配置项。orderMessageEnable 默认为 true。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
+    group: "NameServer – 高级"
+    type: "map[string]"
+    show_if: "nameServers.source=Own"
   - variable: nameServers.image.repository
     label: "镜像：镜像仓库"
     description: "首段含点、端口或为 localhost 时视为 Registry 地址，否则在前面加上 imageRegistry。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
@@ -151,6 +169,12 @@ questions:
     type: "int"
     min: 0
     max: 65536
+    show_if: "nameServers.source=Own"
+  - variable: nameServers.jvmOptions
+    label: "JVM 参数"
+    description: "附加的 JVM 参数，如 -XX:MaxGCPauseMillis=50。不能在此设置堆和直接内存的大小。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
+    group: "NameServer – 高级"
+    type: "array[string]"
     show_if: "nameServers.source=Own"
   - variable: nameServers.storage.onScaleIn
     label: "存储：缩容时的 PVC 保留策略"
@@ -198,6 +222,18 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "nameServers.source=Own"
+  - variable: nameServers.resources.requests.other
+    label: "资源：请求：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
+    group: "NameServer – 专家"
+    type: "map[string]"
+    show_if: "nameServers.source=Own"
+  - variable: nameServers.resources.limits.other
+    label: "资源：上限：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
+    group: "NameServer – 专家"
+    type: "map[string]"
+    show_if: "nameServers.source=Own"
   - variable: nameServers.storage.accessMode
     label: "存储：访问模式"
     description: "PVC 的访问模式（accessModes）。安装后不能更改。"
@@ -234,6 +270,12 @@ questions:
     type: "int"
     min: 60
     max: 86400
+    show_if: "nameServers.source=Own"
+  - variable: nameServers.pod.hostNetwork
+    label: "Pod 设置：主机网络"
+    description: "使用节点的网络。每个 Pod 需要一个节点和 privileged 安全标准，通常还需关闭 networkPolicy.enabled。更改会触发 NameServer 的滚动重启。只有一个时，期间新客户端无法启动。"
+    group: "NameServer – 专家"
+    type: "boolean"
     show_if: "nameServers.source=Own"
   - variable: brokers.enabled
     label: "启用 Broker"
@@ -339,6 +381,13 @@ questions:
     type: "string"
     max_length: 64
     show_if: "brokers.enabled=true"
+  - variable: brokers.namePrefix
+    label: "Broker 名称前缀"
+    description: "Broker 组命名为 前缀-0、前缀-1 等（brokerName）；留空则使用命名空间和 Release 名称。共用 NameServer 的站点须使用不同的名称。安装后不能更改。"
+    group: "Broker – 高级"
+    type: "string"
+    max_length: 64
+    show_if: "brokers.enabled=true"
   - variable: brokers.newGroupsFrom
     label: "扩容的来源组"
     description: "新增的组在接收消息之前，从哪个组（从 0 起）复制主题、订阅组和主题顺序。更改随升级生效，不重启任何 Pod。"
@@ -418,6 +467,12 @@ questions:
     min: 0
     max: 65536
     show_if: "brokers.enabled=true"
+  - variable: brokers.jvmOptions
+    label: "JVM 参数"
+    description: "附加的 JVM 参数，如 -XX:MaxGCPauseMillis=50。不能在此设置堆和直接内存的大小。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    group: "Broker – 高级"
+    type: "array[string]"
+    show_if: "brokers.enabled=true"
   - variable: brokers.storage.onScaleIn
     label: "存储：缩容时的 PVC 保留策略"
     description: "是否保留缩容所移除 Pod 的 PVC（whenScaled）。更改随升级生效，不重启任何 Pod。"
@@ -472,6 +527,18 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "brokers.enabled=true"
+  - variable: brokers.resources.requests.other
+    label: "资源：请求：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    group: "Broker – 专家"
+    type: "map[string]"
+    show_if: "brokers.enabled=true"
+  - variable: brokers.resources.limits.other
+    label: "资源：上限：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    group: "Broker – 专家"
+    type: "map[string]"
+    show_if: "brokers.enabled=true"
   - variable: brokers.storage.accessMode
     label: "存储：访问模式"
     description: "PVC 的访问模式（accessModes）。安装后不能更改。"
@@ -508,6 +575,12 @@ questions:
     type: "int"
     min: 60
     max: 86400
+    show_if: "brokers.enabled=true"
+  - variable: brokers.pod.hostNetwork
+    label: "Pod 设置：主机网络"
+    description: "使用节点的网络。每个 Pod 需要一个节点和 privileged 安全标准，通常还需关闭 networkPolicy.enabled。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    group: "Broker – 专家"
+    type: "boolean"
     show_if: "brokers.enabled=true"
   - variable: controllers.enabled
     label: "启用 Controller"
@@ -600,6 +673,12 @@ questions:
     min: 0
     max: 65536
     show_if: "controllers.enabled=true"
+  - variable: controllers.jvmOptions
+    label: "JVM 参数"
+    description: "附加的 JVM 参数，如 -XX:MaxGCPauseMillis=50。不能在此设置堆和直接内存的大小。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "Controller – 高级"
+    type: "array[string]"
+    show_if: "controllers.enabled=true"
   - variable: controllers.storage.onScaleIn
     label: "存储：缩容时的 PVC 保留策略"
     description: "是否保留缩容所移除 Pod 的 PVC（whenScaled）。更改随升级生效，不重启任何 Pod。"
@@ -646,6 +725,18 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "controllers.enabled=true"
+  - variable: controllers.resources.requests.other
+    label: "资源：请求：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "Controller – 专家"
+    type: "map[string]"
+    show_if: "controllers.enabled=true"
+  - variable: controllers.resources.limits.other
+    label: "资源：上限：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "Controller – 专家"
+    type: "map[string]"
+    show_if: "controllers.enabled=true"
   - variable: controllers.storage.accessMode
     label: "存储：访问模式"
     description: "PVC 的访问模式（accessModes）。安装后不能更改。"
@@ -682,6 +773,12 @@ questions:
     type: "int"
     min: 60
     max: 86400
+    show_if: "controllers.enabled=true"
+  - variable: controllers.pod.hostNetwork
+    label: "Pod 设置：主机网络"
+    description: "使用节点的网络。每个 Pod 需要一个节点和 privileged 安全标准，通常还需关闭 networkPolicy.enabled。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "Controller – 专家"
+    type: "boolean"
     show_if: "controllers.enabled=true"
   - variable: proxy.enabled
     label: "启用 Proxy"
@@ -789,6 +886,12 @@ questions:
     min: 0
     max: 65536
     show_if: "proxy.enabled=true"
+  - variable: proxy.jvmOptions
+    label: "JVM 参数"
+    description: "附加的 JVM 参数，如 -XX:MaxGCPauseMillis=50。不能在此设置堆和直接内存的大小。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "Proxy – 高级"
+    type: "array[string]"
+    show_if: "proxy.enabled=true"
   - variable: proxy.pod.labels
     label: "Pod 设置：Pod 标签"
     description: "Pod 的附加标签。更改会以滚动更新的方式替换 Pod，其连接会断开。"
@@ -821,6 +924,18 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "proxy.enabled=true"
+  - variable: proxy.resources.requests.other
+    label: "资源：请求：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "Proxy – 专家"
+    type: "map[string]"
+    show_if: "proxy.enabled=true"
+  - variable: proxy.resources.limits.other
+    label: "资源：上限：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "Proxy – 专家"
+    type: "map[string]"
+    show_if: "proxy.enabled=true"
   - variable: proxy.pod.terminationGracePeriodSeconds
     label: "Pod 设置：终止宽限期 (s)"
     description: "Pod 停止允许的时间（terminationGracePeriodSeconds）。0 表示按排空和关闭所需推算。更改会以滚动更新的方式替换 Pod，其连接会断开。"
@@ -836,6 +951,12 @@ questions:
     type: "int"
     min: 60
     max: 86400
+    show_if: "proxy.enabled=true"
+  - variable: proxy.pod.hostNetwork
+    label: "Pod 设置：主机网络"
+    description: "使用节点的网络。每个 Pod 需要一个节点和 privileged 安全标准，通常还需关闭 networkPolicy.enabled。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "Proxy – 专家"
+    type: "boolean"
     show_if: "proxy.enabled=true"
   - variable: console.enabled
     label: "启用 Dashboard"
@@ -934,6 +1055,18 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "console.enabled=true"
+  - variable: console.resources.requests.other
+    label: "资源：请求：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "Dashboard – 专家"
+    type: "map[string]"
+    show_if: "console.enabled=true"
+  - variable: console.resources.limits.other
+    label: "资源：上限：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "Dashboard – 专家"
+    type: "map[string]"
+    show_if: "console.enabled=true"
   - variable: console.pod.terminationGracePeriodSeconds
     label: "Pod 设置：终止宽限期 (s)"
     description: "Pod 停止允许的时间（terminationGracePeriodSeconds）。0 表示按排空和关闭所需推算。更改会以滚动更新的方式替换 Pod，其连接会断开。"
@@ -950,6 +1083,12 @@ questions:
     min: 60
     max: 86400
     show_if: "console.enabled=true"
+  - variable: console.pod.hostNetwork
+    label: "Pod 设置：主机网络"
+    description: "使用节点的网络。每个 Pod 需要一个节点和 privileged 安全标准，通常还需关闭 networkPolicy.enabled。更改会以滚动更新的方式替换 Pod，其连接会断开。"
+    group: "Dashboard – 专家"
+    type: "boolean"
+    show_if: "console.enabled=true"
   - variable: outside.loadBalancers
     label: "启用负载均衡器"
     description: "NameServer（共用）和每个 Broker 是否拥有负载均衡器的地址。更改随升级生效，不重启任何 Pod。"
@@ -960,6 +1099,21 @@ questions:
     description: "NameServer（共用）和每个 Broker 是否拥有每个节点上的端口（listenPort）。Broker 也在该端口监听，因此安装时决定。安装后不能更改。"
     group: "集群外访问"
     type: "boolean"
+  - variable: outside.advertise
+    label: "Broker 公布地址"
+    description: "Broker 告知所有客户端（包括集群内）的地址（brokerIP1）。集群外客户端无法解析集群内域名时请更改此项。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    group: "集群外访问"
+    type: "enum"
+    options: ["ClusterDNS", "NodeIP", "LoadBalancer", "Host"]
+    show_if: "brokers.enabled=true"
+  - variable: outside.host
+    label: "公布的主机"
+    description: "原样转发节点端口的 IP 或域名，如虚拟 IP 或 NAT 地址。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    group: "集群外访问"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "brokers.enabled=true&&outside.advertise=Host"
   - variable: outside.loadBalancerClass
     label: "负载均衡器类"
     description: "留空表示集群默认。有负载均衡器期间不可更改。更改随升级生效，不重启任何 Pod。当 outside.loadBalancers == true 时：安装后不能更改。"
@@ -1038,6 +1192,175 @@ questions:
     group: "指标 – 高级"
     type: "map[string]"
     show_if: "metrics.enabled=true&&metrics.serviceMonitor.enabled=true"
+  - variable: alerts.enabled
+    label: "启用告警"
+    description: "为此 Release 创建告警规则。需要启用 metrics.enabled。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "boolean"
+  - variable: alerts.format
+    label: "格式"
+    description: "存放规则的对象类型。PrometheusRule 需要 Prometheus Operator 的 CRD。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "enum"
+    options: ["PrometheusRule", "ConfigMap"]
+    show_if: "alerts.enabled=true"
+  - variable: alerts.resourceLabels
+    label: "资源标签"
+    description: "所创建对象的标签，用于匹配 ruleSelector 和 alertmanagerConfigSelector。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.labels
+    label: "告警标签"
+    description: "附加到每条告警的标签，例如 team。取值为纯文本，不是模板。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.runbookUrl
+    label: "处置手册 URL"
+    description: "docs/runbook.md 的访问地址。每条告警链接到其中对应的小节。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "string"
+    max_length: 1024
+    show_if: "alerts.enabled=true"
+  - variable: alerts.disabled
+    label: "停用的告警"
+    description: "要关闭的告警名称。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "array[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.memoryPercent
+    label: "阈值：内存使用率 (%)"
+    description: "已用内存占其上限的百分比。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.volumePercent
+    label: "阈值：存储卷使用率 (%)"
+    description: "已用空间占 PVC 容量的百分比。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.backupAgeHours
+    label: "阈值：备份间隔 (h)"
+    description: "距上次成功备份的时间。须大于备份计划的间隔。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 9000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.consumerLagMessages
+    label: "阈值：消费堆积量"
+    description: "消费组在单个 Topic 上尚未消费的消息数。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 1000000000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.consumerDelaySeconds
+    label: "阈值：消费延迟 (s)"
+    description: "消费组最早一条未消费消息的等待时间。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 604800
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.consumerOfflineHours
+    label: "阈值：离线消费组保留时间 (h)"
+    description: "最后一个消费者离开后，持续报告该消费组离线的时长。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 168
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.flushBehindMegabytes
+    label: "阈值：未刷盘数据量 (MB)"
+    description: "尚未刷入磁盘的 CommitLog 数据量。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 65536
+    show_if: "alerts.enabled=true"
+  - variable: alerts.webhook.enabled
+    label: "Webhook：启用 Webhook"
+    description: "为此 Release 的告警创建 Alertmanager 路由和 Webhook 接收器。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "boolean"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.webhook.secretName
+    label: "Webhook：URL Secret"
+    description: "存有 Webhook URL 的 Secret 的名称。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "alerts.enabled=true&&alerts.webhook.enabled=true"
+  - variable: alerts.webhook.secretKey
+    label: "Webhook：Secret 键"
+    description: "URL 在 Secret 中的键。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "alerts.enabled=true&&alerts.webhook.enabled=true"
+  - variable: alerts.webhook.minimumSeverity
+    label: "Webhook：最低严重级别"
+    description: "只发送不低于此级别的告警。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "enum"
+    options: ["info", "warning", "critical"]
+    show_if: "alerts.enabled=true&&alerts.webhook.enabled=true"
+  - variable: alerts.annotations
+    label: "告警注解"
+    description: "附加到每条告警的注解。取值为纯文本，不是模板。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 专家"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.severities
+    label: "严重级别"
+    description: "按告警名称覆盖严重级别：info、warning 或 critical。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 专家"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.durations
+    label: "持续时间"
+    description: "按告警名称覆盖触发前条件须持续的时间（for），例如 10m。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 专家"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: grafanaDashboard.enabled
+    label: "创建仪表盘"
+    description: "为 Grafana 的仪表盘 sidecar 创建 ConfigMap。仪表盘显示已启用 metrics.enabled 的 Release。更改随升级生效，不重启任何 Pod。"
+    group: "Grafana 仪表盘 – 高级"
+    type: "boolean"
+  - variable: grafanaDashboard.labels
+    label: "标签"
+    description: "ConfigMap 的标签，与默认的 grafana_dashboard=1 合并。更改随升级生效，不重启任何 Pod。"
+    group: "Grafana 仪表盘 – 专家"
+    type: "map[string]"
+    show_if: "grafanaDashboard.enabled=true"
+  - variable: grafanaDashboard.annotations
+    label: "注解"
+    description: "ConfigMap 的注解，例如 grafana_folder。更改随升级生效，不重启任何 Pod。"
+    group: "Grafana 仪表盘 – 专家"
+    type: "map[string]"
+    show_if: "grafanaDashboard.enabled=true"
+  - variable: zones.enabled
+    label: "跨可用区部署"
+    description: "按节点标签 topology.kubernetes.io/zone 均匀分布 Pod，并拒绝无法承受单个可用区故障的布局。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    group: "可用区 – 高级"
+    type: "boolean"
+  - variable: zones.count
+    label: "可用区数量"
+    description: "拥有可调度节点的可用区数量（minDomains）。实际可用区更少时，Pod 会保持 Pending。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    group: "可用区 – 高级"
+    type: "int"
+    min: 2
+    max: 9
+    show_if: "zones.enabled=true"
   - variable: selfHealing.enabled
     label: "启用自愈"
     description: "按计划自动修复，无需执行 Helm 命令。定时任务只执行不丢数据的修复，会让位于 Helm，且不改动健康的 Release。更改随升级生效，不重启任何 Pod。"
@@ -1100,6 +1423,16 @@ questions:
     group: "Hook Job – 专家"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
+  - variable: hook.resources.requests.other
+    label: "资源：请求：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。启用 TLS 时，更改会触发 Broker 和 Proxy 的滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。"
+    group: "Hook Job – 专家"
+    type: "map[string]"
+  - variable: hook.resources.limits.other
+    label: "资源：上限：其他资源"
+    description: "其他资源，如 ephemeral-storage。也可以直接与 cpu 和 memory 并列书写。启用 TLS 时，更改会触发 Broker 和 Proxy 的滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。"
+    group: "Hook Job – 专家"
+    type: "map[string]"
   - variable: hook.labels
     label: "Pod 标签"
     description: "Hook Pod 的附加标签。更改随升级生效，不重启任何 Pod。"
@@ -1115,3 +1448,32 @@ questions:
     description: "运行 Hook Pod 的节点必须具有的标签（nodeSelector）。更改随升级生效，不重启任何 Pod。"
     group: "Hook Job – 专家"
     type: "map[string]"
+  - variable: serviceAccount.annotations
+    label: "注解"
+    description: "ServiceAccount 的注解，例如用于工作负载身份。更改随升级生效，不重启任何 Pod。"
+    group: "ServiceAccount – 专家"
+    type: "map[string]"
+  - variable: platform.openShift
+    label: "OpenShift"
+    description: "省略默认的用户和组 ID，由集群分配。Auto 检测 security.openshift.io API。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.serviceMesh
+    label: "服务网格"
+    description: "为 Job 请求原生 sidecar，并在网络策略中放行网格隧道端口。Auto 检测 Istio 和 Linkerd。更改随升级生效，不重启任何 Pod。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.uniqueObjects
+    label: "对象名称唯一"
+    description: "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于 helm template 和装有 Flux 的集群。更改随升级生效，不重启任何 Pod。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.legacyDefaults
+    label: "旧版默认值"
+    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release（Argo CD 下除外）。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    group: "平台 – 专家"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]

@@ -2,7 +2,7 @@
 questions:
   - variable: imageRegistry
     label: "Image registry"
-    description: "Registry prepended to each image repository. Leave empty to use the repositories unchanged. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Registry prepended to each image repository. Leave empty for Docker Hub. Changing this replaces the pods in a rolling update, closing their connections."
     group: "General"
     type: "string"
     max_length: 255
@@ -21,6 +21,18 @@ questions:
     description: "Annotations for all objects except pods. Changes apply without a restart."
     group: "General – Advanced"
     type: "map[string]"
+  - variable: nameOverride
+    label: "Name override"
+    description: "Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice. Cannot be changed after installation."
+    group: "General – Expert"
+    type: "string"
+    max_length: 63
+  - variable: fullnameOverride
+    label: "Full name override"
+    description: "Replaces the whole prefix of object names. Cannot be changed after installation."
+    group: "General – Expert"
+    type: "string"
+    max_length: 63
   - variable: console.replicas
     label: "Replicas"
     description: "Number of console pods. They are stateless. Changes apply without a restart."
@@ -33,6 +45,17 @@ questions:
     description: "Namespaces to search for callers who cannot list releases cluster-wide. The caller's own service account namespace is always searched, and RBAC always applies. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console"
     type: "array[string]"
+  - variable: console.terminal.enabled
+    label: "Terminal: Enable terminal"
+    description: "Let users open a shell in a release's pods. Each user needs `create` and `get` permission on `pods/exec`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Console"
+    type: "boolean"
+  - variable: console.prometheus.url
+    label: "Prometheus: Prometheus URL"
+    description: "Base URL of the Prometheus API, such as `http://prometheus-operated.monitoring:9090`. Leave empty to hide alerts and metrics. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Console"
+    type: "string"
+    max_length: 500
   - variable: console.image.tag
     label: "Image: Tag"
     description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changing this replaces the pods in a rolling update, closing their connections."
@@ -40,7 +63,7 @@ questions:
     type: "string"
   - variable: console.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console"
     type: "string"
   - variable: console.resources.requests.memory
@@ -50,7 +73,7 @@ questions:
     type: "string"
   - variable: console.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console"
     type: "string"
   - variable: console.resources.limits.memory
@@ -79,6 +102,26 @@ questions:
   - variable: console.offerings
     label: "Offerings ConfigMap"
     description: "`ConfigMap` in the release namespace with offering files (`NAME.yaml`) and their icons, used to show their forms. Read at pod startup. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Console – Advanced"
+    type: "string"
+    max_length: 253
+  - variable: console.terminal.idleTimeoutSeconds
+    label: "Terminal: Idle timeout (s)"
+    description: "Close a session after this long without keyboard input, even if a command is still printing. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Console – Advanced"
+    type: "int"
+    min: 10
+    max: 86400
+    show_if: "console.terminal.enabled=true"
+  - variable: console.prometheus.tokenSecretName
+    label: "Prometheus: Token Secret"
+    description: "Secret with a bearer token for Prometheus in the key `token`. Leave empty to send none. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Console – Advanced"
+    type: "string"
+    max_length: 253
+  - variable: console.prometheus.caSecretName
+    label: "Prometheus: CA Secret"
+    description: "Secret with the CA certificate of Prometheus in the key `ca.crt`. Leave empty to trust public CAs. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Advanced"
     type: "string"
     max_length: 253
@@ -115,6 +158,12 @@ questions:
     group: "Console – Advanced"
     type: "string"
     max_length: 253
+  - variable: console.terminal.allowedOrigins
+    label: "Terminal: Allowed origins"
+    description: "Public addresses of the console, such as `https://console.example.org`. Needed only if a proxy rewrites the `Host` header. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Console – Expert"
+    type: "array[string]"
+    show_if: "console.terminal.enabled=true"
   - variable: console.limits.connections
     label: "Request limits: Max connections"
     description: "Maximum concurrent connections per pod. Further connections wait. Changing this replaces the pods in a rolling update, closing their connections."
@@ -124,7 +173,7 @@ questions:
     max: 100000
   - variable: console.limits.watchers
     label: "Request limits: Max watchers"
-    description: "Maximum concurrent watch and log streams per pod. Further callers must retry later. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Maximum concurrent watch, log and terminal streams per pod. Further callers must retry later. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Expert"
     type: "int"
     min: 1
@@ -156,6 +205,21 @@ questions:
     group: "Console – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
+  - variable: console.resources.requests.other
+    label: "Resources: Requests: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Console – Expert"
+    type: "map[string]"
+  - variable: console.resources.limits.other
+    label: "Resources: Limits: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Console – Expert"
+    type: "map[string]"
+  - variable: console.pod.hostNetwork
+    label: "Pod settings: Host network"
+    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Console – Expert"
+    type: "boolean"
   - variable: service.type
     label: "Type"
     description: "From where the server is reached without an Ingress or a Gateway. Without `tlsSecretName` what goes over it is not encrypted, tokens among it: choose more than `ClusterIP` only where something before it speaks TLS. Changes apply without a restart."
@@ -234,3 +298,32 @@ questions:
     description: "Allow connections only from pods in the cluster, unless the Service type exposes the console. Changes apply without a restart."
     group: "Network policy – Advanced"
     type: "boolean"
+  - variable: serviceAccount.annotations
+    label: "Annotations"
+    description: "Annotations of the `ServiceAccount`, for example for workload identity. Changes apply without a restart."
+    group: "ServiceAccount – Expert"
+    type: "map[string]"
+  - variable: platform.openShift
+    label: "OpenShift"
+    description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.serviceMesh
+    label: "Service mesh"
+    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio and Linkerd. Changes apply without a restart."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.uniqueObjects
+    label: "Unique object names"
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to `helm template` and to clusters with Flux. Changes apply without a restart."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.legacyDefaults
+    label: "Legacy defaults"
+    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases, except under Argo CD. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]

@@ -2,7 +2,7 @@
 questions:
   - variable: imageRegistry
     label: "Image registry"
-    description: "Registry prepended to each image repository. Leave empty to use the repositories unchanged. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Registry prepended to each image repository. Leave empty for Docker Hub. Changing this replaces the pods in a rolling update, closing their connections."
     group: "General"
     type: "string"
     max_length: 255
@@ -21,6 +21,18 @@ questions:
     description: "Annotations for all objects except pods. Changes apply without a restart."
     group: "General – Advanced"
     type: "map[string]"
+  - variable: nameOverride
+    label: "Name override"
+    description: "Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice. Cannot be changed after installation."
+    group: "General – Expert"
+    type: "string"
+    max_length: 63
+  - variable: fullnameOverride
+    label: "Full name override"
+    description: "Replaces the whole prefix of object names. Cannot be changed after installation."
+    group: "General – Expert"
+    type: "string"
+    max_length: 63
   - variable: nfs.server
     label: "NFS server"
     description: "Host name or IP address of the NFS server, without scheme or port. Nodes must be able to resolve it. Cannot be changed after installation."
@@ -102,7 +114,7 @@ questions:
     type: "string"
   - variable: provisioner.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner"
     type: "string"
   - variable: provisioner.resources.requests.memory
@@ -112,7 +124,7 @@ questions:
     type: "string"
   - variable: provisioner.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner"
     type: "string"
   - variable: provisioner.resources.limits.memory
@@ -166,8 +178,52 @@ questions:
     group: "Provisioner – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
+  - variable: provisioner.resources.requests.other
+    label: "Resources: Requests: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Provisioner – Expert"
+    type: "map[string]"
+  - variable: provisioner.resources.limits.other
+    label: "Resources: Limits: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Provisioner – Expert"
+    type: "map[string]"
+  - variable: provisioner.pod.hostNetwork
+    label: "Pod settings: Host network"
+    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Provisioner – Expert"
+    type: "boolean"
   - variable: networkPolicy.enabled
     label: "Enable network policy"
     description: "Deny all inbound traffic to the provisioner, which needs none. Mounts are unaffected, because nodes perform them. Changes apply without a restart."
     group: "Network policy – Advanced"
     type: "boolean"
+  - variable: serviceAccount.annotations
+    label: "Annotations"
+    description: "Annotations of the `ServiceAccount`, for example for workload identity. Changes apply without a restart."
+    group: "ServiceAccount – Expert"
+    type: "map[string]"
+  - variable: platform.openShift
+    label: "OpenShift"
+    description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.serviceMesh
+    label: "Service mesh"
+    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio and Linkerd. Changes apply without a restart."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.uniqueObjects
+    label: "Unique object names"
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to `helm template` and to clusters with Flux. Changes apply without a restart."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.legacyDefaults
+    label: "Legacy defaults"
+    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases, except under Argo CD. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]

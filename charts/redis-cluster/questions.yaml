@@ -5,10 +5,11 @@ questions:
     description: "Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "General"
     type: "enum"
-    options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 8.0", "Valkey 8.1", "Valkey 9.1"]
+    options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 7.2", "Redis 7.4", "Redis 8.0", "Redis 8.2", "Redis 8.4", "Redis 8.6", "Redis 8.8", "Redis 8.10", "Valkey 8.1", "Valkey 9.1"]
+    default: "Redis 8.8"
   - variable: imageRegistry
     label: "Image registry"
-    description: "Registry prepended to each image repository. Leave empty to use the repositories unchanged. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Registry prepended to each image repository. Leave empty for Docker Hub. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "General"
     type: "string"
     max_length: 255
@@ -33,6 +34,18 @@ questions:
     group: "General – Expert"
     type: "string"
     max_length: 60
+  - variable: nameOverride
+    label: "Name override"
+    description: "Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice. Cannot be changed after installation."
+    group: "General – Expert"
+    type: "string"
+    max_length: 63
+  - variable: fullnameOverride
+    label: "Full name override"
+    description: "Replaces the whole prefix of object names. Cannot be changed after installation."
+    group: "General – Expert"
+    type: "string"
+    max_length: 63
   - variable: shards.count
     label: "Shards"
     description: "Number of shards, each with one master. Scale-in migrates slots off the highest-numbered shards, then removes them. Changing this migrates slots online: to new shards (rebalance_slots), or off the shards being removed (drain_shards)."
@@ -72,7 +85,7 @@ questions:
     type: "boolean"
   - variable: server.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server"
     type: "string"
   - variable: server.resources.requests.memory
@@ -82,7 +95,7 @@ questions:
     type: "string"
   - variable: server.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server"
     type: "string"
   - variable: server.resources.limits.memory
@@ -128,6 +141,16 @@ questions:
     group: "Server – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
+  - variable: server.resources.requests.other
+    label: "Resources: Requests: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "Server – Expert"
+    type: "map[string]"
+  - variable: server.resources.limits.other
+    label: "Resources: Limits: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "Server – Expert"
+    type: "map[string]"
   - variable: server.pod.terminationGracePeriodSeconds
     label: "Pod settings: Termination grace period (s)"
     description: "Time allowed to save data and stop (`terminationGracePeriodSeconds`). 0 means 60 seconds plus one second per 32 MB of the memory limit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
@@ -142,6 +165,11 @@ questions:
     type: "int"
     min: 60
     max: 86400
+  - variable: server.pod.hostNetwork
+    label: "Pod settings: Host network"
+    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "Server – Expert"
+    type: "boolean"
   - variable: memory.policy
     label: "Eviction policy"
     description: "Which keys to evict when `maxmemory` is reached (`maxmemory-policy`). Changes apply without a restart."
@@ -283,6 +311,17 @@ questions:
     description: "Free the memory of deleted keys in the background, so that large keys do not block clients (`lazyfree-*`). Changes apply without a restart."
     group: "Tuning – Advanced"
     type: "boolean"
+  - variable: tuning.bundledModules
+    label: "Bundled modules"
+    description: "Load the JSON, Search, time series and Bloom filter modules of the official Redis 8 image. A server cannot load data that was written with a module it lacks. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "Tuning – Advanced"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: tuning.disabledCommands
+    label: "Disabled commands"
+    description: "Commands that no client can run, such as `FLUSHALL`, `FLUSHDB` and `KEYS` (`rename-command`). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "Tuning – Advanced"
+    type: "array[string]"
   - variable: tuning.configuration
     label: "Extra configuration"
     description: "Additional `redis.conf` directives, such as `maxmemory-samples: 10`; booleans become `yes` and `no`, and directives managed by the chart are rejected. Common runtime settings, such as `lfu-decay-time`, apply without a restart. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
@@ -342,6 +381,11 @@ questions:
     type: "int"
     min: 0
     max: 1000000
+  - variable: tuning.modules
+    label: "Extra modules"
+    description: "Other modules to load: an absolute path in the container, optionally followed by arguments (`loadmodule`). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "Tuning – Expert"
+    type: "array[string]"
   - variable: authentication.source
     label: "Password source"
     description: "Source of the client password (`requirepass`). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
@@ -445,7 +489,7 @@ questions:
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics"
     type: "string"
     show_if: "metrics.enabled=true"
@@ -457,7 +501,7 @@ questions:
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics"
     type: "string"
     show_if: "metrics.enabled=true"
@@ -506,6 +550,171 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "metrics.enabled=true"
+  - variable: metrics.resources.requests.other
+    label: "Resources: Requests: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "Metrics – Expert"
+    type: "map[string]"
+    show_if: "metrics.enabled=true"
+  - variable: metrics.resources.limits.other
+    label: "Resources: Limits: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "Metrics – Expert"
+    type: "map[string]"
+    show_if: "metrics.enabled=true"
+  - variable: alerts.enabled
+    label: "Enable alerts"
+    description: "Create alert rules for this release. Requires `metrics.enabled`. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "boolean"
+  - variable: alerts.format
+    label: "Format"
+    description: "Kind of object that holds the rules. `PrometheusRule` requires the Prometheus Operator CRDs. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "enum"
+    options: ["PrometheusRule", "ConfigMap"]
+    show_if: "alerts.enabled=true"
+  - variable: alerts.resourceLabels
+    label: "Resource labels"
+    description: "Labels of the created objects, to match `ruleSelector` and `alertmanagerConfigSelector`. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.labels
+    label: "Alert labels"
+    description: "Extra labels of every alert, such as `team`. Values are plain text, not templates. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.runbookUrl
+    label: "Runbook URL"
+    description: "URL at which you host `docs/runbook.md`. Each alert links to its section. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "string"
+    max_length: 1024
+    show_if: "alerts.enabled=true"
+  - variable: alerts.disabled
+    label: "Disabled alerts"
+    description: "Names of the alerts to turn off. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "array[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.memoryPercent
+    label: "Thresholds: Memory usage (%)"
+    description: "Memory in use, as a percentage of its limit. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.volumePercent
+    label: "Thresholds: Volume usage (%)"
+    description: "Space in use, as a percentage of the PVC's capacity. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.backupAgeHours
+    label: "Thresholds: Backup age (h)"
+    description: "Time since the last successful backup. Must exceed the interval of the backup schedule. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 9000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.connectionsPercent
+    label: "Thresholds: Connection usage (%)"
+    description: "Connected clients, as a percentage of `maxclients`. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.replicationLagSeconds
+    label: "Thresholds: Replication lag (s)"
+    description: "Time since a replica last acknowledged the replication stream. Redis disconnects it after `repl-timeout`. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 3600
+    show_if: "alerts.enabled=true"
+  - variable: alerts.webhook.enabled
+    label: "Webhook: Enable webhook"
+    description: "Create an Alertmanager route and webhook receiver for this release's alerts. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "boolean"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.webhook.secretName
+    label: "Webhook: URL Secret"
+    description: "Name of the existing Secret that holds the webhook URL. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "alerts.enabled=true&&alerts.webhook.enabled=true"
+  - variable: alerts.webhook.secretKey
+    label: "Webhook: Secret key"
+    description: "Key of the URL in the Secret. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "alerts.enabled=true&&alerts.webhook.enabled=true"
+  - variable: alerts.webhook.minimumSeverity
+    label: "Webhook: Minimum severity"
+    description: "Lowest severity that is sent. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "enum"
+    options: ["info", "warning", "critical"]
+    show_if: "alerts.enabled=true&&alerts.webhook.enabled=true"
+  - variable: alerts.annotations
+    label: "Alert annotations"
+    description: "Extra annotations of every alert. Values are plain text, not templates. Changes apply without a restart."
+    group: "Alerts – Expert"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.severities
+    label: "Severities"
+    description: "Severity overrides by alert name: `info`, `warning` or `critical`. Changes apply without a restart."
+    group: "Alerts – Expert"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.durations
+    label: "Pending periods"
+    description: "Overrides by alert name of how long a condition must hold before the alert fires (`for`), such as `10m`. Changes apply without a restart."
+    group: "Alerts – Expert"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: grafanaDashboard.enabled
+    label: "Create dashboard"
+    description: "Create a ConfigMap for Grafana's dashboard sidecar. The dashboard shows releases that have `metrics.enabled`. Changes apply without a restart."
+    group: "Grafana dashboard – Advanced"
+    type: "boolean"
+  - variable: grafanaDashboard.labels
+    label: "Labels"
+    description: "Labels of the ConfigMap, merged over `grafana_dashboard: \"1\"`. Changes apply without a restart."
+    group: "Grafana dashboard – Expert"
+    type: "map[string]"
+    show_if: "grafanaDashboard.enabled=true"
+  - variable: grafanaDashboard.annotations
+    label: "Annotations"
+    description: "Annotations of the ConfigMap, such as `grafana_folder`. Changes apply without a restart."
+    group: "Grafana dashboard – Expert"
+    type: "map[string]"
+    show_if: "grafanaDashboard.enabled=true"
+  - variable: zones.enabled
+    label: "Spread across zones"
+    description: "Spread pods evenly by the node label `topology.kubernetes.io/zone`, and refuse a layout that cannot survive the loss of a zone. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "Availability zones – Advanced"
+    type: "boolean"
+  - variable: zones.count
+    label: "Number of zones"
+    description: "Number of zones that have eligible nodes (`minDomains`). With fewer zones, pods stay Pending. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "Availability zones – Advanced"
+    type: "int"
+    min: 2
+    max: 9
+    show_if: "zones.enabled=true"
   - variable: selfHealing.enabled
     label: "Enable self-healing"
     description: "Run repairs on a schedule, without a Helm command. A scheduled run makes only repairs that lose no data, yields to Helm, and changes nothing in a healthy release. Changes apply without a restart."
@@ -518,6 +727,322 @@ questions:
     type: "string"
     max_length: 255
     show_if: "selfHealing.enabled=true"
+  - variable: backup.enabled
+    label: "Enable backups"
+    description: "Create the backup CronJob. Disabling it or uninstalling the release deletes no backup. Changes apply without a restart."
+    group: "Backup"
+    type: "boolean"
+  - variable: backup.schedule
+    label: "Schedule"
+    description: "When backups run, in cron format. Leave empty for on-demand backups only. Changes apply without a restart."
+    group: "Backup"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true"
+  - variable: backup.beforeUpgrade
+    label: "Back up before upgrades"
+    description: "Take a backup before every `helm upgrade`, and refuse the upgrade if it fails. Rollbacks are not affected. Changes apply without a restart."
+    group: "Backup"
+    type: "boolean"
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.type
+    label: "Destination: Storage type"
+    description: "Kind of storage that holds the backups. Changes apply without a restart."
+    group: "Backup"
+    type: "enum"
+    options: ["S3", "PVC"]
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.s3.bucket
+    label: "Destination: S3: Bucket"
+    description: "Name of an existing bucket. Changes apply without a restart."
+    group: "Backup"
+    type: "string"
+    max_length: 255
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.endpoint
+    label: "Destination: S3: Endpoint"
+    description: "URL of the S3 API, without the bucket. Leave empty for Amazon S3. Changes apply without a restart."
+    group: "Backup"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.region
+    label: "Destination: S3: Region"
+    description: "Region of the bucket. Changes apply without a restart."
+    group: "Backup"
+    type: "string"
+    min_length: 1
+    max_length: 64
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.authentication
+    label: "Destination: S3: Credentials source"
+    description: "Source of the credentials. Node credentials from an instance metadata service are never used. Changes apply without a restart."
+    group: "Backup"
+    type: "enum"
+    options: ["Secret", "WebIdentity"]
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.secretName
+    label: "Destination: S3: Credentials Secret"
+    description: "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Changes apply without a restart."
+    group: "Backup"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=Secret"
+  - variable: backup.destination.s3.roleArn
+    label: "Destination: S3: Role ARN"
+    description: "Role to assume. It must trust the Job's ServiceAccount. Changes apply without a restart."
+    group: "Backup"
+    type: "string"
+    max_length: 2048
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: backup.destination.claimName
+    label: "Destination: PVC name"
+    description: "Name of an existing PVC in the release's namespace. The chart never deletes it. Changes apply without a restart."
+    group: "Backup"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=PVC"
+  - variable: backup.retention.keepLast
+    label: "Retention: Backups to keep"
+    description: "Number of most recent backups to keep; pre-upgrade backups are counted separately. Older ones are deleted after the next successful backup. Changes apply without a restart."
+    group: "Backup"
+    type: "int"
+    min: 1
+    max: 1000
+    show_if: "backup.enabled=true"
+  - variable: backup.retention.keepDays
+    label: "Retention: Days to keep (d)"
+    description: "Also keep every backup that is younger than this. Changes apply without a restart."
+    group: "Backup"
+    type: "int"
+    min: 0
+    max: 3650
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.s3.addressing
+    label: "Destination: S3: Addressing style"
+    description: "Whether the bucket is part of the path or of the host name. Changes apply without a restart."
+    group: "Backup – Advanced"
+    type: "enum"
+    options: ["Path", "VirtualHost"]
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.caSecretName
+    label: "Destination: S3: CA Secret"
+    description: "Secret whose `ca.crt` is trusted in addition to the public CAs. Changes apply without a restart."
+    group: "Backup – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.prefix
+    label: "Destination: Path prefix"
+    description: "Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Changes apply without a restart."
+    group: "Backup – Advanced"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true"
+  - variable: backup.compression
+    label: "Compression"
+    description: "Compression of the backup files. Changes apply without a restart."
+    group: "Backup – Advanced"
+    type: "enum"
+    options: ["Zstd", "Gzip", "None"]
+    show_if: "backup.enabled=true"
+  - variable: backup.encryption.recipients
+    label: "Encryption: Public keys"
+    description: "Public keys from `age-keygen`. Without one of the private keys, a backup cannot be restored. Leave empty to disable encryption. Changes apply without a restart."
+    group: "Backup – Advanced"
+    type: "array[string]"
+    show_if: "backup.enabled=true"
+  - variable: backup.encryption.identitySecretName
+    label: "Encryption: Private key Secret"
+    description: "Secret whose key `identity` holds a private key, used to check the content of backups. Without it, `backup verify` checks only checksums. Changes apply without a restart."
+    group: "Backup – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "backup.enabled=true"
+  - variable: backup.timeoutMinutes
+    label: "Timeout (min)"
+    description: "Time limit of a backup Job, including retries and the wait for other operations (`activeDeadlineSeconds`). Changes apply without a restart."
+    group: "Backup – Advanced"
+    type: "int"
+    min: 1
+    max: 1440
+    show_if: "backup.enabled=true"
+  - variable: backup.drill.enabled
+    label: "Restore drill: Enable drill"
+    description: "Restore the newest backup into a temporary server and compare key counts. The Job needs the resources of one server. Changes apply without a restart."
+    group: "Backup – Advanced"
+    type: "boolean"
+    show_if: "backup.enabled=true"
+  - variable: backup.drill.schedule
+    label: "Restore drill: Drill schedule"
+    description: "When the drill runs, in cron format. Changes apply without a restart."
+    group: "Backup – Advanced"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.drill.enabled=true"
+  - variable: backup.writePauseMilliseconds
+    label: "Maximum write pause (ms)"
+    description: "Pause writes for at most this long, so that all shards are captured at the same instant (version 6.2 or later). 0 disables the pause. Changes apply without a restart."
+    group: "Backup – Advanced"
+    type: "int"
+    min: 0
+    max: 30000
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.s3.stsEndpoint
+    label: "Destination: S3: STS endpoint"
+    description: "URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region. Changes apply without a restart."
+    group: "Backup – Expert"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: backup.destination.s3.audience
+    label: "Destination: S3: Token audience"
+    description: "Audience of the projected ServiceAccount token. Changes apply without a restart."
+    group: "Backup – Expert"
+    type: "string"
+    min_length: 1
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: restore.enabled
+    label: "Restore at install"
+    description: "Restore a backup once, after the install. Later upgrades and Argo CD or Flux syncs do not repeat it. Changes apply without a restart."
+    group: "Restore"
+    type: "boolean"
+  - variable: restore.source.type
+    label: "Source: Storage type"
+    description: "Kind of storage that holds the backups. Changes apply without a restart."
+    group: "Restore"
+    type: "enum"
+    options: ["S3", "PVC"]
+    show_if: "restore.enabled=true"
+  - variable: restore.source.s3.bucket
+    label: "Source: S3: Bucket"
+    description: "Name of an existing bucket. Changes apply without a restart."
+    group: "Restore"
+    type: "string"
+    max_length: 255
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.endpoint
+    label: "Source: S3: Endpoint"
+    description: "URL of the S3 API, without the bucket. Leave empty for Amazon S3. Changes apply without a restart."
+    group: "Restore"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.region
+    label: "Source: S3: Region"
+    description: "Region of the bucket. Changes apply without a restart."
+    group: "Restore"
+    type: "string"
+    min_length: 1
+    max_length: 64
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.authentication
+    label: "Source: S3: Credentials source"
+    description: "Source of the credentials. Node credentials from an instance metadata service are never used. Changes apply without a restart."
+    group: "Restore"
+    type: "enum"
+    options: ["Secret", "WebIdentity"]
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.secretName
+    label: "Source: S3: Credentials Secret"
+    description: "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Changes apply without a restart."
+    group: "Restore"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=Secret"
+  - variable: restore.source.s3.roleArn
+    label: "Source: S3: Role ARN"
+    description: "Role to assume. It must trust the Job's ServiceAccount. Changes apply without a restart."
+    group: "Restore"
+    type: "string"
+    max_length: 2048
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
+  - variable: restore.source.claimName
+    label: "Source: PVC name"
+    description: "Name of an existing PVC in the release's namespace. The chart never deletes it. Changes apply without a restart."
+    group: "Restore"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=PVC"
+  - variable: restore.release
+    label: "Backed-up release"
+    description: "Release that was backed up, as `NAMESPACE/FULLNAME`, such as `shop/orders-redis`. Leave empty for this release. Changes apply without a restart."
+    group: "Restore"
+    type: "string"
+    max_length: 127
+    show_if: "restore.enabled=true"
+  - variable: restore.backup
+    label: "Backup ID"
+    description: "ID from `midships-hook backup list`, or `latest`. Changes apply without a restart."
+    group: "Restore"
+    type: "string"
+    show_if: "restore.enabled=true"
+  - variable: restore.source.s3.addressing
+    label: "Source: S3: Addressing style"
+    description: "Whether the bucket is part of the path or of the host name. Changes apply without a restart."
+    group: "Restore – Advanced"
+    type: "enum"
+    options: ["Path", "VirtualHost"]
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.caSecretName
+    label: "Source: S3: CA Secret"
+    description: "Secret whose `ca.crt` is trusted in addition to the public CAs. Changes apply without a restart."
+    group: "Restore – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.prefix
+    label: "Source: Path prefix"
+    description: "Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Changes apply without a restart."
+    group: "Restore – Advanced"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true"
+  - variable: restore.files
+    label: "Plain files"
+    description: "Files to restore instead of a backup, relative to the source's prefix, such as `dump.rdb` for Redis. They may be compressed with gzip or zstd and encrypted with age. Changes apply without a restart."
+    group: "Restore – Advanced"
+    type: "array[string]"
+    show_if: "restore.enabled=true"
+  - variable: restore.identitySecretName
+    label: "Private key Secret"
+    description: "Secret whose key `identity` holds the age private key. Required for an encrypted backup. Changes apply without a restart."
+    group: "Restore – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "restore.enabled=true"
+  - variable: restore.timeoutMinutes
+    label: "Timeout (min)"
+    description: "Time limit of a restore Job, including retries and the wait for other operations (`activeDeadlineSeconds`). Changes apply without a restart."
+    group: "Restore – Advanced"
+    type: "int"
+    min: 1
+    max: 1440
+    show_if: "restore.enabled=true"
+  - variable: restore.source.s3.stsEndpoint
+    label: "Source: S3: STS endpoint"
+    description: "URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region. Changes apply without a restart."
+    group: "Restore – Expert"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
+  - variable: restore.source.s3.audience
+    label: "Source: S3: Token audience"
+    description: "Audience of the projected ServiceAccount token. Changes apply without a restart."
+    group: "Restore – Expert"
+    type: "string"
+    min_length: 1
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
   - variable: hook.image.tag
     label: "Image: Tag"
     description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changes apply without a restart."
@@ -525,7 +1050,7 @@ questions:
     type: "string"
   - variable: hook.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request. Changes apply without a restart."
+    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.requests.memory
@@ -535,7 +1060,7 @@ questions:
     type: "string"
   - variable: hook.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit. Changes apply without a restart."
+    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.limits.memory
@@ -568,6 +1093,16 @@ questions:
     group: "Hook Jobs – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
+  - variable: hook.resources.requests.other
+    label: "Resources: Requests: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changes apply without a restart."
+    group: "Hook Jobs – Expert"
+    type: "map[string]"
+  - variable: hook.resources.limits.other
+    label: "Resources: Limits: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changes apply without a restart."
+    group: "Hook Jobs – Expert"
+    type: "map[string]"
   - variable: hook.labels
     label: "Pod labels"
     description: "Additional labels for hook pods. Changes apply without a restart."
@@ -583,3 +1118,32 @@ questions:
     description: "Labels that a node must have to run hook pods (`nodeSelector`). Changes apply without a restart."
     group: "Hook Jobs – Expert"
     type: "map[string]"
+  - variable: serviceAccount.annotations
+    label: "Annotations"
+    description: "Annotations of the `ServiceAccount`, for example for workload identity. Changes apply without a restart."
+    group: "ServiceAccount – Expert"
+    type: "map[string]"
+  - variable: platform.openShift
+    label: "OpenShift"
+    description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.serviceMesh
+    label: "Service mesh"
+    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio and Linkerd. Changes apply without a restart."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.uniqueObjects
+    label: "Unique object names"
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to `helm template` and to clusters with Flux. Changes apply without a restart."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.legacyDefaults
+    label: "Legacy defaults"
+    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases, except under Argo CD. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]

@@ -22,7 +22,7 @@ questions:
     max: 10080
   - variable: imageRegistry
     label: "Image registry"
-    description: "Registry prepended to each image repository. Leave empty to use the repositories unchanged. Changes apply without a restart."
+    description: "Registry prepended to each image repository. Leave empty for Docker Hub. Changes apply without a restart."
     group: "General"
     type: "string"
     max_length: 255
@@ -71,12 +71,24 @@ questions:
     group: "General – Expert"
     type: "string"
     max_length: 60
+  - variable: nameOverride
+    label: "Name override"
+    description: "Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice. Cannot be changed after installation."
+    group: "General – Expert"
+    type: "string"
+    max_length: 63
+  - variable: fullnameOverride
+    label: "Full name override"
+    description: "Replaces the whole prefix of object names. Cannot be changed after installation."
+    group: "General – Expert"
+    type: "string"
+    max_length: 63
   - variable: source.release
     label: "Release name"
-    description: "Release of the `rocketmq` chart. Leave empty to select brokers by `cluster`. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
+    description: "Release of the `rocketmq` chart, as `RELEASE/FULLNAME` if its names are overridden. Leave empty to select brokers by `cluster`. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
     group: "Source"
     type: "string"
-    max_length: 53
+    max_length: 117
   - variable: source.namespace
     label: "Namespace"
     description: "Namespace of that release. Leave empty for the current namespace. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
@@ -96,10 +108,10 @@ questions:
     type: "array[string]"
   - variable: target.release
     label: "Release name"
-    description: "Release of the `rocketmq` chart. Leave empty to select brokers by `cluster`. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
+    description: "Release of the `rocketmq` chart, as `RELEASE/FULLNAME` if its names are overridden. Leave empty to select brokers by `cluster`. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
     group: "Target"
     type: "string"
-    max_length: 53
+    max_length: 117
   - variable: target.namespace
     label: "Namespace"
     description: "Namespace of that release. Leave empty for the current namespace. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
@@ -177,7 +189,7 @@ questions:
     type: "string"
   - variable: hook.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request. Changes apply without a restart."
+    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changes apply without a restart."
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.requests.memory
@@ -187,7 +199,7 @@ questions:
     type: "string"
   - variable: hook.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit. Changes apply without a restart."
+    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changes apply without a restart."
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.limits.memory
@@ -220,6 +232,16 @@ questions:
     group: "Hook Job – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
+  - variable: hook.resources.requests.other
+    label: "Resources: Requests: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changes apply without a restart."
+    group: "Hook Job – Expert"
+    type: "map[string]"
+  - variable: hook.resources.limits.other
+    label: "Resources: Limits: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changes apply without a restart."
+    group: "Hook Job – Expert"
+    type: "map[string]"
   - variable: hook.labels
     label: "Pod labels"
     description: "Additional labels for hook pods. Changes apply without a restart."
@@ -235,3 +257,32 @@ questions:
     description: "Labels that a node must have to run hook pods (`nodeSelector`). Changes apply without a restart."
     group: "Hook Job – Expert"
     type: "map[string]"
+  - variable: serviceAccount.annotations
+    label: "Annotations"
+    description: "Annotations of the `ServiceAccount`, for example for workload identity. Changes apply without a restart."
+    group: "ServiceAccount – Expert"
+    type: "map[string]"
+  - variable: platform.openShift
+    label: "OpenShift"
+    description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changes apply without a restart."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.serviceMesh
+    label: "Service mesh"
+    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio and Linkerd. Changes apply without a restart."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.uniqueObjects
+    label: "Unique object names"
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to `helm template` and to clusters with Flux. Changes apply without a restart."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.legacyDefaults
+    label: "Legacy defaults"
+    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases, except under Argo CD. Changes apply without a restart."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]

@@ -8,8 +8,9 @@ topic: ""
 
 # Broker groups that currently host the topic.
 source:
-  # Release of the `rocketmq` chart. Leave empty to select brokers by `cluster`. Allowed: lower-case letters,
-  # digits and dashes, beginning with a letter, or empty.
+  # Release of the `rocketmq` chart, as `RELEASE/FULLNAME` if its names are overridden. Leave empty to select
+  # brokers by `cluster`. Allowed: lower-case letters, digits and dashes; RELEASE/FULLNAME if its names are
+  # overridden.
   release: ""
   # Namespace of that release. Leave empty for the current namespace. Allowed: lower-case letters, digits and
   # dashes, or empty.
@@ -22,8 +23,9 @@ source:
 
 # Broker groups that receive the topic. They must use the same name servers as the source.
 target:
-  # Release of the `rocketmq` chart. Leave empty to select brokers by `cluster`. Allowed: lower-case letters,
-  # digits and dashes, beginning with a letter, or empty.
+  # Release of the `rocketmq` chart, as `RELEASE/FULLNAME` if its names are overridden. Leave empty to select
+  # brokers by `cluster`. Allowed: lower-case letters, digits and dashes; RELEASE/FULLNAME if its names are
+  # overridden.
   release: ""
   # Namespace of that release. Leave empty for the current namespace. Allowed: lower-case letters, digits and
   # dashes, or empty.
@@ -92,8 +94,8 @@ clientRouteRefreshSeconds: 30
 # rollback. Unit: min. Allowed: 1 to 10080.
 drainMinutes: 60
 
-# Registry prepended to each image repository. Leave empty to use the repositories unchanged. Allowed: a
-# registry such as registry.example:5000/mirror, or empty.
+# Registry prepended to each image repository. Leave empty for Docker Hub. Allowed: a registry such as
+# registry.example:5000/mirror, or empty.
 imageRegistry: ""
 
 # Names of the Secrets used to pull images (`imagePullSecrets`).
@@ -124,18 +126,22 @@ hook:
   resources:
     # Resources reserved for the container.
     requests:
-      # CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request.
-      # Allowed: cores such as 2, millicores such as 500m, or empty.
+      # CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request.
+      # Allowed: cores such as 0.5, millicores such as 500m, or empty.
       cpu: "20m"
-      # Memory reserved for the container. Allowed: an integer with Mi, Gi or Ti, such as 512Mi.
+      # Memory reserved for the container. Allowed: a quantity such as 512Mi, 1.5Gi or 2G, or 0.
       memory: "32Mi"
+      # Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`.
+      other: {}
     # Maximum resources of the container.
     limits:
-      # Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit.
-      # Allowed: cores such as 2, millicores such as 500m, or empty.
+      # Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit.
+      # Allowed: cores such as 0.5, millicores such as 500m, or empty.
       cpu: ""
-      # Maximum memory of the container. Allowed: an integer with Mi, Gi or Ti, such as 512Mi.
+      # Maximum memory of the container. Allowed: a quantity such as 512Mi, 1.5Gi or 2G.
       memory: "128Mi"
+      # Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`.
+      other: {}
   # Time limit of a hook Job, including retries and independent of Helm's timeout (`activeDeadlineSeconds`). 0
   # means one hour, or the longest estimate in the release's NOTES plus ten minutes if that is longer. Unit:
   # s. Allowed: 0 to 604800.
@@ -151,3 +157,45 @@ hook:
   nodeSelector: {}
   # Tolerations of hook pods, in Kubernetes format.
   tolerations: []
+  # Overrides keys of `podSecurityContext` for these pods.
+  securityContext: {}
+  # Overrides keys of the top-level `containerSecurityContext` for these pods.
+  containerSecurityContext: {}
+
+# Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart
+# twice. Allowed: lower-case letters, digits and dashes, or empty.
+nameOverride: ""
+
+# Replaces the whole prefix of object names. Allowed: lower-case letters, digits and dashes, beginning with a
+# letter, or empty.
+fullnameOverride: ""
+
+# Overrides keys of the `securityContext` of every pod, including hook Jobs. `null` removes a key.
+podSecurityContext: {}
+
+# Overrides keys of the `securityContext` of every container. `null` removes a key.
+containerSecurityContext: {}
+
+# Additional Kubernetes objects. A mapping is deployed unchanged; a string is rendered as a Helm template.
+extraManifests: []
+
+# The `ServiceAccount` of the workload.
+serviceAccount:
+  # Annotations of the `ServiceAccount`, for example for workload identity.
+  annotations: {}
+
+# Adaptations to the cluster and the deployment tool.
+platform:
+  # Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the
+  # `security.openshift.io` API. Allowed: Auto, Enabled, Disabled.
+  openShift: Auto
+  # Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio
+  # and Linkerd. Allowed: Auto, Enabled, Disabled.
+  serviceMesh: Auto
+  # Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to `helm
+  # template` and to clusters with Flux. Allowed: Auto, Enabled, Disabled.
+  uniqueObjects: Auto
+  # Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart
+  # upgrades without a restart. `Auto` detects such releases, except under Argo CD. Allowed: Auto, Enabled,
+  # Disabled.
+  legacyDefaults: Auto

@@ -33,7 +33,6 @@ annotations:
       image: apache/rocketmq:5.4.0
       platforms:
         - linux/amd64
-        - linux/arm64
     # For the platform that the hook program was built for.
     - name: midships-hook
       image: midships/hook:0.1.0

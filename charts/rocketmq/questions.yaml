@@ -2,7 +2,7 @@
 questions:
   - variable: imageRegistry
     label: "Image registry"
-    description: "Registry prepended to each image repository. Leave empty to use the repositories unchanged. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Registry prepended to each image repository. Leave empty for Docker Hub. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "General"
     type: "string"
     max_length: 255
@@ -27,6 +27,18 @@ questions:
     group: "General – Expert"
     type: "string"
     max_length: 60
+  - variable: nameOverride
+    label: "Name override"
+    description: "Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice. Cannot be changed after installation."
+    group: "General – Expert"
+    type: "string"
+    max_length: 63
+  - variable: fullnameOverride
+    label: "Full name override"
+    description: "Replaces the whole prefix of object names. Cannot be changed after installation."
+    group: "General – Expert"
+    type: "string"
+    max_length: 63
   - variable: networkPolicy.enabled
     label: "Enable network policies"
     description: "Allow connections only from pods in the cluster, except to servers with external access. Only pods of this release can reach the replication port. Changes apply without a restart."
@@ -54,7 +66,7 @@ questions:
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers"
     type: "string"
     show_if: "nameServers.source=Own"
@@ -66,7 +78,7 @@ questions:
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers"
     type: "string"
     show_if: "nameServers.source=Own"
@@ -104,10 +116,10 @@ questions:
     show_if: "nameServers.source=Own"
   - variable: nameServers.release.name
     label: "Name server release: Release name"
-    description: "Name of the release that runs the name servers. Changing this updates the name server list of every broker (change_name_servers). Brokers before 4.9.4 need a rolling restart."
+    description: "Name of the release that runs the name servers, as `RELEASE/FULLNAME` if its names are overridden. Changing this updates the name server list of every broker (change_name_servers). Brokers before 4.9.4 need a rolling restart."
     group: "Name servers – Advanced"
     type: "string"
-    max_length: 53
+    max_length: 117
     required: true
     show_if: "nameServers.source=Release"
   - variable: nameServers.release.namespace
@@ -137,6 +149,12 @@ questions:
     description: "KV config namespaces to copy to new name servers, in addition to `ORDER_TOPIC_CONFIG`. RocketMQ has no API to discover them. Changes apply without a restart."
     group: "Name servers – Advanced"
     type: "array[string]"
+  - variable: nameServers.configuration
+    label: "Extra configuration"
+    description: "Additional name server properties, such as `serverWorkerThreads: 16`. `orderMessageEnable` defaults to true. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    group: "Name servers – Advanced"
+    type: "map[string]"
+    show_if: "nameServers.source=Own"
   - variable: nameServers.image.repository
     label: "Image: Repository"
     description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
@@ -151,6 +169,12 @@ questions:
     type: "int"
     min: 0
     max: 65536
+    show_if: "nameServers.source=Own"
+  - variable: nameServers.jvmOptions
+    label: "JVM options"
+    description: "Additional JVM options, such as `-XX:MaxGCPauseMillis=50`. Heap and direct memory sizes are rejected. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    group: "Name servers – Advanced"
+    type: "array[string]"
     show_if: "nameServers.source=Own"
   - variable: nameServers.storage.onScaleIn
     label: "Storage: PVC retention on scale-in"
@@ -198,6 +222,18 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "nameServers.source=Own"
+  - variable: nameServers.resources.requests.other
+    label: "Resources: Requests: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    group: "Name servers – Expert"
+    type: "map[string]"
+    show_if: "nameServers.source=Own"
+  - variable: nameServers.resources.limits.other
+    label: "Resources: Limits: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    group: "Name servers – Expert"
+    type: "map[string]"
+    show_if: "nameServers.source=Own"
   - variable: nameServers.storage.accessMode
     label: "Storage: Access mode"
     description: "Access mode of the PVCs (`accessModes`). Cannot be changed after installation."
@@ -234,6 +270,12 @@ questions:
     type: "int"
     min: 60
     max: 86400
+    show_if: "nameServers.source=Own"
+  - variable: nameServers.pod.hostNetwork
+    label: "Pod settings: Host network"
+    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    group: "Name servers – Expert"
+    type: "boolean"
     show_if: "nameServers.source=Own"
   - variable: brokers.enabled
     label: "Enable brokers"
@@ -284,7 +326,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers"
     type: "string"
     show_if: "brokers.enabled=true"
@@ -296,7 +338,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers"
     type: "string"
     show_if: "brokers.enabled=true"
@@ -335,6 +377,13 @@ questions:
   - variable: brokers.clusterName
     label: "Cluster name"
     description: "RocketMQ cluster name (`brokerClusterName`). Leave empty for the release's full name. Cannot be changed after installation."
+    group: "Brokers – Advanced"
+    type: "string"
+    max_length: 64
+    show_if: "brokers.enabled=true"
+  - variable: brokers.namePrefix
+    label: "Broker name prefix"
+    description: "Broker groups are named `PREFIX-0`, `PREFIX-1` and so on (`brokerName`); leave empty to use the namespace and release. Sites that share name servers need different names. Cannot be changed after installation."
     group: "Brokers – Advanced"
     type: "string"
     max_length: 64
@@ -418,6 +467,12 @@ questions:
     min: 0
     max: 65536
     show_if: "brokers.enabled=true"
+  - variable: brokers.jvmOptions
+    label: "JVM options"
+    description: "Additional JVM options, such as `-XX:MaxGCPauseMillis=50`. Heap and direct memory sizes are rejected. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    group: "Brokers – Advanced"
+    type: "array[string]"
+    show_if: "brokers.enabled=true"
   - variable: brokers.storage.onScaleIn
     label: "Storage: PVC retention on scale-in"
     description: "Whether to keep the PVC of a pod that scale-in removes (`whenScaled`). Changes apply without a restart."
@@ -472,6 +527,18 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "brokers.enabled=true"
+  - variable: brokers.resources.requests.other
+    label: "Resources: Requests: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    group: "Brokers – Expert"
+    type: "map[string]"
+    show_if: "brokers.enabled=true"
+  - variable: brokers.resources.limits.other
+    label: "Resources: Limits: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    group: "Brokers – Expert"
+    type: "map[string]"
+    show_if: "brokers.enabled=true"
   - variable: brokers.storage.accessMode
     label: "Storage: Access mode"
     description: "Access mode of the PVCs (`accessModes`). Cannot be changed after installation."
@@ -509,6 +576,12 @@ questions:
     min: 60
     max: 86400
     show_if: "brokers.enabled=true"
+  - variable: brokers.pod.hostNetwork
+    label: "Pod settings: Host network"
+    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    group: "Brokers – Expert"
+    type: "boolean"
+    show_if: "brokers.enabled=true"
   - variable: controllers.enabled
     label: "Enable controllers"
     description: "Promote an in-sync replica when a master fails (`enableControllerMode`); otherwise its group accepts no messages until the master returns. Failover loses unreplicated messages unless `brokers.replication` is `Synchronous`. Cannot be changed after installation."
@@ -530,7 +603,7 @@ questions:
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers"
     type: "string"
     show_if: "controllers.enabled=true"
@@ -542,7 +615,7 @@ questions:
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers"
     type: "string"
     show_if: "controllers.enabled=true"
@@ -600,6 +673,12 @@ questions:
     min: 0
     max: 65536
     show_if: "controllers.enabled=true"
+  - variable: controllers.jvmOptions
+    label: "JVM options"
+    description: "Additional JVM options, such as `-XX:MaxGCPauseMillis=50`. Heap and direct memory sizes are rejected. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Controllers – Advanced"
+    type: "array[string]"
+    show_if: "controllers.enabled=true"
   - variable: controllers.storage.onScaleIn
     label: "Storage: PVC retention on scale-in"
     description: "Whether to keep the PVC of a pod that scale-in removes (`whenScaled`). Changes apply without a restart."
@@ -646,6 +725,18 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "controllers.enabled=true"
+  - variable: controllers.resources.requests.other
+    label: "Resources: Requests: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Controllers – Expert"
+    type: "map[string]"
+    show_if: "controllers.enabled=true"
+  - variable: controllers.resources.limits.other
+    label: "Resources: Limits: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Controllers – Expert"
+    type: "map[string]"
+    show_if: "controllers.enabled=true"
   - variable: controllers.storage.accessMode
     label: "Storage: Access mode"
     description: "Access mode of the PVCs (`accessModes`). Cannot be changed after installation."
@@ -683,6 +774,12 @@ questions:
     min: 60
     max: 86400
     show_if: "controllers.enabled=true"
+  - variable: controllers.pod.hostNetwork
+    label: "Pod settings: Host network"
+    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Controllers – Expert"
+    type: "boolean"
+    show_if: "controllers.enabled=true"
   - variable: proxy.enabled
     label: "Enable proxy"
     description: "Deploy RocketMQ Proxy for gRPC and remoting clients. Clients that use the name servers directly are unaffected. Changes apply without a restart."
@@ -711,7 +808,7 @@ questions:
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy"
     type: "string"
     show_if: "proxy.enabled=true"
@@ -723,7 +820,7 @@ questions:
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy"
     type: "string"
     show_if: "proxy.enabled=true"
@@ -789,6 +886,12 @@ questions:
     min: 0
     max: 65536
     show_if: "proxy.enabled=true"
+  - variable: proxy.jvmOptions
+    label: "JVM options"
+    description: "Additional JVM options, such as `-XX:MaxGCPauseMillis=50`. Heap and direct memory sizes are rejected. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Proxy – Advanced"
+    type: "array[string]"
+    show_if: "proxy.enabled=true"
   - variable: proxy.pod.labels
     label: "Pod settings: Pod labels"
     description: "Additional pod labels. Changing this replaces the pods in a rolling update, closing their connections."
@@ -821,6 +924,18 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "proxy.enabled=true"
+  - variable: proxy.resources.requests.other
+    label: "Resources: Requests: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Proxy – Expert"
+    type: "map[string]"
+    show_if: "proxy.enabled=true"
+  - variable: proxy.resources.limits.other
+    label: "Resources: Limits: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Proxy – Expert"
+    type: "map[string]"
+    show_if: "proxy.enabled=true"
   - variable: proxy.pod.terminationGracePeriodSeconds
     label: "Pod settings: Termination grace period (s)"
     description: "Time allowed for a pod to stop (`terminationGracePeriodSeconds`). 0 derives it from the drain and shutdown times. Changing this replaces the pods in a rolling update, closing their connections."
@@ -836,6 +951,12 @@ questions:
     type: "int"
     min: 60
     max: 86400
+    show_if: "proxy.enabled=true"
+  - variable: proxy.pod.hostNetwork
+    label: "Pod settings: Host network"
+    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Proxy – Expert"
+    type: "boolean"
     show_if: "proxy.enabled=true"
   - variable: console.enabled
     label: "Enable dashboard"
@@ -858,7 +979,7 @@ questions:
     show_if: "console.enabled=true"
   - variable: console.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard"
     type: "string"
     show_if: "console.enabled=true"
@@ -870,7 +991,7 @@ questions:
     show_if: "console.enabled=true"
   - variable: console.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard"
     type: "string"
     show_if: "console.enabled=true"
@@ -934,6 +1055,18 @@ questions:
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "console.enabled=true"
+  - variable: console.resources.requests.other
+    label: "Resources: Requests: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Dashboard – Expert"
+    type: "map[string]"
+    show_if: "console.enabled=true"
+  - variable: console.resources.limits.other
+    label: "Resources: Limits: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Dashboard – Expert"
+    type: "map[string]"
+    show_if: "console.enabled=true"
   - variable: console.pod.terminationGracePeriodSeconds
     label: "Pod settings: Termination grace period (s)"
     description: "Time allowed for a pod to stop (`terminationGracePeriodSeconds`). 0 derives it from the drain and shutdown times. Changing this replaces the pods in a rolling update, closing their connections."
@@ -950,6 +1083,12 @@ questions:
     min: 60
     max: 86400
     show_if: "console.enabled=true"
+  - variable: console.pod.hostNetwork
+    label: "Pod settings: Host network"
+    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this replaces the pods in a rolling update, closing their connections."
+    group: "Dashboard – Expert"
+    type: "boolean"
+    show_if: "console.enabled=true"
   - variable: outside.loadBalancers
     label: "Enable load balancers"
     description: "Create one `LoadBalancer` Service for the name servers and one per broker. Changes apply without a restart."
@@ -960,6 +1099,21 @@ questions:
     description: "Create one `NodePort` Service for the name servers and one per broker. Each broker then listens on its node port number (`listenPort`). Cannot be changed after installation."
     group: "External access"
     type: "boolean"
+  - variable: outside.advertise
+    label: "Advertised broker address"
+    description: "Address that brokers give to all clients, in-cluster ones included (`brokerIP1`). Change it if external clients cannot resolve cluster DNS names. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    group: "External access"
+    type: "enum"
+    options: ["ClusterDNS", "NodeIP", "LoadBalancer", "Host"]
+    show_if: "brokers.enabled=true"
+  - variable: outside.host
+    label: "Advertised host"
+    description: "IP or host name that forwards the node ports unchanged, such as a virtual IP or a NAT address. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    group: "External access"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "brokers.enabled=true&&outside.advertise=Host"
   - variable: outside.loadBalancerClass
     label: "Load balancer class"
     description: "`loadBalancerClass` of the Services; leave empty for the cluster default. Immutable while load balancers are enabled. Changes apply without a restart. When outside.loadBalancers == true: Cannot be changed after installation."
@@ -1038,6 +1192,175 @@ questions:
     group: "Metrics – Advanced"
     type: "map[string]"
     show_if: "metrics.enabled=true&&metrics.serviceMonitor.enabled=true"
+  - variable: alerts.enabled
+    label: "Enable alerts"
+    description: "Create alert rules for this release. Requires `metrics.enabled`. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "boolean"
+  - variable: alerts.format
+    label: "Format"
+    description: "Kind of object that holds the rules. `PrometheusRule` requires the Prometheus Operator CRDs. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "enum"
+    options: ["PrometheusRule", "ConfigMap"]
+    show_if: "alerts.enabled=true"
+  - variable: alerts.resourceLabels
+    label: "Resource labels"
+    description: "Labels of the created objects, to match `ruleSelector` and `alertmanagerConfigSelector`. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.labels
+    label: "Alert labels"
+    description: "Extra labels of every alert, such as `team`. Values are plain text, not templates. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.runbookUrl
+    label: "Runbook URL"
+    description: "URL at which you host `docs/runbook.md`. Each alert links to its section. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "string"
+    max_length: 1024
+    show_if: "alerts.enabled=true"
+  - variable: alerts.disabled
+    label: "Disabled alerts"
+    description: "Names of the alerts to turn off. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "array[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.memoryPercent
+    label: "Thresholds: Memory usage (%)"
+    description: "Memory in use, as a percentage of its limit. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.volumePercent
+    label: "Thresholds: Volume usage (%)"
+    description: "Space in use, as a percentage of the PVC's capacity. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 99
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.backupAgeHours
+    label: "Thresholds: Backup age (h)"
+    description: "Time since the last successful backup. Must exceed the interval of the backup schedule. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 9000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.consumerLagMessages
+    label: "Thresholds: Consumer lag"
+    description: "Messages of one topic that a consumer group has not consumed. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 1000000000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.consumerDelaySeconds
+    label: "Thresholds: Consumer delay (s)"
+    description: "Age of the oldest message that a consumer group has not consumed. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 604800
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.consumerOfflineHours
+    label: "Thresholds: Offline group retention (h)"
+    description: "How long a consumer group is reported as offline after its last consumer left. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 168
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.flushBehindMegabytes
+    label: "Thresholds: Unflushed data (MB)"
+    description: "Commit log data that is not yet flushed to disk. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 65536
+    show_if: "alerts.enabled=true"
+  - variable: alerts.webhook.enabled
+    label: "Webhook: Enable webhook"
+    description: "Create an Alertmanager route and webhook receiver for this release's alerts. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "boolean"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.webhook.secretName
+    label: "Webhook: URL Secret"
+    description: "Name of the existing Secret that holds the webhook URL. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "alerts.enabled=true&&alerts.webhook.enabled=true"
+  - variable: alerts.webhook.secretKey
+    label: "Webhook: Secret key"
+    description: "Key of the URL in the Secret. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "alerts.enabled=true&&alerts.webhook.enabled=true"
+  - variable: alerts.webhook.minimumSeverity
+    label: "Webhook: Minimum severity"
+    description: "Lowest severity that is sent. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "enum"
+    options: ["info", "warning", "critical"]
+    show_if: "alerts.enabled=true&&alerts.webhook.enabled=true"
+  - variable: alerts.annotations
+    label: "Alert annotations"
+    description: "Extra annotations of every alert. Values are plain text, not templates. Changes apply without a restart."
+    group: "Alerts – Expert"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.severities
+    label: "Severities"
+    description: "Severity overrides by alert name: `info`, `warning` or `critical`. Changes apply without a restart."
+    group: "Alerts – Expert"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.durations
+    label: "Pending periods"
+    description: "Overrides by alert name of how long a condition must hold before the alert fires (`for`), such as `10m`. Changes apply without a restart."
+    group: "Alerts – Expert"
+    type: "map[string]"
+    show_if: "alerts.enabled=true"
+  - variable: grafanaDashboard.enabled
+    label: "Create dashboard"
+    description: "Create a ConfigMap for Grafana's dashboard sidecar. The dashboard shows releases that have `metrics.enabled`. Changes apply without a restart."
+    group: "Grafana dashboard – Advanced"
+    type: "boolean"
+  - variable: grafanaDashboard.labels
+    label: "Labels"
+    description: "Labels of the ConfigMap, merged over `grafana_dashboard: \"1\"`. Changes apply without a restart."
+    group: "Grafana dashboard – Expert"
+    type: "map[string]"
+    show_if: "grafanaDashboard.enabled=true"
+  - variable: grafanaDashboard.annotations
+    label: "Annotations"
+    description: "Annotations of the ConfigMap, such as `grafana_folder`. Changes apply without a restart."
+    group: "Grafana dashboard – Expert"
+    type: "map[string]"
+    show_if: "grafanaDashboard.enabled=true"
+  - variable: zones.enabled
+    label: "Spread across zones"
+    description: "Spread pods evenly by the node label `topology.kubernetes.io/zone`, and refuse a layout that cannot survive the loss of a zone. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    group: "Availability zones – Advanced"
+    type: "boolean"
+  - variable: zones.count
+    label: "Number of zones"
+    description: "Number of zones that have eligible nodes (`minDomains`). With fewer zones, pods stay Pending. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    group: "Availability zones – Advanced"
+    type: "int"
+    min: 2
+    max: 9
+    show_if: "zones.enabled=true"
   - variable: selfHealing.enabled
     label: "Enable self-healing"
     description: "Run repairs on a schedule, without a Helm command. A scheduled run makes only repairs that lose no data, yields to Helm, and changes nothing in a healthy release. Changes apply without a restart."
@@ -1057,7 +1380,7 @@ questions:
     type: "string"
   - variable: hook.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`2`) or millicores (`500m`). Leave empty for no request. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
+    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.requests.memory
@@ -1067,7 +1390,7 @@ questions:
     type: "string"
   - variable: hook.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`2`) or millicores (`500m`). Leave empty for no limit. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
+    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.limits.memory
@@ -1100,6 +1423,16 @@ questions:
     group: "Hook Jobs – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
+  - variable: hook.resources.requests.other
+    label: "Resources: Requests: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
+    group: "Hook Jobs – Expert"
+    type: "map[string]"
+  - variable: hook.resources.limits.other
+    label: "Resources: Limits: Other resources"
+    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
+    group: "Hook Jobs – Expert"
+    type: "map[string]"
   - variable: hook.labels
     label: "Pod labels"
     description: "Additional labels for hook pods. Changes apply without a restart."
@@ -1115,3 +1448,32 @@ questions:
     description: "Labels that a node must have to run hook pods (`nodeSelector`). Changes apply without a restart."
     group: "Hook Jobs – Expert"
     type: "map[string]"
+  - variable: serviceAccount.annotations
+    label: "Annotations"
+    description: "Annotations of the `ServiceAccount`, for example for workload identity. Changes apply without a restart."
+    group: "ServiceAccount – Expert"
+    type: "map[string]"
+  - variable: platform.openShift
+    label: "OpenShift"
+    description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.serviceMesh
+    label: "Service mesh"
+    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio and Linkerd. Changes apply without a restart."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.uniqueObjects
+    label: "Unique object names"
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to `helm template` and to clusters with Flux. Changes apply without a restart."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]
+  - variable: platform.legacyDefaults
+    label: "Legacy defaults"
+    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases, except under Argo CD. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    group: "Platform – Expert"
+    type: "enum"
+    options: ["Auto", "Enabled", "Disabled"]

@@ -95,7 +95,9 @@ def cluster(root: Path) -> Iterator[list[str]]:
             # Else a master without slots would become a replica.
             options += ["--cluster-allow-replica-migration", "no"]
             command = ["chroot", root, "/usr/local/bin/redis-server", *options]
-            processes.append(subprocess.Popen([str(word) for word in command], stdout=subprocess.DEVNULL))
+            # Redis 7.2 and later do not start with a locale that the image lacks.
+            environment = {**os.environ, "LC_ALL": "C"}
+            processes.append(subprocess.Popen([str(word) for word in command], stdout=subprocess.DEVNULL, env=environment))
         await_all("the servers answer", lambda number: "PONG" in cli(root, "-p", FIRST_PORT + number, "PING", check=False))
         for number in range(3):
             ask(root, number, "CLUSTER", "ADDSLOTSRANGE", number * SLOTS // 3, (number + 1) * SLOTS // 3 - 1)

@@ -5,6 +5,12 @@
 {{- if gt (include "midships-console.mebibytes" $resources.requests.memory | int) (include "midships-console.mebibytes" $resources.limits.memory | int) }}
 console.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "midships-console.quantity" $request | float64) (include "midships-console.quantity" $limit | float64)) }}
+console.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
+{{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "midships-console.thousandths" $resources.requests.cpu | int) (include "midships-console.thousandths" $resources.limits.cpu | int) }}
 console.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
@@ -88,6 +94,12 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- define "midships-console.refuse" -}}
 {{- $findings := list }}
 {{- $hidden := list }}
+{{- if not (and true (has (toString (.Values.console).terminal.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "console.terminal.idleTimeoutSeconds" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.console).terminal.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "console.terminal.allowedOrigins" }}
+{{- end }}
 {{- if not (and true (has (toString (.Values.ingress).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "ingress.className" }}
 {{- end }}
@@ -122,6 +134,17 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- $findings = append $findings "route.gateway: found no value; allowed: a value when route.enabled == true; set the field, or change route.enabled" }}
 {{- end }}
 {{- $violations := list }}
+{{- $taken := list }}
+{{- $taken = list "console" "owner" "program" }}
+{{- range $list, $containers := pick .Values.console.pod "initContainers" "sidecars" }}
+{{- range $index, $container := $containers }}
+{{- $path := printf "console.pod.%s[%d].name" $list $index }}
+{{- if has .name $taken }}
+{{- $violations = append $violations (list $path (print $path ": found " .name "; allowed: each name once, and none that the chart's own containers use; rename the container")) }}
+{{- end }}
+{{- $taken = append $taken .name }}
+{{- end }}
+{{- end }}
 {{- range $line := splitList "\n" (include "midships-console.rule.requests-are-within-limits.console" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
@@ -168,6 +191,10 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a full name of at most 63 characters; choose a shorter release name; the suffix -midships-console is omitted if the name already contains midships-console" }}
+{{- if or $.Values.nameOverride $.Values.fullnameOverride }}
+{{- $parts = dict "_0" (ternary "nameOverride" "fullnameOverride" (empty $.Values.fullnameOverride)) "_1" $parts._1 }}
+{{- $advice = print "; allowed: " "a full name of at most 63 characters" "; choose a shorter name" }}
+{{- end }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
@@ -180,7 +207,7 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- end }}
 {{- range $violation := $violations }}
 {{- $path := first $violation }}
-{{- $matters := true }}
+{{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
 {{- range $place := $hidden }}
 {{- if or (eq $path $place) (hasPrefix (print $place ".") $path) (hasPrefix (print $place "[") $path) }}
 {{- $matters = false }}

@@ -1,3 +1,4 @@
+{{- include "midships-console.prepare" . -}}
 {{/* The server: its configuration, an account that may do nothing, a Service, a PodDisruptionBudget and a Deployment. */}}
 {{- $name := include "midships-console.fullName" . }}
 apiVersion: v1
@@ -7,7 +8,7 @@ metadata:
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "midships-console.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
+  {{- with include "midships-console.serviceAccountAnnotations" $ | fromJson }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -122,6 +123,10 @@ spec:
       serviceAccountName: {{ include "midships-console.fullName" $ }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $.Values.console.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with $.Values.console.pod.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
@@ -133,9 +138,11 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with $.Values.console.pod.topologySpread }}
+      {{- $zoned := false }}
+      {{- if or $zoned $.Values.console.pod.topologySpread }}
       topologySpreadConstraints:
-        {{- range . }}
+        {{- range $.Values.console.pod.topologySpread }}
+        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
         - topologyKey: {{ .topologyKey | quote }}
           maxSkew: {{ int .maxSkew }}
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
@@ -144,15 +151,29 @@ spec:
               midships/cluster: {{ include "midships-console.fullName" $ }}
               midships/component: console
         {{- end }}
+        {{- end }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "midships-console.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.console.pod.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "fsGroup" (65532) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "midships-console.override" (list $podSecurity $.Values.podSecurityContext $.Values.console.pod.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
+        runAsUser: {{ 65532 }}
+        runAsGroup: {{ 65532 }}
+        fsGroup: {{ 65532 }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       {{- $strict := .Values.console.pod.antiAffinity }}
       {{- if .Values.console.pod.affinity }}
       affinity:
@@ -182,6 +203,12 @@ spec:
       {{- end }}
       # Requests that run come to their end first.
       terminationGracePeriodSeconds: 30
+      {{- if and $.Values.console.pod.initContainers (not (false)) }}
+      initContainers:
+      {{- end }}
+        {{- range $.Values.console.pod.initContainers }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       containers:
         - name: console
           image: {{ include "midships-console.image" (dict "root" . "image" .Values.console.image) | quote }}
@@ -213,11 +240,15 @@ spec:
           resources:
             {{- include "midships-console.resources" .Values.console.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: configuration
               mountPath: /etc/midships
@@ -225,6 +256,18 @@ spec:
             - name: cluster
               mountPath: /etc/midships-cluster
               readOnly: true
+            {{- with .Values.console.prometheus }}
+            {{- if and .url .tokenSecretName }}
+            - name: prometheus-token
+              mountPath: /etc/midships-prometheus-token
+              readOnly: true
+            {{- end }}
+            {{- if and .url .caSecretName }}
+            - name: prometheus-ca
+              mountPath: /etc/midships-prometheus-ca
+              readOnly: true
+            {{- end }}
+            {{- end }}
             {{- if .Values.console.policies }}
             - name: policies
               mountPath: /etc/midships-policies
@@ -240,6 +283,9 @@ spec:
               mountPath: /etc/midships-tls
               readOnly: true
             {{- end }}
+        {{- range $.Values.console.pod.sidecars }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       volumes:
         - name: configuration
           configMap:
@@ -248,6 +294,24 @@ spec:
         - name: cluster
           configMap:
             name: kube-root-ca.crt
+        {{- with .Values.console.prometheus }}
+        {{- if and .url .tokenSecretName }}
+        - name: prometheus-token
+          secret:
+            secretName: {{ .tokenSecretName | quote }}
+            items:
+              - key: token
+                path: token
+        {{- end }}
+        {{- if and .url .caSecretName }}
+        - name: prometheus-ca
+          secret:
+            secretName: {{ .caSecretName | quote }}
+            items:
+              - key: ca.crt
+                path: ca.crt
+        {{- end }}
+        {{- end }}
         {{- with .Values.console.policies }}
         - name: policies
           configMap:

@@ -1,3 +1,4 @@
+{{- include "midships-console.prepare" . -}}
 {{/* What is desired of the release, for whoever looks at it. */}}
 {{- $name := include "midships-console.fullName" . }}
 apiVersion: v1
@@ -15,6 +16,9 @@ metadata:
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  desired.json: {{ dict "format" 1 "chart" "midships-console" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" dict "values" (omit .Values "global" "enabled") | toJson | quote }}
+  gitops: {{ .midships.isGitOps | quote }}
+  desired.json: {{ dict "format" 1 "chart" "midships-console" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" dict "values" .midships.hookValues | toJson | quote }}
+  # The changed values that only templates read, by path.
+  manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"console\":{\"image\":{\"repository\":\"midships/console\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"

@@ -1,3 +1,4 @@
+{{- include "midships-console.prepare" . -}}
 {{/* Who may connect to the server. */}}
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1

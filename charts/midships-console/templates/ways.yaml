@@ -1,3 +1,4 @@
+{{- include "midships-console.prepare" . -}}
 {{/* The ways to the server from outside: an Ingress and the route of a Gateway. */}}
 {{- $name := include "midships-console.fullName" . }}
 {{- $prefix := default "/" .Values.console.pathPrefix }}

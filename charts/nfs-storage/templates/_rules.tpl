@@ -30,6 +30,12 @@ storageClass.pathPattern|{{ $class.pathPattern }}
 {{- if gt (include "nfs-storage.mebibytes" $resources.requests.memory | int) (include "nfs-storage.mebibytes" $resources.limits.memory | int) }}
 provisioner.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "nfs-storage.quantity" $request | float64) (include "nfs-storage.quantity" $limit | float64)) }}
+provisioner.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
+{{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "nfs-storage.thousandths" $resources.requests.cpu | int) (include "nfs-storage.thousandths" $resources.limits.cpu | int) }}
 provisioner.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
@@ -115,6 +121,17 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- $findings = append $findings "nfs.path: found no value; allowed: a value; set the field" }}
 {{- end }}
 {{- $violations := list }}
+{{- $taken := list }}
+{{- $taken = list "provisioner" "owner" "program" }}
+{{- range $list, $containers := pick .Values.provisioner.pod "initContainers" "sidecars" }}
+{{- range $index, $container := $containers }}
+{{- $path := printf "provisioner.pod.%s[%d].name" $list $index }}
+{{- if has .name $taken }}
+{{- $violations = append $violations (list $path (print $path ": found " .name "; allowed: each name once, and none that the chart's own containers use; rename the container")) }}
+{{- end }}
+{{- $taken = append $taken .name }}
+{{- end }}
+{{- end }}
 {{- range $line := splitList "\n" (include "nfs-storage.rule.mount-options-are-distinct" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
@@ -175,6 +192,10 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a full name of at most 63 characters; choose a shorter release name; the suffix -nfs-storage is omitted if the name already contains nfs-storage" }}
+{{- if or $.Values.nameOverride $.Values.fullnameOverride }}
+{{- $parts = dict "_0" (ternary "nameOverride" "fullnameOverride" (empty $.Values.fullnameOverride)) "_1" $parts._1 }}
+{{- $advice = print "; allowed: " "a full name of at most 63 characters" "; choose a shorter name" }}
+{{- end }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
@@ -187,7 +208,7 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- end }}
 {{- range $violation := $violations }}
 {{- $path := first $violation }}
-{{- $matters := true }}
+{{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
 {{- range $place := $hidden }}
 {{- if or (eq $path $place) (hasPrefix (print $place ".") $path) (hasPrefix (print $place "[") $path) }}
 {{- $matters = false }}

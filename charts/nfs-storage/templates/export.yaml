@@ -1,3 +1,4 @@
+{{- include "nfs-storage.prepare" . -}}
 {{/* The exported directory, for the provisioner itself. An NFS volume in the pod would be a volume that the pod security standard
      `restricted` forbids, and could have no mount options. */}}
 {{- $name := include "nfs-storage.fullName" . }}

@@ -1,3 +1,4 @@
+{{- include "nfs-storage.prepare" . -}}
 {{/* Removes the provisioner's lock after an uninstall: the provisioner has made it, so that Helm does not know it. With a Service
      Kubernetes deletes the Endpoints of its name, which the lock is; so a Service of that name is made and deleted, when no pod has
      the right any more to make the lock again. */}}

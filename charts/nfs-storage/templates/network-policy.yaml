@@ -1,3 +1,4 @@
+{{- include "nfs-storage.prepare" . -}}
 {{/* Nobody connects to the provisioner: it calls the API server and listens to nobody. */}}
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1

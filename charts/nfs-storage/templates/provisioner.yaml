@@ -1,3 +1,4 @@
+{{- include "nfs-storage.prepare" . -}}
 {{/* The program that makes a directory for each claim: a PodDisruptionBudget and a Deployment. Of several pods one works, which the
      lock tells. */}}
 {{- $name := include "nfs-storage.fullName" . }}
@@ -67,6 +68,10 @@ spec:
       serviceAccountName: {{ include "nfs-storage.fullName" $ }}
       automountServiceAccountToken: true
       enableServiceLinks: false
+      {{- if $.Values.provisioner.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with $.Values.provisioner.pod.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
@@ -78,9 +83,11 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with $.Values.provisioner.pod.topologySpread }}
+      {{- $zoned := false }}
+      {{- if or $zoned $.Values.provisioner.pod.topologySpread }}
       topologySpreadConstraints:
-        {{- range . }}
+        {{- range $.Values.provisioner.pod.topologySpread }}
+        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
         - topologyKey: {{ .topologyKey | quote }}
           maxSkew: {{ int .maxSkew }}
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
@@ -89,8 +96,21 @@ spec:
               midships/cluster: {{ include "nfs-storage.fullName" $ }}
               midships/component: provisioner
         {{- end }}
+        {{- end }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "nfs-storage.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.provisioner.pod.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (int .Values.provisioner.runAsUser) "runAsGroup" (int .Values.provisioner.runAsGroup) "fsGroup" (int .Values.provisioner.runAsGroup) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not (or (ne (int .Values.provisioner.runAsUser) 65534) (ne (int .Values.provisioner.runAsGroup) 65534))) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "nfs-storage.override" (list $podSecurity $.Values.podSecurityContext $.Values.provisioner.pod.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
         runAsUser: {{ int .Values.provisioner.runAsUser }}
         runAsGroup: {{ int .Values.provisioner.runAsGroup }}
@@ -98,6 +118,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       {{- $strict := .Values.provisioner.pod.antiAffinity }}
       {{- if .Values.provisioner.pod.affinity }}
       affinity:
@@ -125,6 +146,12 @@ spec:
 
           {{- end }}
       {{- end }}
+      {{- if and $.Values.provisioner.pod.initContainers (not (false)) }}
+      initContainers:
+      {{- end }}
+        {{- range $.Values.provisioner.pod.initContainers }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       containers:
         - name: provisioner
           image: {{ include "nfs-storage.image" (dict "root" . "image" .Values.provisioner.image) | quote }}
@@ -139,15 +166,22 @@ spec:
           resources:
             {{- include "nfs-storage.resources" .Values.provisioner.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             # The provisioner knows no other place.
             - name: export
               mountPath: /persistentvolumes
+        {{- range $.Values.provisioner.pod.sidecars }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       volumes:
         - name: export
           persistentVolumeClaim:

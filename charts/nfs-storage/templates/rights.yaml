@@ -1,3 +1,4 @@
+{{- include "nfs-storage.prepare" . -}}
 {{/* The provisioner's account, and exactly what it may do. */}}
 {{- $name := include "nfs-storage.fullName" . }}
 {{- $lock := include "nfs-storage.lockName" . }}
@@ -8,7 +9,7 @@ metadata:
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "nfs-storage.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
+  {{- with include "nfs-storage.serviceAccountAnnotations" $ | fromJson }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}

@@ -1,3 +1,4 @@
+{{- include "nfs-storage.prepare" . -}}
 {{/* The storage class that claims name. */}}
 {{- $class := .Values.storageClass }}
 {{- $annotations := merge (dict "storageclass.kubernetes.io/is-default-class" (toString $class.isDefault)) .Values.commonAnnotations }}

@@ -3,6 +3,8 @@ set -eu
 . /scripts/server.sh
 . /scripts/repair.sh
 . /scripts/data.sh
+. /scripts/modules.sh
+. /scripts/users.sh
 . /scripts/cluster.sh
 
 # A shell that is the first process of its container passes over a signal that it has no answer to.
@@ -44,6 +46,8 @@ if [ -e "$password" ]; then
   # The Secret may change while the server runs; the server's password does not.
   (umask 077 && printf '%s' "$secret" >"$used_password")
 fi
+user_lines >>"$configuration"
+module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configuration"
 
 cd /data
 begin_anew

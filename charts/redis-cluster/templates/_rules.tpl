@@ -209,6 +209,12 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- if gt (include "redis-cluster.mebibytes" $resources.requests.memory | int) (include "redis-cluster.mebibytes" $resources.limits.memory | int) }}
 server.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "redis-cluster.quantity" $request | float64) (include "redis-cluster.quantity" $limit | float64)) }}
+server.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
+{{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "redis-cluster.thousandths" $resources.requests.cpu | int) (include "redis-cluster.thousandths" $resources.limits.cpu | int) }}
 server.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
@@ -221,6 +227,12 @@ server.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $
 {{- if gt (include "redis-cluster.mebibytes" $resources.requests.memory | int) (include "redis-cluster.mebibytes" $resources.limits.memory | int) }}
 metrics.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "redis-cluster.quantity" $request | float64) (include "redis-cluster.quantity" $limit | float64)) }}
+metrics.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
+{{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "redis-cluster.thousandths" $resources.requests.cpu | int) (include "redis-cluster.thousandths" $resources.limits.cpu | int) }}
 metrics.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
@@ -232,6 +244,12 @@ metrics.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ 
 {{- $resources := .Values.hook.resources }}
 {{- if gt (include "redis-cluster.mebibytes" $resources.requests.memory | int) (include "redis-cluster.mebibytes" $resources.limits.memory | int) }}
 hook.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
+{{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "redis-cluster.quantity" $request | float64) (include "redis-cluster.quantity" $limit | float64)) }}
+hook.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
 {{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "redis-cluster.thousandths" $resources.requests.cpu | int) (include "redis-cluster.thousandths" $resources.limits.cpu | int) }}
@@ -357,6 +375,72 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- include "redis-cluster.unprintable" (list "" (omit .Values "global")) }}
 {{- end }}
 
+{{- define "redis-cluster.rule.alerts-need-metrics" -}}
+{{- if and .Values.alerts.enabled (not .Values.metrics.enabled) }}
+alerts.enabled|true
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.alerts-need-recent-samples" -}}
+{{- $interval := int .Values.metrics.serviceMonitor.intervalSeconds }}
+{{- if and .Values.alerts.enabled (gt $interval 120) }}
+metrics.serviceMonitor.intervalSeconds|{{ $interval }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.alert-labels-are-not-reserved" -}}
+{{- range $name, $_ := .Values.alerts.labels }}
+{{- if has $name (splitList ", " "alertname, alertstate, severity, namespace, release, chart, midships_cluster, pod, persistentvolumeclaim, job_name, node_id, topic, consumer_group") }}
+alerts.labels.{{ $name }}|a reserved label
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.bundled-modules-exist" -}}
+{{- if and (eq (toString .Values.tuning.bundledModules) "Enabled") (not (include "redis-cluster.implied" . | fromYaml).hasBundledModules) }}
+tuning.bundledModules|Enabled with {{ .Values.version }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.disabled-commands-are-optional" -}}
+{{- range $index, $command := .Values.tuning.disabledCommands }}
+{{- if not (has (upper $command) (splitList ", " "DEBUG, EVAL, EVALSHA, FCALL, FLUSHALL, FLUSHDB, HKEYS, HVALS, KEYS, LOLWUT, MONITOR, MOVE, PFDEBUG, PFSELFTEST, RANDOMKEY, SAVE, SHUTDOWN, SORT, SWAPDB")) }}
+tuning.disabledCommands[{{ $index }}]|{{ $command }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.acl-users-are-valid" -}}
+{{- $names := list "default" }}
+{{- range $index, $user := .Values.authentication.users }}
+{{- if not (include "redis-cluster.implied" $ | fromYaml).hasUsers }}
+authentication.users[{{ $index }}]|a user with {{ $.Values.version }}
+{{- else if has $user.name $names }}
+authentication.users[{{ $index }}].name|{{ $user.name }}
+{{- else if regexMatch "(^| )([#!<>]|(nopass|resetpass|reset)( |$))" (lower $user.rules) }}
+authentication.users[{{ $index }}].rules|a rule that changes passwords
+{{- end }}
+{{- $names = append $names $user.name }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.majority-survives-zone-loss.shards.count" -}}
+{{- if (.Values.zones).enabled }}
+{{- $size := int .Values.shards.count }}
+{{- $zones := .Values.zones.count | default 3 | int }}
+{{- $held := div (add $size $zones -1) $zones }}
+{{- if ge (mul $held 2) $size }}
+shards.count|{{ $held }} of {{ $size }} members in one of {{ $zones }} zones
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.shards-survive-zone-loss" -}}
+{{- if and (.Values.zones).enabled (eq (int .Values.shards.replicasPerShard) 0) }}
+shards.replicasPerShard|0
+{{- end }}
+{{- end }}
+
 {{- define "redis-cluster.rule.schedule-ranges-ascend" -}}
 {{- $schedule := (.Values.selfHealing).schedule | default "" }}
 {{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
@@ -367,6 +451,44 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- end }}
 {{- if $descends }}
 selfHealing.schedule|{{ $schedule }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.backup-schedule-ranges-ascend" -}}
+{{- $schedule := (.Values.backup).schedule | default "" }}
+{{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
+{{- $descends := false }}
+{{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
+{{- $ends := split "-" . }}
+{{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
+{{- end }}
+{{- if $descends }}
+backup.schedule|{{ $schedule }}
+{{- end }}
+{{- $schedule := ((.Values.backup).drill).schedule | default "" }}
+{{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
+{{- $descends := false }}
+{{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
+{{- $ends := split "-" . }}
+{{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
+{{- end }}
+{{- if $descends }}
+backup.drill.schedule|{{ $schedule }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.drill-can-decrypt" -}}
+{{- $encryption := (.Values.backup).encryption | default (dict) }}
+{{- if and ((.Values.backup).drill).enabled $encryption.recipients (not $encryption.identitySecretName) }}
+backup.encryption.identitySecretName|no value
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.write-pause-is-possible" -}}
+{{- $pause := int (.Values.backup).writePauseMilliseconds }}
+{{- $memory := include "redis-cluster.mebibytes" .Values.hook.resources.limits.memory | int }}
+{{- if and $pause (or (has .Values.version (list "Redis 5.0.6" "Redis 6.0")) (lt $memory (add 48 (mul 8 (int .Values.shards.count))))) }}
+backup.writePauseMilliseconds|{{ $pause }}
 {{- end }}
 {{- end }}
 
@@ -523,8 +645,140 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- if not (and true (has (toString (.Values.metrics).enabled) (list "true")) (has (toString (.Values.metrics).serviceMonitor.enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.serviceMonitor.labels" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.format" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.resourceLabels" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.labels" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.annotations" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.runbookUrl" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.disabled" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.severities" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.durations" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.thresholds" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.webhook" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.webhook.secretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.webhook.secretKey" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.webhook.minimumSeverity" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.grafanaDashboard).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "grafanaDashboard.labels" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.grafanaDashboard).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "grafanaDashboard.annotations" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.zones).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "zones.count" }}
+{{- end }}
 {{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "selfHealing.schedule" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.schedule" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.beforeUpgrade" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.destination" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3"))) }}
+{{- $hidden = append $hidden "backup.destination.s3" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "Secret"))) }}
+{{- $hidden = append $hidden "backup.destination.s3.secretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "backup.destination.s3.roleArn" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "backup.destination.s3.stsEndpoint" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "backup.destination.s3.audience" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "PVC"))) }}
+{{- $hidden = append $hidden "backup.destination.claimName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.retention" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.compression" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.encryption" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.timeoutMinutes" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.drill" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).drill.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.drill.schedule" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.writePauseMilliseconds" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.source" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3"))) }}
+{{- $hidden = append $hidden "restore.source.s3" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "Secret"))) }}
+{{- $hidden = append $hidden "restore.source.s3.secretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "restore.source.s3.roleArn" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "restore.source.s3.stsEndpoint" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "restore.source.s3.audience" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "PVC"))) }}
+{{- $hidden = append $hidden "restore.source.claimName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.release" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.backup" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.files" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.identitySecretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.timeoutMinutes" }}
 {{- end }}
 {{- if and (and true (has (toString (.Values.persistence).mode) (list "Snapshots" "Both"))) (empty .Values.persistence.savePoints) }}
 {{- $findings = append $findings "persistence.savePoints: found no value; allowed: a value when persistence.mode in [Snapshots, Both]; set the field, or change persistence.mode" }}
@@ -535,7 +789,45 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- if and (and true (has (toString (.Values.authentication).source) (list "Secret"))) (empty .Values.authentication.secretName) }}
 {{- $findings = append $findings "authentication.secretName: found no value; allowed: a value when authentication.source == Secret; set the field, or change authentication.source" }}
 {{- end }}
+{{- if and (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) (empty .Values.alerts.webhook.secretName) }}
+{{- $findings = append $findings "alerts.webhook.secretName: found no value; allowed: a value when alerts.enabled == true && alerts.webhook.enabled == true; set the field, or change alerts.webhook.enabled" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3"))) (empty .Values.backup.destination.s3.bucket) }}
+{{- $findings = append $findings "backup.destination.s3.bucket: found no value; allowed: a value when backup.enabled == true && backup.destination.type == S3; set the field, or change backup.destination.type" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "Secret"))) (empty .Values.backup.destination.s3.secretName) }}
+{{- $findings = append $findings "backup.destination.s3.secretName: found no value; allowed: a value when backup.enabled == true && backup.destination.type == S3 && backup.destination.s3.authentication == Secret; set the field, or change backup.destination.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "WebIdentity"))) (empty .Values.backup.destination.s3.roleArn) }}
+{{- $findings = append $findings "backup.destination.s3.roleArn: found no value; allowed: a value when backup.enabled == true && backup.destination.type == S3 && backup.destination.s3.authentication == WebIdentity; set the field, or change backup.destination.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "PVC"))) (empty .Values.backup.destination.claimName) }}
+{{- $findings = append $findings "backup.destination.claimName: found no value; allowed: a value when backup.enabled == true && backup.destination.type == PVC; set the field, or change backup.destination.type" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3"))) (empty .Values.restore.source.s3.bucket) }}
+{{- $findings = append $findings "restore.source.s3.bucket: found no value; allowed: a value when restore.enabled == true && restore.source.type == S3; set the field, or change restore.source.type" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "Secret"))) (empty .Values.restore.source.s3.secretName) }}
+{{- $findings = append $findings "restore.source.s3.secretName: found no value; allowed: a value when restore.enabled == true && restore.source.type == S3 && restore.source.s3.authentication == Secret; set the field, or change restore.source.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "WebIdentity"))) (empty .Values.restore.source.s3.roleArn) }}
+{{- $findings = append $findings "restore.source.s3.roleArn: found no value; allowed: a value when restore.enabled == true && restore.source.type == S3 && restore.source.s3.authentication == WebIdentity; set the field, or change restore.source.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "PVC"))) (empty .Values.restore.source.claimName) }}
+{{- $findings = append $findings "restore.source.claimName: found no value; allowed: a value when restore.enabled == true && restore.source.type == PVC; set the field, or change restore.source.type" }}
+{{- end }}
 {{- $violations := list }}
+{{- $taken := list }}
+{{- $taken = list "server" "metrics" "metrics-password" "owner" "program" }}
+{{- range $list, $containers := pick .Values.server.pod "initContainers" "sidecars" }}
+{{- range $index, $container := $containers }}
+{{- $path := printf "server.pod.%s[%d].name" $list $index }}
+{{- if has .name $taken }}
+{{- $violations = append $violations (list $path (print $path ": found " .name "; allowed: each name once, and none that the chart's own containers use; rename the container")) }}
+{{- end }}
+{{- $taken = append $taken .name }}
+{{- end }}
+{{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.servers-know-themselves" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
@@ -667,6 +959,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: keys that the chart does not manage; remove the key; the chart does not support overriding it" }}
 {{- $advice = get (dict
+  "tuning.configuration.aclfile" "; allowed: keys that the chart does not manage; remove the key and set authentication.users instead"
   "tuning.configuration.activedefrag" "; allowed: keys that the chart does not manage; remove the key and set tuning.activeDefragmentation instead"
   "tuning.configuration.appendfsync" "; allowed: keys that the chart does not manage; remove the key and set persistence.flush instead"
   "tuning.configuration.appendonly" "; allowed: keys that the chart does not manage; remove the key and set persistence.mode instead"
@@ -687,12 +980,14 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
   "tuning.configuration.lazyfree-lazy-server-del" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
   "tuning.configuration.lazyfree-lazy-user-del" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
   "tuning.configuration.lazyfree-lazy-user-flush" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.loadmodule" "; allowed: keys that the chart does not manage; remove the key and set tuning.modules instead"
   "tuning.configuration.masterauth" "; allowed: keys that the chart does not manage; remove the key and set authentication.source instead"
   "tuning.configuration.maxclients" "; allowed: keys that the chart does not manage; remove the key and set tuning.maxClients instead"
   "tuning.configuration.maxmemory" "; allowed: keys that the chart does not manage; remove the key and set memory.percent instead"
   "tuning.configuration.maxmemory-policy" "; allowed: keys that the chart does not manage; remove the key and set memory.policy instead"
   "tuning.configuration.notify-keyspace-events" "; allowed: keys that the chart does not manage; remove the key and set tuning.keyspaceEvents instead"
   "tuning.configuration.primaryauth" "; allowed: keys that the chart does not manage; remove the key and set authentication.source instead"
+  "tuning.configuration.rename-command" "; allowed: keys that the chart does not manage; remove the key and set tuning.disabledCommands instead"
   "tuning.configuration.replica-lazy-flush" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
   "tuning.configuration.requirepass" "; allowed: keys that the chart does not manage; remove the key and set authentication.source instead"
   "tuning.configuration.save" "; allowed: keys that the chart does not manage; remove the key and set persistence.savePoints instead"
@@ -705,6 +1000,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
   "tuning.configuration.tls-cert-file" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
   "tuning.configuration.tls-key-file" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
   "tuning.configuration.tls-port" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "tuning.configuration.user" "; allowed: keys that the chart does not manage; remove the key and set authentication.users instead"
   "tuning.configuration.zset-max-listpack-entries" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactSortedSetMembers instead"
   "tuning.configuration.zset-max-listpack-value" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactSortedSetBytes instead"
   "tuning.configuration.zset-max-ziplist-entries" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactSortedSetMembers instead"
@@ -724,6 +1020,10 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: StatefulSet names of at most 52 characters; choose a shorter release name; the suffix -redis-cluster is omitted if the name already contains redis-cluster" }}
+{{- if or $.Values.nameOverride $.Values.fullnameOverride }}
+{{- $parts = dict "_0" (ternary "nameOverride" "fullnameOverride" (empty $.Values.fullnameOverride)) "_1" $parts._1 }}
+{{- $advice = print "; allowed: " "StatefulSet names of at most 52 characters" "; choose a shorter name" }}
+{{- end }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
@@ -846,6 +1146,62 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.alerts-need-metrics" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: true only while metrics.enabled is true; set metrics.enabled to true, or alerts.enabled to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.alerts-need-recent-samples" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: at most 120 while alerts.enabled is true; shorten the scrape interval" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.alert-labels-are-not-reserved" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: names other than alertname, alertstate, severity, namespace, release, chart, midships_cluster, pod, persistentvolumeclaim, job_name, node_id, topic, consumer_group; rename the label; use alerts.severities to change a severity, and alerts.resourceLabels to match the ruleSelector of Prometheus" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.bundled-modules-exist" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: Enabled only on Redis 8.0 or newer; set tuning.bundledModules to Auto, and list the modules of a custom image in tuning.modules" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.disabled-commands-are-optional" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: DEBUG, EVAL, EVALSHA, FCALL, FLUSHALL, FLUSHDB, HKEYS, HVALS, KEYS, LOLWUT, MONITOR, MOVE, PFDEBUG, PFSELFTEST, RANDOMKEY, SAVE, SHUTDOWN, SORT, SWAPDB; replication or the hook Jobs may need other commands; deny them to applications in the rules of authentication.users" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.acl-users-are-valid" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: unique names other than default, rules without passwords, and version 6.0 or newer; keep passwords in the Secret, and configure the default user with authentication.source" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.majority-survives-zone-loss.shards.count" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: fewer than half of the voting members in any one zone; use at least 3 zones with 3, or 5 or more, members; two data centers cannot fail over automatically (see docs/disaster-recovery.md)" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.shards-survive-zone-loss" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: at least 1 while zones.enabled is true; add a replica, so that each shard has a copy in another zone" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
 {{- range $line := splitList "\n" (include "redis-cluster.rule.schedule-ranges-ascend" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
@@ -853,9 +1209,30 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.backup-schedule-ranges-ascend" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: cron ranges from a lower to a higher value; split a range that wraps around, such as 22-2, into 22-23,0-2" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.drill-can-decrypt" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a Secret name when backups are encrypted and the drill is enabled; name the Secret with the age private key, or set backup.drill.enabled to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.write-pause-is-possible" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: 0, unless the version is 6.2 or later and hook Jobs may use 48Mi plus 8Mi per shard; set it to 0, choose a later version, or raise hook.resources.limits.memory" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
 {{- range $violation := $violations }}
 {{- $path := first $violation }}
-{{- $matters := true }}
+{{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
 {{- range $place := $hidden }}
 {{- if or (eq $path $place) (hasPrefix (print $place ".") $path) (hasPrefix (print $place "[") $path) }}
 {{- $matters = false }}

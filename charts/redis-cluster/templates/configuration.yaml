@@ -1,3 +1,4 @@
+{{- include "redis-cluster.prepare" . -}}
 {{/* A server's configuration but for its password, and the scripts of its pod. */}}
 {{/* The lines of `tuning.configuration` in the file below; takes the same. */}}
 {{- define "redis-cluster.namedSettings" }}
@@ -12,6 +13,8 @@
 {{- define "redis-cluster.configuration" }}
 {{- $implied := include "redis-cluster.implied" . | fromYaml }}
 {{- include "redis-cluster.namedSettings" . }}
+{{- include "redis-cluster.moduleSettings" . }}
+{{- include "redis-cluster.accessSettings" . }}
 port {{ ternary 0 6379 .Values.tls.enforced }}
 {{- if .Values.tls.secretName }}
 tls-port 6380
@@ -108,6 +111,10 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 data:
+  modules.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/modules.sh" | trimSuffix "\n") "    ${1}" }}
+  users.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/users.sh" | trimSuffix "\n") "    ${1}" }}
   certificates.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/certificates.sh" | trimSuffix "\n") "    ${1}" }}
   cluster.sh: |

@@ -1,3 +1,4 @@
+{{- include "redis-cluster.prepare" . -}}
 {{/* The hook Jobs that run operations before and after an upgrade, with exactly the rights that they need. */}}
 {{- $name := include "redis-cluster.fullName" . }}
 {{- $templates := dict "server" (include "redis-cluster.serverTemplateDigest" .) }}
@@ -27,9 +28,9 @@ spec:
         {{- with .Values.hook.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with .Values.hook.annotations }}
+      {{- with include "redis-cluster.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
       annotations:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
     spec:
       restartPolicy: Never
@@ -51,12 +52,25 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "redis-cluster.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "redis-cluster.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
+        runAsUser: {{ 65532 }}
+        runAsGroup: {{ 65532 }}
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       containers:
         - name: hook
           image: {{ include "redis-cluster.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
@@ -77,11 +91,15 @@ spec:
           resources:
             {{- include "redis-cluster.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: desired
               mountPath: /etc/midships
@@ -125,6 +143,7 @@ spec:
 
       {{- end }}
 {{- end }}
+{{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -196,6 +215,7 @@ metadata:
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+{{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -249,6 +269,12 @@ rules:
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]
     verbs: [list]
+  {{- if ($.Values.zones).enabled }}
+  # EndpointSlices name the zone of each pod.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list]
+  {{- end }}
   # Quota, provisioning and mount errors appear only in Events.
   - apiGroups: [""]
     resources: [events]
@@ -341,7 +367,10 @@ metadata:
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  desired.json: {{ dict "format" 1 "chart" "redis-cluster" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" (omit .Values "global" "enabled") | toJson | quote }}
+  gitops: {{ .midships.isGitOps | quote }}
+  desired.json: {{ dict "format" 1 "chart" "redis-cluster" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
+  # The changed values that only templates read, by path.
+  manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
@@ -358,11 +387,9 @@ metadata:
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- $apis := $.Capabilities.APIVersions }}
-    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
     {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
     {{- with $.Values.commonAnnotations }}
@@ -393,9 +420,9 @@ spec:
         {{- with .Values.hook.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with .Values.hook.annotations }}
+      {{- with include "redis-cluster.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
       annotations:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
     spec:
       restartPolicy: Never
@@ -417,12 +444,25 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "redis-cluster.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "redis-cluster.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
+        runAsUser: {{ 65532 }}
+        runAsGroup: {{ 65532 }}
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       containers:
         - name: hook
           image: {{ include "redis-cluster.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
@@ -443,11 +483,15 @@ spec:
           resources:
             {{- include "redis-cluster.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: desired
               mountPath: /etc/midships
@@ -533,6 +577,12 @@ rules:
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]
     verbs: [list]
+  {{- if ($.Values.zones).enabled }}
+  # EndpointSlices name the zone of each pod.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list]
+  {{- end }}
   # Quota, provisioning and mount errors appear only in Events.
   - apiGroups: [""]
     resources: [events]
@@ -610,7 +660,10 @@ metadata:
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  desired.json: {{ dict "format" 1 "chart" "redis-cluster" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" (omit .Values "global" "enabled") | toJson | quote }}
+  gitops: {{ .midships.isGitOps | quote }}
+  desired.json: {{ dict "format" 1 "chart" "redis-cluster" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
+  # The changed values that only templates read, by path.
+  manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
@@ -627,11 +680,9 @@ metadata:
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- $apis := $.Capabilities.APIVersions }}
-    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
     {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
     {{- range $key, $value := dict "argocd.argoproj.io/hook" "Sync" "argocd.argoproj.io/sync-wave" "0" }}

@@ -1,3 +1,4 @@
+{{- include "redis-cluster.prepare" . -}}
 {{/* Where the metrics are: a headless Service, which leads nobody outside to them, and a ServiceMonitor for an operator of
      Prometheus. */}}
 {{/* The annotations of a pod that serves metrics, for those who look at pods. */}}

@@ -1,3 +1,4 @@
+{{- include "redis-cluster.prepare" . -}}
 {{/* A Service for each server: for clients outside, with an address of a load balancer or ports of nodes. By ports of nodes the other servers
      know it too. */}}
 {{/* The annotations of such a Service: takes a dict of the root and the name of the server's pod. */}}

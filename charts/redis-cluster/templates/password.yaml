@@ -1,3 +1,4 @@
+{{- include "redis-cluster.prepare" . -}}
 {{/* The hook Job that makes the password, unless it is there: who renders the chart again and again would have another one each time.
      It and what it needs are gone when it has succeeded; the Secret stays, as volumes do. */}}
 {{- if eq .Values.authentication.source "Generated" }}
@@ -77,11 +78,9 @@ metadata:
     helm.sh/hook-weight: "-2"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- $apis := $.Capabilities.APIVersions }}
-    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
     {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
     {{- with $.Values.commonAnnotations }}
@@ -112,9 +111,9 @@ spec:
         {{- with .Values.hook.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with .Values.hook.annotations }}
+      {{- with include "redis-cluster.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
       annotations:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
     spec:
       restartPolicy: Never
@@ -136,12 +135,25 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "redis-cluster.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "redis-cluster.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
+        runAsUser: {{ 65532 }}
+        runAsGroup: {{ 65532 }}
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       containers:
         - name: hook
           image: {{ include "redis-cluster.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
@@ -156,10 +168,14 @@ spec:
           resources:
             {{- include "redis-cluster.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
 
 {{- end }}

@@ -1,3 +1,4 @@
+{{- include "redis-cluster.prepare" . -}}
 {{/* The servers: a Service for clients, a headless one of all pods, a PodDisruptionBudget, and a StatefulSet for each shard. Which of a
      shard's servers is its master is for the cluster to say. */}}
 {{/* The pod of a server, as its StatefulSet has it: takes the root with the shard in it. */}}
@@ -29,6 +30,10 @@
       serviceAccountName: {{ include "redis-cluster.fullName" $ }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $.Values.server.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with $.Values.server.pod.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
@@ -40,14 +45,27 @@
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "redis-cluster.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.server.pod.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (999) "runAsGroup" (999) "fsGroup" (999) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "redis-cluster.override" (list $podSecurity $.Values.podSecurityContext $.Values.server.pod.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 999
-        runAsGroup: 999
-        fsGroup: 999
+        runAsUser: {{ 999 }}
+        runAsGroup: {{ 999 }}
+        fsGroup: {{ 999 }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       {{- $isOnHost := eq .Values.persistence.storage.mode "HostPath" }}
       {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis-cluster.passwordSecret" .) }}
       {{- if or $isOnHost $exporterSignsIn }}
@@ -58,7 +76,7 @@
         - name: owner
           image: {{ include "redis-cluster.serverImage" $ | quote }}
           imagePullPolicy: {{ $.Values.server.image.pullPolicy }}
-          command: ["chown", "999:999", "/data"]
+          command: ["chown", "{{ coalesce $containerSecurity.runAsUser $podSecurity.runAsUser 999 | int64 }}:{{ coalesce $containerSecurity.runAsGroup $podSecurity.runAsGroup 999 | int64 }}", "/data"]
           env:
             - name: MIDSHIPS_POD_NAME
               valueFrom:
@@ -90,11 +108,15 @@
           resources:
             {{- include "redis-cluster.resources" .Values.metrics.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: run
               mountPath: /run/redis
@@ -105,9 +127,35 @@
               mountPath: /config/password
               readOnly: true
       {{- end }}
-      {{- with $.Values.shards.topologySpread }}
+      {{- if and $.Values.server.pod.initContainers (not (or $isOnHost $exporterSignsIn)) }}
+      initContainers:
+      {{- end }}
+        {{- range $.Values.server.pod.initContainers }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
+      {{- $zoned := ($.Values.zones).enabled }}
+      {{- if or $zoned $.Values.shards.topologySpread }}
       topologySpreadConstraints:
-        {{- range . }}
+        {{- if $zoned }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          minDomains: {{ $.Values.zones.count | default 3 | int }}
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "redis-cluster.fullName" $ }}
+              midships/component: server
+              midships/shard: {{ $.shard | quote }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "redis-cluster.fullName" $ }}
+              midships/component: server
+        {{- end }}
+        {{- range $.Values.shards.topologySpread }}
+        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
         - topologyKey: {{ .topologyKey | quote }}
           maxSkew: {{ int .maxSkew }}
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
@@ -116,6 +164,7 @@
               midships/cluster: {{ include "redis-cluster.fullName" $ }}
               midships/component: server
               midships/shard: {{ $.shard | quote }}
+        {{- end }}
         {{- end }}
       {{- end }}
       {{- $strict := $.Values.shards.antiAffinity }}
@@ -232,11 +281,15 @@
           resources:
             {{- include "redis-cluster.resources" .Values.server.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -261,6 +314,11 @@
             {{- if .Values.tls.secretName }}
             - name: certificates
               mountPath: /config/tls
+              readOnly: true
+            {{- end }}
+            {{- if $.Values.authentication.users }}
+            - name: midships-users
+              mountPath: /config/users
               readOnly: true
             {{- end }}
             {{- with .Values.server.pod.volumeMounts }}
@@ -301,15 +359,22 @@
           resources:
             {{- include "redis-cluster.resources" .Values.metrics.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: run
               mountPath: /run/redis
               readOnly: true
+        {{- end }}
+        {{- range $.Values.server.pod.sidecars }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       volumes:
         # In memory: the password stands there too.
@@ -343,6 +408,23 @@
                   items:
                     - key: {{ printf "previous-%s" (include "redis-cluster.passwordKey" $) | quote }}
                       path: previous-password
+        {{- end }}
+        {{- with $.Values.authentication.users }}
+        # Optional, so that one missing Secret does not stop the server for all users.
+        - name: midships-users
+          projected:
+            defaultMode: 0440
+            sources:
+              {{- range . }}
+              - secret:
+                  name: {{ .secretName | quote }}
+                  optional: true
+                  items:
+                    - key: {{ .secretKey | default "password" | quote }}
+                      path: current/{{ .name }}
+                    - key: previous-{{ .secretKey | default "password" }}
+                      path: previous/{{ .name }}
+              {{- end }}
         {{- end }}
         {{- with .Values.tls.secretName }}
         - name: certificates

@@ -10,6 +10,8 @@ most_tenths=864000
 converted=midships-converted.rdb
 # The `databases` setting of the last start, which bounds the database numbers in the AOF.
 last_databases=midships-databases
+# The write commands that were disabled at the last start, and so are not in the AOF.
+last_disabled=midships-disabled-commands
 
 has_append_only_file() {
   [ -s "$manifest" ] || [ -s "$single" ]
@@ -91,7 +93,8 @@ databases_in_append_only_file() {
 # master it neither expires nor evicts keys, so its key counts are stable.
 start_second() {
   {
-    grep -v -E '^(tls-|cluster-|min-replicas-|save |maxmemory )' /config/server/redis.conf
+    grep -v -E '^(tls-|cluster-|min-replicas-|save |maxmemory |rename-command )' /config/server/redis.conf
+    cat "$run/modules.conf" 2>/dev/null || true
     printf 'port 0\nunixsocket %s/second.sock\ndbfilename %s\nappendonly %s\ndatabases %s\n' "$run" "$converted" "$1" "$2"
     printf 'auto-aof-rewrite-percentage 0\nsave ""\nreplicaof 127.0.0.1 1\nreplica-serve-stale-data yes\n'
   } >"$run/second.conf"
@@ -146,6 +149,18 @@ change of values"
   remove_append_only_file
 }
 
+disabled_writes() {
+  sed -n -E 's/^rename-command (EVAL|EVALSHA|FLUSHALL|FLUSHDB|MOVE|PFDEBUG|SORT|SWAPDB) .*/\1/p' /config/server/redis.conf
+}
+
+# Whether the AOF may have a command that is now disabled. A server does not start with such an AOF.
+may_have_disabled_commands() {
+  for disabled in $(disabled_writes); do
+    grep -q -s -x "$disabled" "$last_disabled" || return 0
+  done
+  return 1
+}
+
 prepare_data() {
   if [ "$MIDSHIPS_KEEPS" = nothing ]; then
     return 0
@@ -158,7 +173,7 @@ prepare_data() {
   databases="$(sed -n 's/^databases //p' /config/server/redis.conf)"
   if has_append_only_file; then
     needed="$(databases_in_append_only_file)"
-    if [ "$MIDSHIPS_KEEPS" != append-only ] || [ "$needed" -gt "$databases" ]; then
+    if [ "$MIDSHIPS_KEEPS" != append-only ] || [ "$needed" -gt "$databases" ] || may_have_disabled_commands; then
       append_only_file_becomes_snapshot
     fi
   fi
@@ -167,4 +182,5 @@ prepare_data() {
   fi
   # On a full volume the server must still start; without the record, the next start searches the AOF.
   echo "$databases" >"$last_databases" || rm -f "$last_databases"
+  disabled_writes >"$last_disabled" || rm -f "$last_disabled"
 }

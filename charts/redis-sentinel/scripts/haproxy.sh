@@ -51,4 +51,11 @@ if [ -r "$secrets/password" ]; then
   # Beside HAProxy, which takes the place of this shell.
   watch "$first" &
 fi
-exec haproxy -db -f /config/haproxy/haproxy.cfg
+
+# Listen on both families if the pod has a global IPv6 address (scope 00). Doing so always would fail where IPv6 is disabled.
+configuration=/config/haproxy/haproxy.cfg
+if grep -qsE '^([0-9a-f]+ +){3}00 ' /proc/net/if_inet6; then
+  sed 's/^\( *bind\) \(:[0-9]*\)$/\1 ::\2 v4v6/' "$configuration" >/dev/shm/haproxy.cfg
+  configuration=/dev/shm/haproxy.cfg
+fi
+exec haproxy -db -f "$configuration"

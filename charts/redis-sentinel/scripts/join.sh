@@ -86,6 +86,9 @@ act() {
     if [ -z "$named" ] && [ "$(echo "$masters" | wc -w)" -eq 1 ]; then
       follow "$(announced "${masters# }")"
     fi
+  elif [ -n "$standbys" ]; then
+    # Only a hook Job promotes a standby, and it chooses the server with the newest data.
+    return
   elif [ -n "$living" ]; then
     # Sentinels will promote one of these. A server that they name waits for that, unless they cannot.
     if [ "$named_pod" != "$me" ]; then
@@ -126,6 +129,10 @@ while true; do
   # The password may be another one by now.
   greet
   look
+  if ask config get replica-announce-ip | grep -q -x -F 127.0.0.1; then
+    echo 'this server is now a standby'
+    exit 0
+  fi
   state="$(ask info replication | tr -d '\r')"
   role="$(printf '%s\n' "$state" | sed -n 's/^role:\([a-z]*\)$/\1/p')"
   if is_settled; then

@@ -36,9 +36,9 @@ ask_leader() {
   ask_one "$leader" "$sentinel_port" "$1" | tr -d '\r'
 }
 
-# Whether the leader knows replicas, and has asked each that answers what it is 0.2 to 0.5 seconds ago.
+# Whether the leader knows replicas, and has asked each that answers what it is 0.2 to 0.5 seconds ago. A standby never answers.
 is_moment() {
-  ages="$(ask_leader "sentinel slaves $master_name" | sed -n '/^info-refresh$/{n;p;}')"
+  ages="$(ask_leader "sentinel slaves $master_name" | sed -n -e '/^127.0.0.1:1$/,/^info-refresh$/d' -e '/^info-refresh$/{n;p;}')"
   for age in ${ages:-0}; do
     if [ "$age" -lt 200 ] || { [ "$age" -gt 500 ] && [ "$age" -lt 11000 ]; }; then
       return 1

@@ -11,3 +11,10 @@ case "$answer" in
     exit 1
     ;;
 esac
+# Passes a rotated password on to the exporter. A failure must not restart the Sentinel.
+if [ -e "$exporter_password" ]; then
+  sh /scripts/exporter.sh || true
+fi
+if [ -d /config/users ]; then
+  (. /scripts/users.sh && refresh_users) || true
+fi

@@ -50,6 +50,10 @@ master="$(sed -n "s/^sentinel monitor $master_name \([^ ]*\) .*$/\1/p" "$remembe
 (umask 077 && : >"$configuration.part")
 {
   cat "$settings/sentinel.conf"
+  # The exporter connects through a socket, which needs no TLS.
+  if [ -n "${MIDSHIPS_EXPORTER:-}" ]; then
+    printf 'unixsocket %s\nunixsocketperm 700\n' "$run/redis.sock"
+  fi
   echo "sentinel announce-ip $own"
   echo "sentinel announce-port $sentinel_port"
   echo "sentinel myid $(identity "$me")"
@@ -60,6 +64,10 @@ master="$(sed -n "s/^sentinel monitor $master_name \([^ ]*\) .*$/\1/p" "$remembe
     if [ "$MIDSHIPS_ANNOUNCES" = names ]; then
       echo "${kept:-$(take_both "$(cat "$used_password")")}"
     fi
+  fi
+  if [ "$MIDSHIPS_ANNOUNCES" = names ] && [ -d /config/users ]; then
+    . /scripts/users.sh
+    sentinel_user_lines
   fi
   if [ -n "$master" ]; then
     monitoring "$master" | sed "s/^sentinel set $master_name \([a-z-]*\) /sentinel \1 $master_name /; s/^sentinel config set /sentinel /"

@@ -191,7 +191,7 @@ look_at_sentinels() {
 
 # Looks at all other servers.
 look_at_servers() {
-  printf 'info replication\nconfig get pidfile\n' >"$looked/question"
+  printf 'info replication\nconfig get pidfile\nconfig get replica-announce-ip\n' >"$looked/question"
   others=
   for server_pod in $(servers); do
     : >"$looked/$server_pod"
@@ -203,6 +203,7 @@ look_at_servers() {
   ask_each "$server_port" $others
   masters=
   living=
+  standbys=
   silent=
   named_pod=
   for server_pod in $(servers); do
@@ -218,6 +219,8 @@ look_at_servers() {
         # One that has had the data of a master since it was started may take its place.
         if [ "$(told "$server_pod" slave_priority)" != 0 ]; then
           living="$living $server_pod"
+        elif grep -q -x -F 127.0.0.1 "$looked/$server_pod"; then
+          standbys="$standbys $server_pod"
         fi
         ;;
       *) silent="$silent $server_pod" ;;

@@ -3,6 +3,9 @@ set -eu
 . /scripts/server.sh
 . /scripts/repair.sh
 . /scripts/data.sh
+. /scripts/modules.sh
+. /scripts/users.sh
+. /scripts/standby.sh
 . /scripts/sentinels.sh
 . /scripts/server-of-set.sh
 
@@ -18,8 +21,12 @@ is gone for good, add it to persistence.storage.lostNodes"
 done
 
 kept="$(kept_passwords)"
+upstream="$(standby_upstream)"
 (umask 077 && : >"$configuration")
 cat /config/server/redis.conf >"$configuration"
+if [ -n "$upstream" ]; then
+  standby_lines "$upstream" >>"$configuration"
+fi
 rm -f "$used_password"
 if [ -e "$password" ]; then
   secret="$(cat "$password")"
@@ -45,6 +52,8 @@ if [ -e "$password" ]; then
   # The Secret may change while the server runs; the server's password does not.
   (umask 077 && printf '%s' "$secret" >"$used_password")
 fi
+user_lines >>"$configuration"
+module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configuration"
 
 cd /data
 # Before the data are touched, since their age counts where nothing was recorded.
@@ -53,6 +62,9 @@ prepare_data
 if grep -q '^tls-port ' "$configuration"; then
   # Beside the server, which takes the place of this shell.
   sh /scripts/certificates.sh &
+fi
+if is_standby; then
+  exec "$server" "$configuration"
 fi
 await_announced
 # In a shell of its own: the server needs no password in its environment.

@@ -31,11 +31,16 @@ learn() {
 
 # The Sentinel knows nobody: what others know, or the one server that serves as a master, if most answer.
 find_master() {
+  look_at_servers
+  # A standby has no master. Another Sentinel may still name the demoted one.
+  if [ -n "$standbys" ] && [ -z "$masters" ]; then
+    sleep 1
+    return
+  fi
   if [ -n "$named" ]; then
     learn "$named"
     return
   fi
-  look_at_servers
   if [ "$(echo "$masters" | wc -w)" -eq 1 ] && [ "$(echo "$silent" | wc -w)" -le $(($(servers | wc -l) / 2)) ]; then
     learn "$(announced "${masters# }")"
   fi
@@ -66,7 +71,8 @@ remembers_others() {
         is_ours=yes
       fi
     done
-    if [ -z "$is_ours" ]; then
+    # The servers of a standby release announce this address, and would be listed again after every reset.
+    if [ -z "$is_ours" ] && [ "$address" != 127.0.0.1 ]; then
       echo "$address"
     fi
   done | grep -q .

@@ -1,3 +1,4 @@
+{{- include "redis-sentinel.prepare" . -}}
 {{/* A server's configuration but for its password, and the scripts of its pod. */}}
 {{/* The lines of `tuning.configuration` in the file below; takes the same. */}}
 {{- define "redis-sentinel.namedSettings" }}
@@ -12,6 +13,8 @@
 {{- define "redis-sentinel.configuration" }}
 {{- $implied := include "redis-sentinel.implied" . | fromYaml }}
 {{- include "redis-sentinel.namedSettings" . }}
+{{- include "redis-sentinel.moduleSettings" . }}
+{{- include "redis-sentinel.accessSettings" . }}
 port {{ ternary 0 6379 .Values.tls.enforced }}
 {{- if .Values.tls.secretName }}
 tls-port 6380
@@ -97,6 +100,12 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 data:
+  modules.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/modules.sh" | trimSuffix "\n") "    ${1}" }}
+  standby.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/standby.sh" | trimSuffix "\n") "    ${1}" }}
+  users.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/users.sh" | trimSuffix "\n") "    ${1}" }}
   certificates.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/certificates.sh" | trimSuffix "\n") "    ${1}" }}
   data.sh: |
@@ -144,6 +153,9 @@ metadata:
 data:
   redis.conf: |
     {{- include "redis-sentinel.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
+  {{- if eq (include "redis-sentinel.siteRole" .) "Standby" }}
+  primary: {{ printf "%s %d" (toString .Values.replication.primaryHost) (.Values.replication.primaryPort | default 6379 | int) | quote }}
+  {{- end }}
   # What Sentinels read, but for what they remember and their password.
   sentinel.conf: |
     port {{ ternary 0 26379 .Values.tls.enforced }}

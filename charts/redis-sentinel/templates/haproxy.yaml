@@ -1,3 +1,4 @@
+{{- include "redis-sentinel.prepare" . -}}
 {{/* HAProxy: its configuration, a Service, a PodDisruptionBudget and a Deployment. */}}
 {{/* What HAProxy reads at start. */}}
 {{- define "redis-sentinel.haproxyConfiguration" }}
@@ -28,6 +29,10 @@ frontend master
   bind :6379
   # Two that take themselves for the master are one too many: until that is settled, nobody is let in.
   tcp-request connection reject if { nbsrv(master) gt 1 }
+  {{- if include "redis-sentinel.siteRole" . }}
+  # A standby has no master, but serves reads and must respond to the other site during a switchover.
+  use_backend standby if { nbsrv(master) eq 0 }
+  {{- end }}
   default_backend master
 backend master
   balance first
@@ -43,9 +48,29 @@ backend master
   {{- range $server := until (add (int .Values.servers.replicas) 1 | int) }}
   server server-{{ $server }} {{ include "redis-sentinel.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}:6379 check
   {{- end }}
+{{- if include "redis-sentinel.siteRole" . }}
+backend standby
+  balance first
+  option tcp-check
+  tcp-check connect
+  {{- if include "redis-sentinel.passwordSecret" . }}
+  # AUTH with the password, and with the previous one while there is one.
+  tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
+  tcp-check expect string +OK
+  {{- end }}
+  tcp-check send CONFIG\ GET\ replica-announce-ip\r\nQUIT\r\n
+  tcp-check expect string 127.0.0.1
+  {{- range $server := until (add (int .Values.servers.replicas) 1 | int) }}
+  server server-{{ $server }} {{ include "redis-sentinel.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}:6379 check
+  {{- end }}
+{{- end }}
 frontend replicas
   bind :6389
-  use_backend master if { nbsrv(replicas) eq 0 }
+  use_backend master if { nbsrv(replicas) eq 0 }{{ if include "redis-sentinel.siteRole" . }} { nbsrv(master) gt 0 }{{ end }}
+  {{- if include "redis-sentinel.siteRole" . }}
+  # A standby has no master, but serves reads and must respond to the other site during a switchover.
+  use_backend standby if { nbsrv(replicas) eq 0 }
+  {{- end }}
   default_backend replicas
 backend replicas
   balance leastconn
@@ -67,6 +92,10 @@ frontend master-tls
   bind :6380
   # Two that take themselves for the master are one too many: until that is settled, nobody is let in.
   tcp-request connection reject if { nbsrv(master-tls) gt 1 }
+  {{- if include "redis-sentinel.siteRole" . }}
+  # A standby has no master, but serves reads and must respond to the other site during a switchover.
+  use_backend standby-tls if { nbsrv(master-tls) eq 0 }
+  {{- end }}
   default_backend master-tls
 backend master-tls
   balance first
@@ -82,9 +111,29 @@ backend master-tls
   {{- range $server := until (add (int .Values.servers.replicas) 1 | int) }}
   server server-{{ $server }} {{ include "redis-sentinel.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}:6380 check ca-file /config/tls/ca.crt verify required
   {{- end }}
+{{- if include "redis-sentinel.siteRole" . }}
+backend standby-tls
+  balance first
+  option tcp-check
+  tcp-check connect ssl
+  {{- if include "redis-sentinel.passwordSecret" . }}
+  # AUTH with the password, and with the previous one while there is one.
+  tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
+  tcp-check expect string +OK
+  {{- end }}
+  tcp-check send CONFIG\ GET\ replica-announce-ip\r\nQUIT\r\n
+  tcp-check expect string 127.0.0.1
+  {{- range $server := until (add (int .Values.servers.replicas) 1 | int) }}
+  server server-{{ $server }} {{ include "redis-sentinel.fullName" $ }}-server-{{ $server }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}:6380 check ca-file /config/tls/ca.crt verify required
+  {{- end }}
+{{- end }}
 frontend replicas-tls
   bind :6390
-  use_backend master-tls if { nbsrv(replicas-tls) eq 0 }
+  use_backend master-tls if { nbsrv(replicas-tls) eq 0 }{{ if include "redis-sentinel.siteRole" . }} { nbsrv(master-tls) gt 0 }{{ end }}
+  {{- if include "redis-sentinel.siteRole" . }}
+  # A standby has no master, but serves reads and must respond to the other site during a switchover.
+  use_backend standby-tls if { nbsrv(replicas-tls) eq 0 }
+  {{- end }}
   default_backend replicas-tls
 backend replicas-tls
   balance leastconn
@@ -231,7 +280,7 @@ spec:
         {{- end }}
       annotations:
         # What HAProxy reads only when it starts: a change of it is a change of the pod.
-        midships/configuration: {{ list (include "redis-sentinel.haproxyConfiguration" .) .Values.authentication | toJson | sha256sum }}
+        midships/configuration: {{ list (include "redis-sentinel.haproxyConfiguration" .) (omit .Values.authentication "users") | toJson | sha256sum }}
         {{- with .Values.haproxy.pod.annotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -245,6 +294,10 @@ spec:
       serviceAccountName: {{ include "redis-sentinel.fullName" $ }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $.Values.haproxy.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with $.Values.haproxy.pod.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
@@ -256,9 +309,20 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with $.Values.haproxy.pod.topologySpread }}
+      {{- $zoned := ($.Values.zones).enabled }}
+      {{- if or $zoned $.Values.haproxy.pod.topologySpread }}
       topologySpreadConstraints:
-        {{- range . }}
+        {{- if $zoned }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "redis-sentinel.fullName" $ }}
+              midships/component: haproxy
+        {{- end }}
+        {{- range $.Values.haproxy.pod.topologySpread }}
+        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
         - topologyKey: {{ .topologyKey | quote }}
           maxSkew: {{ int .maxSkew }}
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
@@ -267,15 +331,29 @@ spec:
               midships/cluster: {{ include "redis-sentinel.fullName" $ }}
               midships/component: haproxy
         {{- end }}
+        {{- end }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "redis-sentinel.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.haproxy.pod.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (99) "runAsGroup" (99) "fsGroup" (99) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "redis-sentinel.override" (list $podSecurity $.Values.podSecurityContext $.Values.haproxy.pod.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 99
-        runAsGroup: 99
-        fsGroup: 99
+        runAsUser: {{ 99 }}
+        runAsGroup: {{ 99 }}
+        fsGroup: {{ 99 }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       {{- $strict := .Values.haproxy.pod.antiAffinity }}
       {{- if .Values.haproxy.pod.affinity }}
       affinity:
@@ -304,6 +382,12 @@ spec:
           {{- end }}
       {{- end }}
       terminationGracePeriodSeconds: 40
+      {{- if and $.Values.haproxy.pod.initContainers (not (false)) }}
+      initContainers:
+      {{- end }}
+        {{- range $.Values.haproxy.pod.initContainers }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       containers:
         - name: haproxy
           image: {{ include "redis-sentinel.image" (dict "root" . "image" .Values.haproxy.image) | quote }}
@@ -339,11 +423,15 @@ spec:
           resources:
             {{- include "redis-sentinel.resources" .Values.haproxy.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: scripts
               mountPath: /scripts
@@ -363,6 +451,9 @@ spec:
               mountPath: /config/tls
               readOnly: true
             {{- end }}
+        {{- range $.Values.haproxy.pod.sidecars }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       volumes:
         - name: scripts
           configMap:

@@ -1,3 +1,4 @@
+{{- include "redis-sentinel.prepare" . -}}
 {{/* Who may connect: clients and the release's own pods to servers, and nobody to the pods of the hook program. */}}
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
@@ -41,6 +42,12 @@ spec:
           {{- end }}
         {{- else }}
         - namespaceSelector: {}
+        {{- end }}
+        {{- if and .Values.networkPolicy.clients (include "redis-sentinel.passwordSecret" .) }}
+        - namespaceSelector: {}
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/name: midships-console
         {{- end }}
       ports:
         - port: 6379
@@ -87,6 +94,12 @@ spec:
           {{- end }}
         {{- else }}
         - namespaceSelector: {}
+        {{- end }}
+        {{- if and .Values.networkPolicy.clients (include "redis-sentinel.passwordSecret" .) }}
+        - namespaceSelector: {}
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/name: midships-console
         {{- end }}
       ports:
         - port: 26379

@@ -1,3 +1,4 @@
+{{- include "redis-sentinel.prepare" . -}}
 {{/* A Service for each server and each Sentinel, for clients outside that ask Sentinels: with the one port that Sentinels tell of it. */}}
 {{- if ne .Values.outside.type "ClusterIP" }}
 {{- $name := include "redis-sentinel.fullName" . }}

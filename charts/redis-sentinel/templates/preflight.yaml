@@ -1,7 +1,10 @@
+{{- include "redis-sentinel.prepare" . -}}
 {{/* The hook Job that refuses what no server would start with, before anything is made or changed. It has the servers' image, which alone
      knows its settings, and no rights. */}}
 {{- $secret := and (eq .Values.authentication.source "Secret") .Values.authentication.secretName }}
-{{- if or $secret .Values.tuning.configuration }}
+{{- $users := .Values.authentication.users }}
+{{- $needsBundled := eq (toString .Values.tuning.bundledModules) "Enabled" }}
+{{- if or $secret $users $needsBundled .Values.tuning.modules .Values.tuning.configuration }}
 {{- $name := include "redis-sentinel.fullName" . }}
 apiVersion: v1
 kind: ServiceAccount
@@ -33,11 +36,9 @@ metadata:
     helm.sh/hook-weight: "-6"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- $apis := $.Capabilities.APIVersions }}
-    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
     {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
     {{- with $.Values.commonAnnotations }}
@@ -55,9 +56,9 @@ spec:
         {{- with .Values.hook.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with .Values.hook.annotations }}
+      {{- with include "redis-sentinel.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
       annotations:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
     spec:
       restartPolicy: Never
@@ -79,12 +80,25 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "redis-sentinel.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "redis-sentinel.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
+        runAsUser: {{ 65532 }}
+        runAsGroup: {{ 65532 }}
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       containers:
         - name: hook
           image: {{ include "redis-sentinel.serverImage" . | quote }}
@@ -93,13 +107,28 @@ spec:
             - sh
             - -c
             - |
-              {{- .Files.Get "scripts/preflight.sh" | trim | replace "\n\n" "\n" | nindent 14 }}
+              {{- print (.Files.Get "scripts/modules.sh") (.Files.Get "scripts/preflight.sh") | trim | replace "\n\n" "\n" | nindent 14 }}
           terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: MIDSHIPS_VERSION
               value: {{ .Values.version | quote }}
             - name: MIDSHIPS_SETTINGS
               value: {{ include "redis-sentinel.namedSettings" (merge (dict "online" true) .) | trim | quote }}
+            - name: MIDSHIPS_MODULES
+              value: {{ include "redis-sentinel.moduleSettings" . | trim | quote }}
+            {{- $lines := list }}
+            {{- range $index, $user := $users }}
+            {{- $lines = append $lines (printf "%d %s %s %s" $index .secretName (.secretKey | default "password") .rules) }}
+            {{- end }}
+            - name: MIDSHIPS_USERS
+              value: {{ join "\n" $lines | quote }}
+            {{- $createsSecrets := or (contains "/charts/" .Template.BasePath) (get .Values "extraManifests") }}
+            {{- range $flag, $isSet := dict "NEEDS_BUNDLED" $needsBundled "HAS_MOUNTS" .Values.server.pod.volumeMounts "CREATES_SECRETS" $createsSecrets }}
+            {{- if $isSet }}
+            - name: MIDSHIPS_{{ $flag }}
+              value: "true"
+            {{- end }}
+            {{- end }}
             {{- if $secret }}
             - name: MIDSHIPS_AUTHENTICATION
               value: {{ printf "%s/%s" $secret .Values.authentication.secretKey | quote }}
@@ -107,22 +136,37 @@ spec:
           resources:
             {{- include "redis-sentinel.resources" .Values.hook.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
+      {{- $secrets := dict }}
       {{- if $secret }}
+      {{- $_ := set $secrets "secret" $secret }}
+      {{- end }}
+      {{- range $index, $user := $users }}
+      {{- $_ := set $secrets (printf "users/%d" $index) $user.secretName }}
+      {{- end }}
+      {{- if $secrets }}
           volumeMounts:
-            - name: secret
-              mountPath: /config/secret
+            {{- range $path, $_ := $secrets }}
+            - name: {{ replace "/" "-" $path }}
+              mountPath: /config/{{ $path }}
               readOnly: true
+            {{- end }}
       volumes:
-        # Its keys are listed; nobody may read what they hold.
-        - name: secret
+        # The script lists the keys, but cannot read their values.
+        {{- range $path, $secretName := $secrets }}
+        - name: {{ replace "/" "-" $path }}
           secret:
-            secretName: {{ $secret | quote }}
+            secretName: {{ $secretName | quote }}
             optional: true
             defaultMode: 0400
+        {{- end }}
       {{- end }}
 {{- end }}

@@ -1,17 +1,24 @@
+{{- include "redis-sentinel.prepare" . -}}
 {{/* The Sentinels: a Service for clients, one for each pod, a headless one, a PodDisruptionBudget and a StatefulSet. */}}
 {{/* The pod of a Sentinel, as its StatefulSet has it. */}}
 {{- define "redis-sentinel.sentinelTemplate" }}
+    {{- $scraped := and .Values.metrics.enabled (or .Values.sentinels.metrics .Values.alerts.enabled) }}
+    {{- $exporterSignsIn := and $scraped (include "redis-sentinel.passwordSecret" .) }}
+    {{- $hasInit := or $exporterSignsIn (eq .Values.sentinels.storage.mode "HostPath") }}
     metadata:
       labels:
         {{- include "redis-sentinel.podLabels" . | nindent 8 }}
         midships/component: sentinel
+        {{- if $scraped }}
+        midships/metrics: {{ include "redis-sentinel.fullName" . }}
+        {{- end }}
         {{- with .Values.sentinels.pod.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
         # What a Sentinel reads only when it starts: a change of it is a change of the pod.
         midships/configuration: {{ list (include "redis-sentinel.quorum" .) .Values.sentinels.downAfterMilliseconds .Values.sentinels.failoverTimeoutMilliseconds .Values.sentinels.parallelSyncs .Values.tls.enforced | toJson | sha256sum }}
-        {{- with .Values.sentinels.pod.annotations }}
+        {{- with merge (dict) .Values.sentinels.pod.annotations (ternary (dict) (include "redis-sentinel.scraped" . | fromYaml) (not $scraped)) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
@@ -24,6 +31,10 @@
       serviceAccountName: {{ include "redis-sentinel.fullName" $ }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $.Values.sentinels.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with $.Values.sentinels.pod.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
@@ -35,9 +46,21 @@
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with $.Values.sentinels.pod.topologySpread }}
+      {{- $zoned := ($.Values.zones).enabled }}
+      {{- if or $zoned $.Values.sentinels.pod.topologySpread }}
       topologySpreadConstraints:
-        {{- range . }}
+        {{- if $zoned }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          minDomains: {{ $.Values.zones.count | default 3 | int }}
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "redis-sentinel.fullName" $ }}
+              midships/component: sentinel
+        {{- end }}
+        {{- range $.Values.sentinels.pod.topologySpread }}
+        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
         - topologyKey: {{ .topologyKey | quote }}
           maxSkew: {{ int .maxSkew }}
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
@@ -46,22 +69,66 @@
               midships/cluster: {{ include "redis-sentinel.fullName" $ }}
               midships/component: sentinel
         {{- end }}
+        {{- end }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "redis-sentinel.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.sentinels.pod.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (999) "runAsGroup" (999) "fsGroup" (999) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "redis-sentinel.override" (list $podSecurity $.Values.podSecurityContext $.Values.sentinels.pod.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 999
-        runAsGroup: 999
-        fsGroup: 999
+        runAsUser: {{ 999 }}
+        runAsGroup: {{ 999 }}
+        fsGroup: {{ 999 }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      {{- if eq .Values.sentinels.storage.mode "HostPath" }}
+        {{- end }}
+      {{- if $hasInit }}
       initContainers:
+      {{- end }}
+      {{- if $exporterSignsIn }}
+        # The exporter does not start without its file.
+        - name: metrics-password
+          image: {{ include "redis-sentinel.serverImage" . | quote }}
+          imagePullPolicy: {{ .Values.server.image.pullPolicy }}
+          command: ["sh", "/scripts/exporter.sh"]
+          resources:
+            {{- include "redis-sentinel.resources" .Values.metrics.resources | nindent 12 }}
+          securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop:
+                - ALL
+            {{- end }}
+          volumeMounts:
+            - name: run
+              mountPath: /run/redis
+            - name: scripts
+              mountPath: /scripts
+              readOnly: true
+            - name: password
+              mountPath: /config/password
+              readOnly: true
+      {{- end }}
+      {{- if eq .Values.sentinels.storage.mode "HostPath" }}
         # The kubelet makes the directory for root; only root may hand it over to the user of the Sentinel.
         - name: owner
           image: {{ include "redis-sentinel.serverImage" . | quote }}
           imagePullPolicy: {{ .Values.server.image.pullPolicy }}
-          command: ["chown", "999:999", "/data"]
+          command: ["chown", "{{ coalesce $containerSecurity.runAsUser $podSecurity.runAsUser 999 | int64 }}:{{ coalesce $containerSecurity.runAsGroup $podSecurity.runAsGroup 999 | int64 }}", "/data"]
           env:
             - name: MIDSHIPS_POD_NAME
               valueFrom:
@@ -84,6 +151,12 @@
               mountPath: /data
               subPathExpr: "{{ .Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
       {{- end }}
+      {{- if and $.Values.sentinels.pod.initContainers (not ($hasInit)) }}
+      initContainers:
+      {{- end }}
+        {{- range $.Values.sentinels.pod.initContainers }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       {{- $strict := .Values.sentinels.pod.antiAffinity }}
       {{- if .Values.sentinels.pod.affinity }}
       affinity:
@@ -131,6 +204,15 @@
             # Until a failover must have come about, if one can.
             - name: MIDSHIPS_PATIENCE_SECONDS
               value: {{ add 30 (div (int .Values.sentinels.downAfterMilliseconds) 1000) | quote }}
+            {{- if include "redis-sentinel.siteRole" . }}
+            # Restarts pods whose background scripts are from a chart without standby support.
+            - name: MIDSHIPS_HAS_SITES
+              value: "true"
+            {{- end }}
+            {{- if $scraped }}
+            - name: MIDSHIPS_EXPORTER
+              value: "true"
+            {{- end }}
           ports:
             {{- if not $.Values.tls.enforced }}
             - name: sentinel
@@ -161,11 +243,15 @@
           resources:
             {{- include "redis-sentinel.resources" .Values.sentinels.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -182,6 +268,11 @@
             - name: configuration
               mountPath: /config/server
               readOnly: true
+            {{- if $.Values.authentication.users }}
+            - name: midships-users
+              mountPath: /config/users
+              readOnly: true
+            {{- end }}
             {{- if include "redis-sentinel.passwordSecret" . }}
             - name: password
               mountPath: /config/password
@@ -192,6 +283,58 @@
               mountPath: /config/tls
               readOnly: true
             {{- end }}
+        {{- if $scraped }}
+        # By the socket, which needs no TLS and which nobody else reaches.
+        - name: metrics
+          image: {{ include "redis-sentinel.image" (dict "root" . "image" .Values.metrics.image) | quote }}
+          imagePullPolicy: {{ .Values.metrics.image.pullPolicy }}
+          env:
+            - name: REDIS_ADDR
+              value: unix:///run/redis/redis.sock
+            - name: REDIS_EXPORTER_WEB_LISTEN_ADDRESS
+              value: ":9121"
+            # Whoever reaches it may name keys that it looks at.
+            - name: REDIS_EXPORTER_DISABLE_EXPORTING_KEY_VALUES
+              value: "true"
+            {{- if $exporterSignsIn }}
+            - name: REDIS_PASSWORD_FILE
+              value: /run/redis/exporter.json
+            {{- end }}
+          ports:
+            - name: metrics
+              containerPort: 9121
+          readinessProbe:
+            tcpSocket:
+              port: 9121
+            periodSeconds: 5
+          livenessProbe:
+            httpGet:
+              # By the former it reads its password anew.
+              path: {{ if $exporterSignsIn }}/-/reload{{ else }}/health{{ end }}
+              port: 9121
+            timeoutSeconds: 10
+            periodSeconds: 10
+            failureThreshold: 6
+          resources:
+            {{- include "redis-sentinel.resources" .Values.metrics.resources | nindent 12 }}
+          securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop:
+                - ALL
+            {{- end }}
+          volumeMounts:
+            - name: run
+              mountPath: /run/redis
+              readOnly: true
+        {{- end }}
+        {{- range $.Values.sentinels.pod.sidecars }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       volumes:
         # In memory: the password stands there too.
         - name: run
@@ -224,6 +367,23 @@
                   items:
                     - key: {{ printf "previous-%s" (include "redis-sentinel.passwordKey" $) | quote }}
                       path: previous-password
+        {{- end }}
+        {{- with $.Values.authentication.users }}
+        # Optional, so that one missing Secret does not stop the server for all users.
+        - name: midships-users
+          projected:
+            defaultMode: 0440
+            sources:
+              {{- range . }}
+              - secret:
+                  name: {{ .secretName | quote }}
+                  optional: true
+                  items:
+                    - key: {{ .secretKey | default "password" | quote }}
+                      path: current/{{ .name }}
+                    - key: previous-{{ .secretKey | default "password" }}
+                      path: previous/{{ .name }}
+              {{- end }}
         {{- end }}
         {{- with .Values.tls.secretName }}
         - name: certificates

@@ -1,3 +1,4 @@
+{{- include "redis-sentinel.prepare" . -}}
 {{/* The servers: a Service for clients, one for each pod, a headless one, a PodDisruptionBudget and a StatefulSet. Which of them is the
      master is for the Sentinels to say. */}}
 {{/* The pod of a server, as its StatefulSet has it. */}}
@@ -28,6 +29,10 @@
       serviceAccountName: {{ include "redis-sentinel.fullName" $ }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $.Values.server.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with $.Values.server.pod.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
@@ -39,14 +44,27 @@
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "redis-sentinel.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.server.pod.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (999) "runAsGroup" (999) "fsGroup" (999) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "redis-sentinel.override" (list $podSecurity $.Values.podSecurityContext $.Values.server.pod.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 999
-        runAsGroup: 999
-        fsGroup: 999
+        runAsUser: {{ 999 }}
+        runAsGroup: {{ 999 }}
+        fsGroup: {{ 999 }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       {{- $isOnHost := eq .Values.persistence.storage.mode "HostPath" }}
       {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis-sentinel.passwordSecret" .) }}
       {{- if or $isOnHost $exporterSignsIn }}
@@ -57,7 +75,7 @@
         - name: owner
           image: {{ include "redis-sentinel.serverImage" $ | quote }}
           imagePullPolicy: {{ $.Values.server.image.pullPolicy }}
-          command: ["chown", "999:999", "/data"]
+          command: ["chown", "{{ coalesce $containerSecurity.runAsUser $podSecurity.runAsUser 999 | int64 }}:{{ coalesce $containerSecurity.runAsGroup $podSecurity.runAsGroup 999 | int64 }}", "/data"]
           env:
             - name: MIDSHIPS_POD_NAME
               valueFrom:
@@ -89,11 +107,15 @@
           resources:
             {{- include "redis-sentinel.resources" .Values.metrics.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: run
               mountPath: /run/redis
@@ -104,9 +126,27 @@
               mountPath: /config/password
               readOnly: true
       {{- end }}
-      {{- with $.Values.servers.topologySpread }}
+      {{- if and $.Values.server.pod.initContainers (not (or $isOnHost $exporterSignsIn)) }}
+      initContainers:
+      {{- end }}
+        {{- range $.Values.server.pod.initContainers }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
+      {{- $zoned := ($.Values.zones).enabled }}
+      {{- if or $zoned $.Values.servers.topologySpread }}
       topologySpreadConstraints:
-        {{- range . }}
+        {{- if $zoned }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          minDomains: {{ $.Values.zones.count | default 3 | int }}
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "redis-sentinel.fullName" $ }}
+              midships/component: server
+        {{- end }}
+        {{- range $.Values.servers.topologySpread }}
+        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
         - topologyKey: {{ .topologyKey | quote }}
           maxSkew: {{ int .maxSkew }}
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
@@ -114,6 +154,7 @@
             matchLabels:
               midships/cluster: {{ include "redis-sentinel.fullName" $ }}
               midships/component: server
+        {{- end }}
         {{- end }}
       {{- end }}
       {{- $strict := $.Values.servers.antiAffinity }}
@@ -172,6 +213,11 @@
             # Until a failover must have come about, if one can.
             - name: MIDSHIPS_PATIENCE_SECONDS
               value: {{ add 30 (div (int .Values.sentinels.downAfterMilliseconds) 1000) | quote }}
+            {{- if include "redis-sentinel.siteRole" . }}
+            # Restarts pods whose background scripts are from a chart without standby support.
+            - name: MIDSHIPS_HAS_SITES
+              value: "true"
+            {{- end }}
             {{- with .Values.server.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -212,11 +258,15 @@
           resources:
             {{- include "redis-sentinel.resources" .Values.server.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -241,6 +291,11 @@
             {{- if .Values.tls.secretName }}
             - name: certificates
               mountPath: /config/tls
+              readOnly: true
+            {{- end }}
+            {{- if $.Values.authentication.users }}
+            - name: midships-users
+              mountPath: /config/users
               readOnly: true
             {{- end }}
             {{- with .Values.server.pod.volumeMounts }}
@@ -281,15 +336,22 @@
           resources:
             {{- include "redis-sentinel.resources" .Values.metrics.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: run
               mountPath: /run/redis
               readOnly: true
+        {{- end }}
+        {{- range $.Values.server.pod.sidecars }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       volumes:
         # In memory: the password stands there too.
@@ -323,6 +385,23 @@
                   items:
                     - key: {{ printf "previous-%s" (include "redis-sentinel.passwordKey" $) | quote }}
                       path: previous-password
+        {{- end }}
+        {{- with $.Values.authentication.users }}
+        # Optional, so that one missing Secret does not stop the server for all users.
+        - name: midships-users
+          projected:
+            defaultMode: 0440
+            sources:
+              {{- range . }}
+              - secret:
+                  name: {{ .secretName | quote }}
+                  optional: true
+                  items:
+                    - key: {{ .secretKey | default "password" | quote }}
+                      path: current/{{ .name }}
+                    - key: previous-{{ .secretKey | default "password" }}
+                      path: previous/{{ .name }}
+              {{- end }}
         {{- end }}
         {{- with .Values.tls.secretName }}
         - name: certificates

@@ -2,6 +2,7 @@
 # serves. A server that loads its data answers, and says so.
 set -eu
 . /scripts/server.sh
+. /scripts/standby.sh
 greet
 case "$answer" in
   '' | 'Could not connect'* | Error*)
@@ -20,6 +21,15 @@ case "$answer" in
     if [ "$1" = alive ] && [ -e "$exporter_password" ]; then
       # Whatever becomes of metrics, the server lives.
       sh /scripts/exporter.sh || true
+    fi
+    if [ "$1" = alive ] && [ -d /config/users ]; then
+      (. /scripts/users.sh && refresh_users) || true
+    fi
+    if [ "$1" = ready ] && is_standby; then
+      probe_standby
+      exit
+    elif [ -e "$standby_marker" ] && ! is_standby; then
+      rm -f "$standby_marker"
     fi
     ;;
 esac

@@ -3,6 +3,9 @@ set -eu
 . /scripts/server.sh
 . /scripts/repair.sh
 . /scripts/data.sh
+. /scripts/modules.sh
+. /scripts/users.sh
+. /scripts/standby.sh
 
 # A shell that is the first process of its container passes over a signal that it has no answer to.
 trap 'exit 143' TERM
@@ -16,8 +19,12 @@ is gone for good, add it to persistence.storage.lostNodes"
 done
 
 kept="$(kept_passwords)"
+upstream="$(standby_upstream)"
 (umask 077 && : >"$configuration")
 cat /config/server/redis.conf >"$configuration"
+if [ -n "$upstream" ]; then
+  standby_lines "$upstream" >>"$configuration"
+fi
 rm -f "$used_password"
 if [ -e "$password" ]; then
   secret="$(cat "$password")"
@@ -43,6 +50,8 @@ if [ -e "$password" ]; then
   # The Secret may change while the server runs; the server's password does not.
   (umask 077 && printf '%s' "$secret" >"$used_password")
 fi
+user_lines >>"$configuration"
+module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configuration"
 
 cd /data
 prepare_data

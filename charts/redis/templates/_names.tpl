@@ -2,7 +2,8 @@
 
 {{/* The name from which all others are made. The chart's name is written out: as a subchart it may have an alias. */}}
 {{- define "redis.fullName" -}}
-{{- if contains "redis" .Release.Name }}{{ .Release.Name }}{{ else }}{{ .Release.Name }}-redis{{ end }}
+{{- $name := default "redis" .Values.nameOverride }}
+{{- .Values.fullnameOverride | default (ternary .Release.Name (print .Release.Name "-" $name) (contains $name .Release.Name)) }}
 {{- end }}
 
 {{/* Labels of pods, the same for the life of a release. Argo CD rewrites the instance on objects, so no selector uses it. */}}
@@ -25,7 +26,10 @@ midships/cluster: {{ include "redis.fullName" . }}
 {{- define "redis.image" -}}
 {{- $first := .image.repository | splitList "/" | first }}
 {{- $named := and (contains "/" .image.repository) (or (contains "." $first) (contains ":" $first) (eq $first "localhost")) }}
-{{- if and .root.Values.imageRegistry (not $named) }}{{ .root.Values.imageRegistry }}/{{ end }}{{ .image.repository }}:{{ .image.tag }}
+{{- if $named }}
+{{- else if .root.Values.imageRegistry }}{{ .root.Values.imageRegistry }}/
+{{- else if not (.root.midships).shortImages }}docker.io/{{ if not (contains "/" .image.repository) }}library/{{ end }}
+{{- end }}{{ .image.repository }}:{{ .image.tag }}
 {{- end }}
 
 {{/* CPU and memory of a container. Empty amounts are left out. */}}
@@ -35,23 +39,34 @@ requests:
   cpu: {{ . | quote }}
   {{- end }}
   memory: {{ .requests.memory }}
+  {{- with .requests.other }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
 limits:
   {{- with .limits.cpu }}
   cpu: {{ . | quote }}
   {{- end }}
   memory: {{ .limits.memory }}
+  {{- with .limits.other }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
 {{- end }}
 
-{{/* An amount of memory in mebibytes. */}}
+{{/* A Kubernetes quantity as a number, capped at 2^63. */}}
+{{- define "redis.quantity" -}}
+{{- $factors := dict "" 1 "n" 1e-9 "u" 1e-6 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 }}
+{{- $suffix := regexFind "[A-Za-z]*$" (toString .) }}
+{{- mulf (toString . | trimSuffix $suffix) (get $factors $suffix) | minf 0x1p63 }}
+{{- end }}
+
+{{/* An amount of memory in mebibytes, rounded down. */}}
 {{- define "redis.mebibytes" -}}
-{{- $number := regexFind "^[0-9]+" . | int }}
-{{- if hasSuffix "Ti" . }}{{ mul $number 1048576 }}{{ else if hasSuffix "Gi" . }}{{ mul $number 1024 }}{{ else }}{{ $number }}{{ end }}
+{{- divf (include "redis.quantity" .) 1048576 | int64 }}
 {{- end }}
 
 {{/* An amount of CPU in thousandths of a core. */}}
 {{- define "redis.thousandths" -}}
-{{- $text := toString . }}
-{{- if hasSuffix "m" $text }}{{ trimSuffix "m" $text }}{{ else }}{{ mul (int $text) 1000 }}{{ end }}
+{{- mulf (include "redis.quantity" .) 1000 | ceil | int64 }}
 {{- end }}
 
 {{/* What the version implies. */}}
@@ -59,6 +74,11 @@ limits:
 {{- if eq .Values.version "Redis 5.0.6" }}
 repository: library/redis
 tag: "5.0.6"
+hasUsers: False
+hasFunctions: False
+hasBundledModules: False
+loadsBundledModules: False
+warning: "this release runs Redis 5.0.6, which gets no security fixes. To get them, set version to Redis 8.8, for example; back up first, because older versions cannot read upgraded data."
 hasTls: False
 hasThreads: False
 hasLazyDeletes: False
@@ -70,6 +90,11 @@ announcesTlsPort: False
 {{- if eq .Values.version "Redis 6.0" }}
 repository: library/redis
 tag: "6.0"
+hasUsers: True
+hasFunctions: False
+hasBundledModules: False
+loadsBundledModules: False
+warning: "this release runs Redis 6.0, which gets no security fixes. To get them, set version to Redis 8.8, for example; back up first, because older versions cannot read upgraded data."
 hasTls: True
 hasThreads: True
 hasLazyDeletes: True
@@ -81,6 +106,10 @@ announcesTlsPort: False
 {{- if eq .Values.version "Redis 6.2" }}
 repository: library/redis
 tag: "6.2"
+hasUsers: True
+hasFunctions: False
+hasBundledModules: False
+loadsBundledModules: False
 hasTls: True
 hasThreads: True
 hasLazyDeletes: True
@@ -92,6 +121,41 @@ announcesTlsPort: True
 {{- if eq .Values.version "Redis 7.0" }}
 repository: library/redis
 tag: "7.0"
+hasUsers: True
+hasFunctions: True
+hasBundledModules: False
+loadsBundledModules: False
+warning: "this release runs Redis 7.0, which gets no security fixes. To get them, set version to Redis 8.8, for example; back up first, because older versions cannot read upgraded data."
+hasTls: True
+hasThreads: True
+hasLazyDeletes: True
+hasLazyFlushes: True
+hasHostnames: True
+hasSentinelNames: True
+announcesTlsPort: True
+{{- end }}
+{{- if eq .Values.version "Redis 7.2" }}
+repository: library/redis
+tag: "7.2"
+hasUsers: True
+hasFunctions: True
+hasBundledModules: False
+loadsBundledModules: False
+hasTls: True
+hasThreads: True
+hasLazyDeletes: True
+hasLazyFlushes: True
+hasHostnames: True
+hasSentinelNames: True
+announcesTlsPort: True
+{{- end }}
+{{- if eq .Values.version "Redis 7.4" }}
+repository: library/redis
+tag: "7.4"
+hasUsers: True
+hasFunctions: True
+hasBundledModules: False
+loadsBundledModules: False
 hasTls: True
 hasThreads: True
 hasLazyDeletes: True
@@ -103,6 +167,86 @@ announcesTlsPort: True
 {{- if eq .Values.version "Redis 8.0" }}
 repository: library/redis
 tag: "8.0"
+hasUsers: True
+hasFunctions: True
+hasBundledModules: True
+loadsBundledModules: False
+warning: "this release runs Redis 8.0, which gets no security fixes. To get them, set version to Redis 8.8, for example; back up first, because older versions cannot read upgraded data."
+hasTls: True
+hasThreads: True
+hasLazyDeletes: True
+hasLazyFlushes: True
+hasHostnames: True
+hasSentinelNames: True
+announcesTlsPort: True
+{{- end }}
+{{- if eq .Values.version "Redis 8.2" }}
+repository: library/redis
+tag: "8.2"
+hasUsers: True
+hasFunctions: True
+hasBundledModules: True
+loadsBundledModules: True
+hasTls: True
+hasThreads: True
+hasLazyDeletes: True
+hasLazyFlushes: True
+hasHostnames: True
+hasSentinelNames: True
+announcesTlsPort: True
+{{- end }}
+{{- if eq .Values.version "Redis 8.4" }}
+repository: library/redis
+tag: "8.4"
+hasUsers: True
+hasFunctions: True
+hasBundledModules: True
+loadsBundledModules: True
+hasTls: True
+hasThreads: True
+hasLazyDeletes: True
+hasLazyFlushes: True
+hasHostnames: True
+hasSentinelNames: True
+announcesTlsPort: True
+{{- end }}
+{{- if eq .Values.version "Redis 8.6" }}
+repository: library/redis
+tag: "8.6"
+hasUsers: True
+hasFunctions: True
+hasBundledModules: True
+loadsBundledModules: True
+hasTls: True
+hasThreads: True
+hasLazyDeletes: True
+hasLazyFlushes: True
+hasHostnames: True
+hasSentinelNames: True
+announcesTlsPort: True
+{{- end }}
+{{- if eq .Values.version "Redis 8.8" }}
+repository: library/redis
+tag: "8.8"
+hasUsers: True
+hasFunctions: True
+hasBundledModules: True
+loadsBundledModules: True
+hasTls: True
+hasThreads: True
+hasLazyDeletes: True
+hasLazyFlushes: True
+hasHostnames: True
+hasSentinelNames: True
+announcesTlsPort: True
+{{- end }}
+{{- if eq .Values.version "Redis 8.10" }}
+repository: library/redis
+tag: "8.10"
+hasUsers: True
+hasFunctions: True
+hasBundledModules: True
+loadsBundledModules: True
 hasTls: True
 hasThreads: True
 hasLazyDeletes: True
@@ -114,6 +258,10 @@ announcesTlsPort: True
 {{- if eq .Values.version "Valkey 8.1" }}
 repository: valkey/valkey
 tag: "8.1"
+hasUsers: True
+hasFunctions: True
+hasBundledModules: False
+loadsBundledModules: False
 hasTls: True
 hasThreads: True
 hasLazyDeletes: True
@@ -125,6 +273,10 @@ announcesTlsPort: True
 {{- if eq .Values.version "Valkey 9.1" }}
 repository: valkey/valkey
 tag: "9.1"
+hasUsers: True
+hasFunctions: True
+hasBundledModules: False
+loadsBundledModules: False
 hasTls: True
 hasThreads: True
 hasLazyDeletes: True
@@ -133,6 +285,38 @@ hasHostnames: True
 hasSentinelNames: True
 announcesTlsPort: True
 {{- end }}
+{{- end }}
+
+{{/* The module lines of redis.conf. modules.sh expands the comment, because only the image knows its modules. */}}
+{{- define "redis.moduleSettings" }}
+{{- $bundled := .Values.tuning.bundledModules | default "Auto" }}
+{{- if or (eq $bundled "Enabled") (and (eq $bundled "Auto") (include "redis.implied" . | fromYaml).loadsBundledModules) }}
+# bundled modules
+{{- end }}
+{{- range .Values.tuning.modules }}
+loadmodule {{ . }}
+{{- end }}
+{{- end }}
+{{/* The disabled commands, each with its variants. users.sh adds the passwords to the user comments. */}}
+{{- define "redis.accessSettings" }}
+{{- $variants := dict "EVAL" (list "EVAL" "EVALSHA") "FCALL" (list) }}
+{{- if (include "redis.implied" . | fromYaml).hasFunctions }}
+{{- $variants = dict "EVAL" (list "EVAL" "EVAL_RO" "EVALSHA" "EVALSHA_RO") "EVALSHA" (list "EVALSHA" "EVALSHA_RO") "FCALL" (list "FCALL" "FCALL_RO") "SORT" (list "SORT" "SORT_RO") }}
+{{- end }}
+{{- $disabled := list }}
+{{- range .Values.tuning.disabledCommands }}
+{{- $disabled = concat $disabled (dig (upper .) (list (upper .)) $variants) }}
+{{- end }}
+{{- range $disabled | uniq | sortAlpha }}
+rename-command {{ . }} ""
+{{- end }}
+{{- range .Values.authentication.users }}
+# user {{ .name }} {{ trim .rules }}
+{{- end }}
+{{- end }}
+{{/* Primary or Standby; empty without another site. */}}
+{{- define "redis.siteRole" -}}
+{{- (.Values.replication).role | default "None" | replace "None" "" }}
 {{- end }}
 
 {{/* The image of the server: the official one unless something is set. */}}

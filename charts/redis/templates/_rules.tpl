@@ -194,6 +194,12 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- if gt (include "redis.mebibytes" $resources.requests.memory | int) (include "redis.mebibytes" $resources.limits.memory | int) }}
 server.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "redis.quantity" $request | float64) (include "redis.quantity" $limit | float64)) }}
+server.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
+{{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "redis.thousandths" $resources.requests.cpu | int) (include "redis.thousandths" $resources.limits.cpu | int) }}
 server.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
@@ -205,6 +211,12 @@ server.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $
 {{- $resources := .Values.haproxy.resources }}
 {{- if gt (include "redis.mebibytes" $resources.requests.memory | int) (include "redis.mebibytes" $resources.limits.memory | int) }}
 haproxy.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
+{{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "redis.quantity" $request | float64) (include "redis.quantity" $limit | float64)) }}
+haproxy.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
 {{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "redis.thousandths" $resources.requests.cpu | int) (include "redis.thousandths" $resources.limits.cpu | int) }}
@@ -218,6 +230,12 @@ haproxy.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ 
 {{- if gt (include "redis.mebibytes" $resources.requests.memory | int) (include "redis.mebibytes" $resources.limits.memory | int) }}
 metrics.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "redis.quantity" $request | float64) (include "redis.quantity" $limit | float64)) }}
+metrics.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
+{{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "redis.thousandths" $resources.requests.cpu | int) (include "redis.thousandths" $resources.limits.cpu | int) }}
 metrics.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
@@ -229,6 +247,12 @@ metrics.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ 
 {{- $resources := .Values.hook.resources }}
 {{- if gt (include "redis.mebibytes" $resources.requests.memory | int) (include "redis.mebibytes" $resources.limits.memory | int) }}
 hook.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
+{{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "redis.quantity" $request | float64) (include "redis.quantity" $limit | float64)) }}
+hook.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
 {{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "redis.thousandths" $resources.requests.cpu | int) (include "redis.thousandths" $resources.limits.cpu | int) }}
@@ -378,6 +402,64 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- include "redis.unprintable" (list "" (omit .Values "global")) }}
 {{- end }}
 
+{{- define "redis.rule.alerts-need-metrics" -}}
+{{- if and .Values.alerts.enabled (not .Values.metrics.enabled) }}
+alerts.enabled|true
+{{- end }}
+{{- end }}
+
+{{- define "redis.rule.alerts-need-recent-samples" -}}
+{{- $interval := int .Values.metrics.serviceMonitor.intervalSeconds }}
+{{- if and .Values.alerts.enabled (gt $interval 120) }}
+metrics.serviceMonitor.intervalSeconds|{{ $interval }}
+{{- end }}
+{{- end }}
+
+{{- define "redis.rule.alert-labels-are-not-reserved" -}}
+{{- range $name, $_ := .Values.alerts.labels }}
+{{- if has $name (splitList ", " "alertname, alertstate, severity, namespace, release, chart, midships_cluster, pod, persistentvolumeclaim, job_name, node_id, topic, consumer_group") }}
+alerts.labels.{{ $name }}|a reserved label
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "redis.rule.bundled-modules-exist" -}}
+{{- if and (eq (toString .Values.tuning.bundledModules) "Enabled") (not (include "redis.implied" . | fromYaml).hasBundledModules) }}
+tuning.bundledModules|Enabled with {{ .Values.version }}
+{{- end }}
+{{- end }}
+
+{{- define "redis.rule.disabled-commands-are-optional" -}}
+{{- range $index, $command := .Values.tuning.disabledCommands }}
+{{- if not (has (upper $command) (splitList ", " "DEBUG, EVAL, EVALSHA, FCALL, FLUSHALL, FLUSHDB, HKEYS, HVALS, KEYS, LOLWUT, MONITOR, MOVE, PFDEBUG, PFSELFTEST, RANDOMKEY, SAVE, SHUTDOWN, SORT, SWAPDB")) }}
+tuning.disabledCommands[{{ $index }}]|{{ $command }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "redis.rule.acl-users-are-valid" -}}
+{{- $names := list "default" }}
+{{- range $index, $user := .Values.authentication.users }}
+{{- if not (include "redis.implied" $ | fromYaml).hasUsers }}
+authentication.users[{{ $index }}]|a user with {{ $.Values.version }}
+{{- else if has $user.name $names }}
+authentication.users[{{ $index }}].name|{{ $user.name }}
+{{- else if regexMatch "(^| )([#!<>]|(nopass|resetpass|reset)( |$))" (lower $user.rules) }}
+authentication.users[{{ $index }}].rules|a rule that changes passwords
+{{- end }}
+{{- $names = append $names $user.name }}
+{{- end }}
+{{- end }}
+
+{{- define "redis.rule.confirmation-matches-role" -}}
+{{- with .Values.replication }}
+{{- $field := ternary "forcePromotion" "discardLocalData" (eq (toString .role) "Standby") }}
+{{- if get . $field }}
+replication.{{ $field }}|true with role {{ .role }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "redis.rule.schedule-ranges-ascend" -}}
 {{- $schedule := (.Values.selfHealing).schedule | default "" }}
 {{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
@@ -388,6 +470,36 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- end }}
 {{- if $descends }}
 selfHealing.schedule|{{ $schedule }}
+{{- end }}
+{{- end }}
+
+{{- define "redis.rule.backup-schedule-ranges-ascend" -}}
+{{- $schedule := (.Values.backup).schedule | default "" }}
+{{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
+{{- $descends := false }}
+{{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
+{{- $ends := split "-" . }}
+{{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
+{{- end }}
+{{- if $descends }}
+backup.schedule|{{ $schedule }}
+{{- end }}
+{{- $schedule := ((.Values.backup).drill).schedule | default "" }}
+{{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
+{{- $descends := false }}
+{{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
+{{- $ends := split "-" . }}
+{{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
+{{- end }}
+{{- if $descends }}
+backup.drill.schedule|{{ $schedule }}
+{{- end }}
+{{- end }}
+
+{{- define "redis.rule.drill-can-decrypt" -}}
+{{- $encryption := (.Values.backup).encryption | default (dict) }}
+{{- if and ((.Values.backup).drill).enabled $encryption.recipients (not $encryption.identitySecretName) }}
+backup.encryption.identitySecretName|no value
 {{- end }}
 {{- end }}
 
@@ -571,8 +683,146 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- if not (and true (has (toString (.Values.metrics).enabled) (list "true")) (has (toString (.Values.metrics).serviceMonitor.enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.serviceMonitor.labels" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.format" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.resourceLabels" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.labels" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.annotations" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.runbookUrl" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.disabled" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.severities" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.durations" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.thresholds" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.webhook" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.webhook.secretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.webhook.secretKey" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.webhook.minimumSeverity" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.grafanaDashboard).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "grafanaDashboard.labels" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.grafanaDashboard).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "grafanaDashboard.annotations" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Standby"))) }}
+{{- $hidden = append $hidden "replication.primaryHost" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Standby"))) }}
+{{- $hidden = append $hidden "replication.primaryPort" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Primary" "Standby"))) }}
+{{- $hidden = append $hidden "replication.forcePromotion" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.replication).role) (list "Primary" "Standby"))) }}
+{{- $hidden = append $hidden "replication.discardLocalData" }}
+{{- end }}
 {{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "selfHealing.schedule" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.schedule" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.beforeUpgrade" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.destination" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3"))) }}
+{{- $hidden = append $hidden "backup.destination.s3" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "Secret"))) }}
+{{- $hidden = append $hidden "backup.destination.s3.secretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "backup.destination.s3.roleArn" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "backup.destination.s3.stsEndpoint" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "backup.destination.s3.audience" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "PVC"))) }}
+{{- $hidden = append $hidden "backup.destination.claimName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.retention" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.compression" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.encryption" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.timeoutMinutes" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.drill" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).drill.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.drill.schedule" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.source" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3"))) }}
+{{- $hidden = append $hidden "restore.source.s3" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "Secret"))) }}
+{{- $hidden = append $hidden "restore.source.s3.secretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "restore.source.s3.roleArn" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "restore.source.s3.stsEndpoint" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "restore.source.s3.audience" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "PVC"))) }}
+{{- $hidden = append $hidden "restore.source.claimName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.release" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.backup" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.files" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.identitySecretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.timeoutMinutes" }}
 {{- end }}
 {{- if and (and true (has (toString (.Values.persistence).mode) (list "Snapshots" "Both"))) (empty .Values.persistence.savePoints) }}
 {{- $findings = append $findings "persistence.savePoints: found no value; allowed: a value when persistence.mode in [Snapshots, Both]; set the field, or change persistence.mode" }}
@@ -583,7 +833,58 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- if and (and true (has (toString (.Values.authentication).source) (list "Secret"))) (empty .Values.authentication.secretName) }}
 {{- $findings = append $findings "authentication.secretName: found no value; allowed: a value when authentication.source == Secret; set the field, or change authentication.source" }}
 {{- end }}
+{{- if and (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) (empty .Values.alerts.webhook.secretName) }}
+{{- $findings = append $findings "alerts.webhook.secretName: found no value; allowed: a value when alerts.enabled == true && alerts.webhook.enabled == true; set the field, or change alerts.webhook.enabled" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.replication).role) (list "Standby"))) (empty .Values.replication.primaryHost) }}
+{{- $findings = append $findings "replication.primaryHost: found no value; allowed: a value when replication.role == Standby; set the field, or change replication.role" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3"))) (empty .Values.backup.destination.s3.bucket) }}
+{{- $findings = append $findings "backup.destination.s3.bucket: found no value; allowed: a value when backup.enabled == true && backup.destination.type == S3; set the field, or change backup.destination.type" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "Secret"))) (empty .Values.backup.destination.s3.secretName) }}
+{{- $findings = append $findings "backup.destination.s3.secretName: found no value; allowed: a value when backup.enabled == true && backup.destination.type == S3 && backup.destination.s3.authentication == Secret; set the field, or change backup.destination.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "WebIdentity"))) (empty .Values.backup.destination.s3.roleArn) }}
+{{- $findings = append $findings "backup.destination.s3.roleArn: found no value; allowed: a value when backup.enabled == true && backup.destination.type == S3 && backup.destination.s3.authentication == WebIdentity; set the field, or change backup.destination.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "PVC"))) (empty .Values.backup.destination.claimName) }}
+{{- $findings = append $findings "backup.destination.claimName: found no value; allowed: a value when backup.enabled == true && backup.destination.type == PVC; set the field, or change backup.destination.type" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3"))) (empty .Values.restore.source.s3.bucket) }}
+{{- $findings = append $findings "restore.source.s3.bucket: found no value; allowed: a value when restore.enabled == true && restore.source.type == S3; set the field, or change restore.source.type" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "Secret"))) (empty .Values.restore.source.s3.secretName) }}
+{{- $findings = append $findings "restore.source.s3.secretName: found no value; allowed: a value when restore.enabled == true && restore.source.type == S3 && restore.source.s3.authentication == Secret; set the field, or change restore.source.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "WebIdentity"))) (empty .Values.restore.source.s3.roleArn) }}
+{{- $findings = append $findings "restore.source.s3.roleArn: found no value; allowed: a value when restore.enabled == true && restore.source.type == S3 && restore.source.s3.authentication == WebIdentity; set the field, or change restore.source.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "PVC"))) (empty .Values.restore.source.claimName) }}
+{{- $findings = append $findings "restore.source.claimName: found no value; allowed: a value when restore.enabled == true && restore.source.type == PVC; set the field, or change restore.source.type" }}
+{{- end }}
 {{- $violations := list }}
+{{- $taken := list }}
+{{- $taken = list "server" "metrics" "metrics-password" "owner" "program" }}
+{{- range $list, $containers := pick .Values.server.pod "initContainers" "sidecars" }}
+{{- range $index, $container := $containers }}
+{{- $path := printf "server.pod.%s[%d].name" $list $index }}
+{{- if has .name $taken }}
+{{- $violations = append $violations (list $path (print $path ": found " .name "; allowed: each name once, and none that the chart's own containers use; rename the container")) }}
+{{- end }}
+{{- $taken = append $taken .name }}
+{{- end }}
+{{- end }}
+{{- $taken = list "haproxy" "owner" "program" }}
+{{- range $list, $containers := pick .Values.haproxy.pod "initContainers" "sidecars" }}
+{{- range $index, $container := $containers }}
+{{- $path := printf "haproxy.pod.%s[%d].name" $list $index }}
+{{- if has .name $taken }}
+{{- $violations = append $violations (list $path (print $path ": found " .name "; allowed: each name once, and none that the chart's own containers use; rename the container")) }}
+{{- end }}
+{{- $taken = append $taken .name }}
+{{- end }}
+{{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.memory-fits" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
@@ -694,6 +995,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: keys that the chart does not manage; remove the key; the chart does not support overriding it" }}
 {{- $advice = get (dict
+  "tuning.configuration.aclfile" "; allowed: keys that the chart does not manage; remove the key and set authentication.users instead"
   "tuning.configuration.activedefrag" "; allowed: keys that the chart does not manage; remove the key and set tuning.activeDefragmentation instead"
   "tuning.configuration.appendfsync" "; allowed: keys that the chart does not manage; remove the key and set persistence.flush instead"
   "tuning.configuration.appendonly" "; allowed: keys that the chart does not manage; remove the key and set persistence.mode instead"
@@ -712,12 +1014,14 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
   "tuning.configuration.lazyfree-lazy-server-del" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
   "tuning.configuration.lazyfree-lazy-user-del" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
   "tuning.configuration.lazyfree-lazy-user-flush" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
+  "tuning.configuration.loadmodule" "; allowed: keys that the chart does not manage; remove the key and set tuning.modules instead"
   "tuning.configuration.masterauth" "; allowed: keys that the chart does not manage; remove the key and set authentication.source instead"
   "tuning.configuration.maxclients" "; allowed: keys that the chart does not manage; remove the key and set tuning.maxClients instead"
   "tuning.configuration.maxmemory" "; allowed: keys that the chart does not manage; remove the key and set memory.percent instead"
   "tuning.configuration.maxmemory-policy" "; allowed: keys that the chart does not manage; remove the key and set memory.policy instead"
   "tuning.configuration.notify-keyspace-events" "; allowed: keys that the chart does not manage; remove the key and set tuning.keyspaceEvents instead"
   "tuning.configuration.primaryauth" "; allowed: keys that the chart does not manage; remove the key and set authentication.source instead"
+  "tuning.configuration.rename-command" "; allowed: keys that the chart does not manage; remove the key and set tuning.disabledCommands instead"
   "tuning.configuration.replica-lazy-flush" "; allowed: keys that the chart does not manage; remove the key and set tuning.lazyFreeing instead"
   "tuning.configuration.requirepass" "; allowed: keys that the chart does not manage; remove the key and set authentication.source instead"
   "tuning.configuration.save" "; allowed: keys that the chart does not manage; remove the key and set persistence.savePoints instead"
@@ -730,6 +1034,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
   "tuning.configuration.tls-cert-file" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
   "tuning.configuration.tls-key-file" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
   "tuning.configuration.tls-port" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
+  "tuning.configuration.user" "; allowed: keys that the chart does not manage; remove the key and set authentication.users instead"
   "tuning.configuration.zset-max-listpack-entries" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactSortedSetMembers instead"
   "tuning.configuration.zset-max-listpack-value" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactSortedSetBytes instead"
   "tuning.configuration.zset-max-ziplist-entries" "; allowed: keys that the chart does not manage; remove the key and set tuning.compactSortedSetMembers instead"
@@ -749,6 +1054,10 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: StatefulSet names of at most 52 characters; choose a shorter release name; the suffix -redis is omitted if the name already contains redis" }}
+{{- if or $.Values.nameOverride $.Values.fullnameOverride }}
+{{- $parts = dict "_0" (ternary "nameOverride" "fullnameOverride" (empty $.Values.fullnameOverride)) "_1" $parts._1 }}
+{{- $advice = print "; allowed: " "StatefulSet names of at most 52 characters" "; choose a shorter name" }}
+{{- end }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
@@ -899,6 +1208,55 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
+{{- range $line := splitList "\n" (include "redis.rule.alerts-need-metrics" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: true only while metrics.enabled is true; set metrics.enabled to true, or alerts.enabled to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis.rule.alerts-need-recent-samples" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: at most 120 while alerts.enabled is true; shorten the scrape interval" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis.rule.alert-labels-are-not-reserved" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: names other than alertname, alertstate, severity, namespace, release, chart, midships_cluster, pod, persistentvolumeclaim, job_name, node_id, topic, consumer_group; rename the label; use alerts.severities to change a severity, and alerts.resourceLabels to match the ruleSelector of Prometheus" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis.rule.bundled-modules-exist" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: Enabled only on Redis 8.0 or newer; set tuning.bundledModules to Auto, and list the modules of a custom image in tuning.modules" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis.rule.disabled-commands-are-optional" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: DEBUG, EVAL, EVALSHA, FCALL, FLUSHALL, FLUSHDB, HKEYS, HVALS, KEYS, LOLWUT, MONITOR, MOVE, PFDEBUG, PFSELFTEST, RANDOMKEY, SAVE, SHUTDOWN, SORT, SWAPDB; replication or the hook Jobs may need other commands; deny them to applications in the rules of authentication.users" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis.rule.acl-users-are-valid" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: unique names other than default, rules without passwords, and version 6.0 or newer; keep passwords in the Secret, and configure the default user with authentication.source" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis.rule.confirmation-matches-role" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: forcePromotion only on a primary, and discardLocalData only on a standby; set the field to false; it confirms a single role change" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
 {{- range $line := splitList "\n" (include "redis.rule.schedule-ranges-ascend" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
@@ -906,9 +1264,23 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
+{{- range $line := splitList "\n" (include "redis.rule.backup-schedule-ranges-ascend" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: cron ranges from a lower to a higher value; split a range that wraps around, such as 22-2, into 22-23,0-2" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis.rule.drill-can-decrypt" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a Secret name when backups are encrypted and the drill is enabled; name the Secret with the age private key, or set backup.drill.enabled to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
 {{- range $violation := $violations }}
 {{- $path := first $violation }}
-{{- $matters := true }}
+{{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
 {{- range $place := $hidden }}
 {{- if or (eq $path $place) (hasPrefix (print $place ".") $path) (hasPrefix (print $place "[") $path) }}
 {{- $matters = false }}

@@ -1,3 +1,4 @@
+{{- include "redis.prepare" . -}}
 {{/* HAProxy: its configuration, a Service, a PodDisruptionBudget and a Deployment. */}}
 {{/* What HAProxy reads at start. */}}
 {{- define "redis.haproxyConfiguration" }}
@@ -24,6 +25,10 @@ defaults
 {{- if not .Values.tls.enforced }}
 frontend master
   bind :6379
+  {{- if include "redis.siteRole" . }}
+  # A standby has no master, but serves reads and must respond to the other site during a switchover.
+  use_backend standby if { nbsrv(master) eq 0 }
+  {{- end }}
   default_backend master
 backend master
   balance first
@@ -37,10 +42,28 @@ backend master
   tcp-check send INFO\ replication\r\nQUIT\r\n
   tcp-check expect string role:master
   server server {{ include "redis.fullName" . }}.{{ .Release.Namespace }}.svc:6379 check
+{{- if include "redis.siteRole" . }}
+backend standby
+  balance first
+  option tcp-check
+  tcp-check connect
+  {{- if include "redis.passwordSecret" . }}
+  # AUTH with the password, and with the previous one while there is one.
+  tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
+  tcp-check expect string +OK
+  {{- end }}
+  tcp-check send CONFIG\ GET\ replica-announce-ip\r\nQUIT\r\n
+  tcp-check expect string 127.0.0.1
+  server server {{ include "redis.fullName" . }}.{{ .Release.Namespace }}.svc:6379 check
+{{- end }}
 {{- end }}
 {{- if .Values.tls.secretName }}
 frontend master-tls
   bind :6380
+  {{- if include "redis.siteRole" . }}
+  # A standby has no master, but serves reads and must respond to the other site during a switchover.
+  use_backend standby-tls if { nbsrv(master-tls) eq 0 }
+  {{- end }}
   default_backend master-tls
 backend master-tls
   balance first
@@ -54,6 +77,20 @@ backend master-tls
   tcp-check send INFO\ replication\r\nQUIT\r\n
   tcp-check expect string role:master
   server server {{ include "redis.fullName" . }}.{{ .Release.Namespace }}.svc:6380 check ca-file /config/tls/ca.crt verify required
+{{- if include "redis.siteRole" . }}
+backend standby-tls
+  balance first
+  option tcp-check
+  tcp-check connect ssl
+  {{- if include "redis.passwordSecret" . }}
+  # AUTH with the password, and with the previous one while there is one.
+  tcp-check send-binary-lf %[str(login),map(/run/haproxy/login)]
+  tcp-check expect string +OK
+  {{- end }}
+  tcp-check send CONFIG\ GET\ replica-announce-ip\r\nQUIT\r\n
+  tcp-check expect string 127.0.0.1
+  server server {{ include "redis.fullName" . }}.{{ .Release.Namespace }}.svc:6380 check ca-file /config/tls/ca.crt verify required
+{{- end }}
 {{- end }}
 {{- end }}
 {{- if .Values.haproxy.enabled }}
@@ -173,7 +210,7 @@ spec:
         {{- end }}
       annotations:
         # What HAProxy reads only when it starts: a change of it is a change of the pod.
-        midships/configuration: {{ list (include "redis.haproxyConfiguration" .) .Values.authentication | toJson | sha256sum }}
+        midships/configuration: {{ list (include "redis.haproxyConfiguration" .) (omit .Values.authentication "users") | toJson | sha256sum }}
         {{- with .Values.haproxy.pod.annotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -187,6 +224,10 @@ spec:
       serviceAccountName: {{ include "redis.fullName" $ }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $.Values.haproxy.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with $.Values.haproxy.pod.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
@@ -198,9 +239,11 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with $.Values.haproxy.pod.topologySpread }}
+      {{- $zoned := false }}
+      {{- if or $zoned $.Values.haproxy.pod.topologySpread }}
       topologySpreadConstraints:
-        {{- range . }}
+        {{- range $.Values.haproxy.pod.topologySpread }}
+        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
         - topologyKey: {{ .topologyKey | quote }}
           maxSkew: {{ int .maxSkew }}
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
@@ -209,15 +252,29 @@ spec:
               midships/cluster: {{ include "redis.fullName" $ }}
               midships/component: haproxy
         {{- end }}
+        {{- end }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "redis.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.haproxy.pod.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (99) "runAsGroup" (99) "fsGroup" (99) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "redis.override" (list $podSecurity $.Values.podSecurityContext $.Values.haproxy.pod.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 99
-        runAsGroup: 99
-        fsGroup: 99
+        runAsUser: {{ 99 }}
+        runAsGroup: {{ 99 }}
+        fsGroup: {{ 99 }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       {{- $strict := .Values.haproxy.pod.antiAffinity }}
       {{- if .Values.haproxy.pod.affinity }}
       affinity:
@@ -246,6 +303,12 @@ spec:
           {{- end }}
       {{- end }}
       terminationGracePeriodSeconds: 40
+      {{- if and $.Values.haproxy.pod.initContainers (not (false)) }}
+      initContainers:
+      {{- end }}
+        {{- range $.Values.haproxy.pod.initContainers }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       containers:
         - name: haproxy
           image: {{ include "redis.image" (dict "root" . "image" .Values.haproxy.image) | quote }}
@@ -277,11 +340,15 @@ spec:
           resources:
             {{- include "redis.resources" .Values.haproxy.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: scripts
               mountPath: /scripts
@@ -301,6 +368,9 @@ spec:
               mountPath: /config/tls
               readOnly: true
             {{- end }}
+        {{- range $.Values.haproxy.pod.sidecars }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       volumes:
         - name: scripts
           configMap:

@@ -1,3 +1,4 @@
+{{- include "redis.prepare" . -}}
 {{/* What clients outside the cluster reach: a Service of its own, so that those inside go on with theirs. */}}
 {{- if ne .Values.outside.type "ClusterIP" }}
 {{- $isNodePort := eq .Values.outside.type "NodePort" }}

@@ -1,2 +1,5 @@
+{{- include "redis.prepare" . -}}
 {{/* Refuses values before anything is installed; makes no object. */}}
 {{- include "redis.refuse" . }}
+{{- include "redis.refuseRename" . }}
+{{- with .midships.refusal }}{{ fail . }}{{ end }}

@@ -1,3 +1,4 @@
+{{- include "redis.prepare" . -}}
 {{/* The server: a Service for clients, a headless one of the pod, and a StatefulSet of one. A budget would have nothing to say: with
      one pod it could only forbid that a node is drained. */}}
 {{/* The pod of the server, as its StatefulSet has it. */}}
@@ -28,6 +29,10 @@
       serviceAccountName: {{ include "redis.fullName" $ }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $.Values.server.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with $.Values.server.pod.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
@@ -39,14 +44,27 @@
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "redis.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.server.pod.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (999) "runAsGroup" (999) "fsGroup" (999) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "redis.override" (list $podSecurity $.Values.podSecurityContext $.Values.server.pod.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 999
-        runAsGroup: 999
-        fsGroup: 999
+        runAsUser: {{ 999 }}
+        runAsGroup: {{ 999 }}
+        fsGroup: {{ 999 }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       {{- $isOnHost := eq .Values.persistence.storage.mode "HostPath" }}
       {{- $exporterSignsIn := and .Values.metrics.enabled (include "redis.passwordSecret" .) }}
       {{- if or $isOnHost $exporterSignsIn }}
@@ -57,7 +75,7 @@
         - name: owner
           image: {{ include "redis.serverImage" $ | quote }}
           imagePullPolicy: {{ $.Values.server.image.pullPolicy }}
-          command: ["chown", "999:999", "/data"]
+          command: ["chown", "{{ coalesce $containerSecurity.runAsUser $podSecurity.runAsUser 999 | int64 }}:{{ coalesce $containerSecurity.runAsGroup $podSecurity.runAsGroup 999 | int64 }}", "/data"]
           env:
             - name: MIDSHIPS_POD_NAME
               valueFrom:
@@ -89,11 +107,15 @@
           resources:
             {{- include "redis.resources" .Values.metrics.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: run
               mountPath: /run/redis
@@ -104,6 +126,12 @@
               mountPath: /config/password
               readOnly: true
       {{- end }}
+      {{- if and $.Values.server.pod.initContainers (not (or $isOnHost $exporterSignsIn)) }}
+      initContainers:
+      {{- end }}
+        {{- range $.Values.server.pod.initContainers }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       {{- with .Values.server.pod.affinity }}
       affinity:
         {{- toYaml . | nindent 8 }}
@@ -155,11 +183,15 @@
           resources:
             {{- include "redis.resources" .Values.server.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -184,6 +216,11 @@
             {{- if .Values.tls.secretName }}
             - name: certificates
               mountPath: /config/tls
+              readOnly: true
+            {{- end }}
+            {{- if $.Values.authentication.users }}
+            - name: midships-users
+              mountPath: /config/users
               readOnly: true
             {{- end }}
             {{- with .Values.server.pod.volumeMounts }}
@@ -224,15 +261,22 @@
           resources:
             {{- include "redis.resources" .Values.metrics.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: run
               mountPath: /run/redis
               readOnly: true
+        {{- end }}
+        {{- range $.Values.server.pod.sidecars }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
         {{- end }}
       volumes:
         # In memory: the password stands there too.
@@ -266,6 +310,23 @@
                   items:
                     - key: {{ printf "previous-%s" (include "redis.passwordKey" $) | quote }}
                       path: previous-password
+        {{- end }}
+        {{- with $.Values.authentication.users }}
+        # Optional, so that one missing Secret does not stop the server for all users.
+        - name: midships-users
+          projected:
+            defaultMode: 0440
+            sources:
+              {{- range . }}
+              - secret:
+                  name: {{ .secretName | quote }}
+                  optional: true
+                  items:
+                    - key: {{ .secretKey | default "password" | quote }}
+                      path: current/{{ .name }}
+                    - key: previous-{{ .secretKey | default "password" }}
+                      path: previous/{{ .name }}
+              {{- end }}
         {{- end }}
         {{- with .Values.tls.secretName }}
         - name: certificates

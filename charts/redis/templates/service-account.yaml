@@ -1,3 +1,4 @@
+{{- include "redis.prepare" . -}}
 {{/* The account of the server: without a token, since it never calls Kubernetes. */}}
 apiVersion: v1
 kind: ServiceAccount
@@ -6,7 +7,7 @@ metadata:
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "redis.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
+  {{- with include "redis.serviceAccountAnnotations" $ | fromJson }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}

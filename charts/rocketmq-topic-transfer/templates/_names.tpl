@@ -2,7 +2,8 @@
 
 {{/* The name from which all others are made. The chart's name is written out: as a subchart it may have an alias. */}}
 {{- define "rocketmq-topic-transfer.fullName" -}}
-{{- if contains "rocketmq-topic-transfer" .Release.Name }}{{ .Release.Name }}{{ else }}{{ .Release.Name }}-rocketmq-topic-transfer{{ end }}
+{{- $name := default "rocketmq-topic-transfer" .Values.nameOverride }}
+{{- .Values.fullnameOverride | default (ternary .Release.Name (print .Release.Name "-" $name) (contains $name .Release.Name)) }}
 {{- end }}
 
 {{/* Labels of pods, the same for the life of a release. Argo CD rewrites the instance on objects, so no selector uses it. */}}
@@ -25,7 +26,10 @@ midships/cluster: {{ include "rocketmq-topic-transfer.fullName" . }}
 {{- define "rocketmq-topic-transfer.image" -}}
 {{- $first := .image.repository | splitList "/" | first }}
 {{- $named := and (contains "/" .image.repository) (or (contains "." $first) (contains ":" $first) (eq $first "localhost")) }}
-{{- if and .root.Values.imageRegistry (not $named) }}{{ .root.Values.imageRegistry }}/{{ end }}{{ .image.repository }}:{{ .image.tag }}
+{{- if $named }}
+{{- else if .root.Values.imageRegistry }}{{ .root.Values.imageRegistry }}/
+{{- else if not (.root.midships).shortImages }}docker.io/{{ if not (contains "/" .image.repository) }}library/{{ end }}
+{{- end }}{{ .image.repository }}:{{ .image.tag }}
 {{- end }}
 
 {{/* CPU and memory of a container. Empty amounts are left out. */}}
@@ -35,23 +39,34 @@ requests:
   cpu: {{ . | quote }}
   {{- end }}
   memory: {{ .requests.memory }}
+  {{- with .requests.other }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
 limits:
   {{- with .limits.cpu }}
   cpu: {{ . | quote }}
   {{- end }}
   memory: {{ .limits.memory }}
+  {{- with .limits.other }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
 {{- end }}
 
-{{/* An amount of memory in mebibytes. */}}
+{{/* A Kubernetes quantity as a number, capped at 2^63. */}}
+{{- define "rocketmq-topic-transfer.quantity" -}}
+{{- $factors := dict "" 1 "n" 1e-9 "u" 1e-6 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 }}
+{{- $suffix := regexFind "[A-Za-z]*$" (toString .) }}
+{{- mulf (toString . | trimSuffix $suffix) (get $factors $suffix) | minf 0x1p63 }}
+{{- end }}
+
+{{/* An amount of memory in mebibytes, rounded down. */}}
 {{- define "rocketmq-topic-transfer.mebibytes" -}}
-{{- $number := regexFind "^[0-9]+" . | int }}
-{{- if hasSuffix "Ti" . }}{{ mul $number 1048576 }}{{ else if hasSuffix "Gi" . }}{{ mul $number 1024 }}{{ else }}{{ $number }}{{ end }}
+{{- divf (include "rocketmq-topic-transfer.quantity" .) 1048576 | int64 }}
 {{- end }}
 
 {{/* An amount of CPU in thousandths of a core. */}}
 {{- define "rocketmq-topic-transfer.thousandths" -}}
-{{- $text := toString . }}
-{{- if hasSuffix "m" $text }}{{ trimSuffix "m" $text }}{{ else }}{{ mul (int $text) 1000 }}{{ end }}
+{{- mulf (include "rocketmq-topic-transfer.quantity" .) 1000 | ceil | int64 }}
 {{- end }}
 
 {{/* Seconds that a transfer takes at most, or one that fails with its undoing, as an estimate. */}}

@@ -38,6 +38,12 @@ hook.deadlineSeconds|{{ $set }} s with an estimate of {{ $estimate }} s
 {{- if gt (include "rocketmq-topic-transfer.mebibytes" $resources.requests.memory | int) (include "rocketmq-topic-transfer.mebibytes" $resources.limits.memory | int) }}
 hook.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "rocketmq-topic-transfer.quantity" $request | float64) (include "rocketmq-topic-transfer.quantity" $limit | float64)) }}
+hook.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
+{{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "rocketmq-topic-transfer.thousandths" $resources.requests.cpu | int) (include "rocketmq-topic-transfer.thousandths" $resources.limits.cpu | int) }}
 hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
@@ -117,6 +123,7 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- $findings = append $findings "topic: found no value; allowed: a value; set the field" }}
 {{- end }}
 {{- $violations := list }}
+{{- $taken := list }}
 {{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.sides-are-named.source" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
@@ -191,6 +198,10 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a full name of at most 63 characters; choose a shorter release name; the suffix -rocketmq-topic-transfer is omitted if the name already contains rocketmq-topic-transfer" }}
+{{- if or $.Values.nameOverride $.Values.fullnameOverride }}
+{{- $parts = dict "_0" (ternary "nameOverride" "fullnameOverride" (empty $.Values.fullnameOverride)) "_1" $parts._1 }}
+{{- $advice = print "; allowed: " "a full name of at most 63 characters" "; choose a shorter name" }}
+{{- end }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
@@ -203,7 +214,7 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- end }}
 {{- range $violation := $violations }}
 {{- $path := first $violation }}
-{{- $matters := true }}
+{{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
 {{- range $place := $hidden }}
 {{- if or (eq $path $place) (hasPrefix (print $place ".") $path) (hasPrefix (print $place "[") $path) }}
 {{- $matters = false }}

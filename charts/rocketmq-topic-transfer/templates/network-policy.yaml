@@ -1,3 +1,4 @@
+{{- include "rocketmq-topic-transfer.prepare" . -}}
 {{/* Nobody connects to the hook program: it calls the API server, brokers and name servers, and listens to nobody. */}}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

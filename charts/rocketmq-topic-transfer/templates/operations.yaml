@@ -1,3 +1,4 @@
+{{- include "rocketmq-topic-transfer.prepare" . -}}
 {{/* What the hook program writes to: the journal, and who may act. */}}
 apiVersion: v1
 kind: ConfigMap

@@ -1,3 +1,4 @@
+{{- include "rocketmq-topic-transfer.prepare" . -}}
 {{/* The Jobs that carry a transfer out and take it back, with exactly the rights that they need: two ConfigMaps of their own. */}}
 {{- $name := include "rocketmq-topic-transfer.fullName" . }}
 apiVersion: v1
@@ -8,7 +9,7 @@ metadata:
   labels:
     {{- include "rocketmq-topic-transfer.labels" $ | nindent 4 }}
     midships/component: hook
-  {{- with $.Values.commonAnnotations }}
+  {{- with include "rocketmq-topic-transfer.serviceAccountAnnotations" $ | fromJson }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -71,14 +72,17 @@ metadata:
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  desired.json: {{ dict "format" 1 "chart" "rocketmq-topic-transfer" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" dict "values" (omit .Values "global" "enabled") | toJson | quote }}
+  gitops: {{ .midships.isGitOps | quote }}
+  desired.json: {{ dict "format" 1 "chart" "rocketmq-topic-transfer" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" dict "values" .midships.hookValues | toJson | quote }}
+  # The changed values that only templates read, by path.
+  manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-transfer
+  name: {{ $name }}-{{ ternary "undo" "transfer" $.midships.uniqueObjects }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "rocketmq-topic-transfer.labels" $ | nindent 4 }}
@@ -88,11 +92,9 @@ metadata:
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- $apis := $.Capabilities.APIVersions }}
-    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
     {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
     {{- with $.Values.commonAnnotations }}
@@ -123,9 +125,9 @@ spec:
         {{- with .Values.hook.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with .Values.hook.annotations }}
+      {{- with include "rocketmq-topic-transfer.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
       annotations:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
     spec:
       restartPolicy: Never
@@ -147,12 +149,25 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "rocketmq-topic-transfer.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "rocketmq-topic-transfer.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
+        runAsUser: {{ 65532 }}
+        runAsGroup: {{ 65532 }}
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       containers:
         - name: hook
           image: {{ include "rocketmq-topic-transfer.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
@@ -173,11 +188,15 @@ spec:
           resources:
             {{- include "rocketmq-topic-transfer.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: desired
               mountPath: /etc/midships
@@ -234,11 +253,9 @@ metadata:
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- $apis := $.Capabilities.APIVersions }}
-    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
     {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
     {{- with $.Values.commonAnnotations }}
@@ -269,9 +286,9 @@ spec:
         {{- with .Values.hook.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with .Values.hook.annotations }}
+      {{- with include "rocketmq-topic-transfer.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
       annotations:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
     spec:
       restartPolicy: Never
@@ -293,12 +310,25 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "rocketmq-topic-transfer.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "rocketmq-topic-transfer.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
+        runAsUser: {{ 65532 }}
+        runAsGroup: {{ 65532 }}
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       containers:
         - name: hook
           image: {{ include "rocketmq-topic-transfer.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
@@ -319,11 +349,15 @@ spec:
           resources:
             {{- include "rocketmq-topic-transfer.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: desired
               mountPath: /etc/midships

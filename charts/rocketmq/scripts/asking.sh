@@ -1,6 +1,9 @@
 # How the scripts of a broker ask it and others. Read by those scripts.
 
 own="127.0.0.1:${MIDSHIPS_PORT:-10911}"
+# Brokers reach each other through their Services, whichever host they advertise to clients.
+advertised_host="${MIDSHIPS_HOST:-}"
+MIDSHIPS_HOST="${MIDSHIPS_SERVICE_HOST:-$advertised_host}"
 
 # Sends a command and its body to the broker of a host, with its port unless that is the usual one; prints the answer. The
 # administration tool, which stands in where there is no bash, ends well whatever happens: its words count.

@@ -4,6 +4,8 @@
 . /scripts/asking.sh
 . /scripts/store.sh
 require_data_node brokers
+# The init container writes the address of a load balancer.
+[ -n "$advertised_host" ] || advertised_host="$(cat /var/rocketmq/advertised-host)"
 
 # Whether the cluster's DNS knows the name that this broker registers. Not every getent takes the option -s, and an nslookup
 # may end well without an answer: what counts is an address after the name.
@@ -50,7 +52,7 @@ configuration=/var/rocketmq/broker.conf
   if [ -n "${MIDSHIPS_BROKER_ID:-}" ]; then
     printf 'brokerId=%s\n' "$MIDSHIPS_BROKER_ID"
   fi
-  printf 'brokerIP1=%s\nbrokerIP2=%s\n' "$MIDSHIPS_HOST" "$MIDSHIPS_HOST"
+  printf 'brokerIP1=%s\nbrokerIP2=%s\n' "$advertised_host" "$MIDSHIPS_HOST"
   # The last line of a key counts.
   if [ -n "${MIDSHIPS_PORT:-}" ]; then
     # Until 5.1.0 a broker listens for replicas one port above its own, whatever its configuration says.

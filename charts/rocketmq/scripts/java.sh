@@ -82,19 +82,27 @@ become() {
   if [ -n "${MIDSHIPS_DIRECT_MEMORY_MEGABYTES:-}" ]; then
     memory="$memory -XX:MaxDirectMemorySize=${MIDSHIPS_DIRECT_MEMORY_MEGABYTES}m"
   fi
-  if [ "$MIDSHIPS_HEAP_MEGABYTES" -lt 1024 ]; then
-    memory="$memory -XX:+UseSerialGC"
-  else
-    memory="$memory -XX:+UseG1GC"
+  # Java does not start with two garbage collectors.
+  if ! printf '%s\n' "${MIDSHIPS_JVM_OPTIONS:-} ${JAVA_TOOL_OPTIONS:-}" | grep -E -q '[+]Use(Serial|Parallel|ParallelOld|ConcMarkSweep|G1|Z|Shenandoah)GC'; then
+    if [ "$MIDSHIPS_HEAP_MEGABYTES" -lt 1024 ]; then
+      memory="$memory -XX:+UseSerialGC"
+    else
+      memory="$memory -XX:+UseG1GC"
+    fi
+  fi
+  if [ -f "$home/lib/rocketmq-rocksdb-1.0.2.jar" ] && [ "$(uname -m)" = aarch64 ]; then
+    echo 'WARNING: this image has no RocksDB library for arm64, which brokers and JRaft controllers need.' \
+      'Set pod.nodeSelector to {kubernetes.io/arch: amd64} for them.' >&2
   fi
   echo "starting $1 with Java ${version:-8}: $memory"
   cd /var/rocketmq
   # Its own file is named as the part of RocketMQ that it is; the others only brokers have.
   part="${1#org.apache.rocketmq.}"
   tail -q -n 0 -F "logs/rocketmqlogs/${part%%.*}.log" logs/rocketmqlogs/store.log logs/rocketmqlogs/storeerror.log 2>/dev/null | grave &
-  # The flags are words without blanks.
+  # The flags are words without blanks, and a * in one of them is no file pattern.
+  set -f
   # shellcheck disable=SC2086
-  exec "$java" $flags $memory -cp "$home/conf:$home/lib/*" "$@"
+  exec "$java" $flags $memory ${MIDSHIPS_JVM_OPTIONS:-} -cp "$home/conf:$home/lib/*" "$@"
 }
 
 # Runs a command of the administration tool, which signs with what stands in its directory.

@@ -5,6 +5,9 @@ require_data_node nameServers
 
 configuration=/var/rocketmq/name-server.conf
 {
+  # The last line of a key counts.
+  echo 'orderMessageEnable=true'
+  printf '%s\n' "${MIDSHIPS_CONFIGURATION:-}"
   echo 'listenPort=9876'
   echo 'kvConfigPath=/data/kvConfig.json'
   echo 'configStorePath=/data/namesrv.properties'

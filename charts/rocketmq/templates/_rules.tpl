@@ -583,6 +583,71 @@ writeWithoutMmap boolean
 ` | splitList " " | last }}
 {{- end }}
 
+{{/* The Java type of a key of nameServers.configuration. Empty if RocketMQ has no such property. */}}
+{{- define "rocketmq.propertyType.nameServers" -}}
+{{- regexFind (printf "(?m)^%s [a-z]+" (regexQuoteMeta .)) `
+bindAddress string
+channelNotActiveInterval long
+clientAsyncSemaphoreValue int
+clientCallbackExecutorThreads int
+clientChannelMaxIdleTimeSeconds int
+clientCloseSocketIfTimeout boolean
+clientOnewaySemaphoreValue int
+clientPooledByteBufAllocatorEnable boolean
+clientRequestThreadPoolNums int
+clientRequestThreadPoolQueueCapacity int
+clientSocketRcvBufSize int
+clientSocketSndBufSize int
+clientWorkerThreads int
+clusterTest boolean
+configBlackList string
+configStorePath string
+connectTimeoutMillis int
+defaultThreadPoolNums int
+defaultThreadPoolQueueCapacity int
+deleteTopicWithBrokerRegistration boolean
+disableCallbackExecutor boolean
+disableNettyWorkerGroup boolean
+enableAllTopicList boolean
+enableControllerInNamesrv boolean
+enableReconnectForGoAway boolean
+enableShutdownGracefully boolean
+enableTopicList boolean
+enableTransparentRetry boolean
+kvConfigPath string
+listenPort int
+maxReconnectIntervalTimeSeconds long
+needWaitForService boolean
+notifyMinBrokerIdChanged boolean
+orderMessageEnable boolean
+productEnvName string
+returnOrderTopicConfigToBroker boolean
+rocketmqHome string
+scanAvailableNameSrv boolean
+scanNotActiveBrokerInterval long
+serverAsyncSemaphoreValue int
+serverCallbackExecutorThreads int
+serverChannelMaxIdleTimeSeconds int
+serverNettyWorkerGroupEnable boolean
+serverOnewaySemaphoreValue int
+serverPooledByteBufAllocatorEnable boolean
+serverSelectorThreads int
+serverSocketBacklog int
+serverSocketRcvBufSize int
+serverSocketSndBufSize int
+serverWorkerThreads int
+shutdownWaitTimeSeconds int
+socksProxyConfig string
+supportActingMaster boolean
+unRegisterBrokerQueueCapacity int
+useEpollNativeSelector boolean
+useTLS boolean
+waitSecondsForService int
+writeBufferHighWaterMark int
+writeBufferLowWaterMark int
+` | splitList " " | last }}
+{{- end }}
+
 {{/* The Java type of a key of proxy.configuration. Empty if RocketMQ has no such property. */}}
 {{- define "rocketmq.propertyType.proxy" -}}
 {{- regexFind (printf "(?m)^%s [a-z]+" (regexQuoteMeta .)) `
@@ -992,6 +1057,12 @@ controllers.storage.onUninstall|{{ $kept }}
 {{- if gt (include "rocketmq.mebibytes" $resources.requests.memory | int) (include "rocketmq.mebibytes" $resources.limits.memory | int) }}
 nameServers.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "rocketmq.quantity" $request | float64) (include "rocketmq.quantity" $limit | float64)) }}
+nameServers.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
+{{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "rocketmq.thousandths" $resources.requests.cpu | int) (include "rocketmq.thousandths" $resources.limits.cpu | int) }}
 nameServers.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
@@ -1003,6 +1074,12 @@ nameServers.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of
 {{- $resources := .Values.brokers.resources }}
 {{- if gt (include "rocketmq.mebibytes" $resources.requests.memory | int) (include "rocketmq.mebibytes" $resources.limits.memory | int) }}
 brokers.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
+{{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "rocketmq.quantity" $request | float64) (include "rocketmq.quantity" $limit | float64)) }}
+brokers.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
 {{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "rocketmq.thousandths" $resources.requests.cpu | int) (include "rocketmq.thousandths" $resources.limits.cpu | int) }}
@@ -1016,6 +1093,12 @@ brokers.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ 
 {{- if gt (include "rocketmq.mebibytes" $resources.requests.memory | int) (include "rocketmq.mebibytes" $resources.limits.memory | int) }}
 controllers.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "rocketmq.quantity" $request | float64) (include "rocketmq.quantity" $limit | float64)) }}
+controllers.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
+{{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "rocketmq.thousandths" $resources.requests.cpu | int) (include "rocketmq.thousandths" $resources.limits.cpu | int) }}
 controllers.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
@@ -1027,6 +1110,12 @@ controllers.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of
 {{- $resources := .Values.proxy.resources }}
 {{- if gt (include "rocketmq.mebibytes" $resources.requests.memory | int) (include "rocketmq.mebibytes" $resources.limits.memory | int) }}
 proxy.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
+{{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "rocketmq.quantity" $request | float64) (include "rocketmq.quantity" $limit | float64)) }}
+proxy.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
 {{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "rocketmq.thousandths" $resources.requests.cpu | int) (include "rocketmq.thousandths" $resources.limits.cpu | int) }}
@@ -1040,6 +1129,12 @@ proxy.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $r
 {{- if gt (include "rocketmq.mebibytes" $resources.requests.memory | int) (include "rocketmq.mebibytes" $resources.limits.memory | int) }}
 console.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
 {{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "rocketmq.quantity" $request | float64) (include "rocketmq.quantity" $limit | float64)) }}
+console.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
+{{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "rocketmq.thousandths" $resources.requests.cpu | int) (include "rocketmq.thousandths" $resources.limits.cpu | int) }}
 console.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $resources.limits.cpu }}
@@ -1051,6 +1146,12 @@ console.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ 
 {{- $resources := .Values.hook.resources }}
 {{- if gt (include "rocketmq.mebibytes" $resources.requests.memory | int) (include "rocketmq.mebibytes" $resources.limits.memory | int) }}
 hook.resources.requests.memory|{{ $resources.requests.memory }} with a limit of {{ $resources.limits.memory }}
+{{- end }}
+{{- range $name, $request := $resources.requests.other }}
+{{- $limit := get $resources.limits.other $name }}
+{{- if and $limit (gt (include "rocketmq.quantity" $request | float64) (include "rocketmq.quantity" $limit | float64)) }}
+hook.resources.requests.{{ $name }}|{{ $request }} with a limit of {{ $limit }}
+{{- end }}
 {{- end }}
 {{- if and $resources.requests.cpu $resources.limits.cpu }}
 {{- if gt (include "rocketmq.thousandths" $resources.requests.cpu | int) (include "rocketmq.thousandths" $resources.limits.cpu | int) }}
@@ -1550,6 +1651,117 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- include "rocketmq.unprintable" (list "" (omit .Values "global")) }}
 {{- end }}
 
+{{- define "rocketmq.rule.declared-names-are-distinct.topics" -}}
+{{- $seen := dict }}
+{{- range $index, $entry := .Values.topics }}
+{{- if hasKey $seen $entry.name }}
+topics[{{ $index }}].name|{{ $entry.name }}
+{{- end }}
+{{- $_ := set $seen $entry.name true }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.declared-names-are-distinct.consumerGroups" -}}
+{{- $seen := dict }}
+{{- range $index, $entry := .Values.consumerGroups }}
+{{- if hasKey $seen $entry.name }}
+consumerGroups[{{ $index }}].name|{{ $entry.name }}
+{{- end }}
+{{- $_ := set $seen $entry.name true }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.message-type-is-supported" -}}
+{{- $tag := .Values.brokers.image.tag }}
+{{- range $index, $topic := .Values.topics }}
+{{- if and $topic.messageType (hasPrefix "4." $tag) }}
+topics[{{ $index }}].messageType|a message type with RocketMQ {{ $tag }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.jvm-memory-has-fields.nameServers" -}}
+{{- range $index, $option := .Values.nameServers.jvmOptions }}
+{{- if regexMatch "(^| )-X(m[sx]|X:Max(HeapSize|RAM|DirectMemorySize))" $option }}
+nameServers.jvmOptions[{{ $index }}]|{{ $option }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.jvm-memory-has-fields.brokers" -}}
+{{- range $index, $option := .Values.brokers.jvmOptions }}
+{{- if regexMatch "(^| )-X(m[sx]|X:Max(HeapSize|RAM|DirectMemorySize))" $option }}
+brokers.jvmOptions[{{ $index }}]|{{ $option }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.jvm-memory-has-fields.controllers" -}}
+{{- range $index, $option := .Values.controllers.jvmOptions }}
+{{- if regexMatch "(^| )-X(m[sx]|X:Max(HeapSize|RAM|DirectMemorySize))" $option }}
+controllers.jvmOptions[{{ $index }}]|{{ $option }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.jvm-memory-has-fields.proxy" -}}
+{{- range $index, $option := .Values.proxy.jvmOptions }}
+{{- if regexMatch "(^| )-X(m[sx]|X:Max(HeapSize|RAM|DirectMemorySize))" $option }}
+proxy.jvmOptions[{{ $index }}]|{{ $option }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.advertised-address-is-exposed" -}}
+{{- $mode := .Values.outside.advertise | default "ClusterDNS" }}
+{{- $balanced := eq $mode "LoadBalancer" }}
+{{- if and $balanced (not .Values.outside.loadBalancers) }}
+outside.advertise|{{ $mode }} without outside.loadBalancers
+{{- else if and (ne $mode "ClusterDNS") (not .Values.outside.nodePorts) (or (not $balanced) .Values.controllers.enabled) }}
+outside.advertise|{{ $mode }} without outside.nodePorts
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.name-server-configuration-is-not-managed" -}}
+{{- range $key, $_ := .Values.nameServers.configuration }}
+{{- if has $key (list "bindAddress" "configStorePath" "enableControllerInNamesrv" "kvConfigPath" "listenPort" "rocketmqHome" "useTLS") }}
+nameServers.configuration.{{ $key }}|{{ $key }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.alerts-need-metrics" -}}
+{{- if and .Values.alerts.enabled (not .Values.metrics.enabled) }}
+alerts.enabled|true
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.alerts-need-recent-samples" -}}
+{{- $interval := int .Values.metrics.serviceMonitor.intervalSeconds }}
+{{- if and .Values.alerts.enabled (gt $interval 120) }}
+metrics.serviceMonitor.intervalSeconds|{{ $interval }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.alert-labels-are-not-reserved" -}}
+{{- range $name, $_ := .Values.alerts.labels }}
+{{- if has $name (splitList ", " "alertname, alertstate, severity, namespace, release, chart, midships_cluster, pod, persistentvolumeclaim, job_name, node_id, topic, consumer_group") }}
+alerts.labels.{{ $name }}|a reserved label
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.majority-survives-zone-loss.controllers.count" -}}
+{{- if (.Values.zones).enabled }}
+{{- $size := int .Values.controllers.count }}
+{{- $zones := .Values.zones.count | default 3 | int }}
+{{- $held := div (add $size $zones -1) $zones }}
+{{- if ge (mul $held 2) $size }}
+controllers.count|{{ $held }} of {{ $size }} members in one of {{ $zones }} zones
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "rocketmq.rule.schedule-ranges-ascend" -}}
 {{- $schedule := (.Values.selfHealing).schedule | default "" }}
 {{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
@@ -1575,6 +1787,18 @@ brokers.configuration.{{ $key }}|an unknown key, which RocketMQ ignores
 {{- end }}
 {{- end }}
 
+{{- define "rocketmq.rule.configuration-key-is-known.nameServers" -}}
+{{- $section := .Values.nameServers }}
+{{- $tag := $section.image.tag }}
+{{- if and (eq $section.source "Own") (regexMatch "^(4\\.|5\\.[0-3]\\.|5\\.[45]\\.0)" $tag) (not (contains "-custom" $tag)) }}
+{{- range $key, $_ := $section.configuration }}
+{{- if not (include "rocketmq.propertyType.nameServers" $key) }}
+nameServers.configuration.{{ $key }}|an unknown key, which RocketMQ ignores
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "rocketmq.rule.configuration-key-is-known.proxy" -}}
 {{- $section := .Values.proxy }}
 {{- $tag := $section.image.tag }}
@@ -1590,7 +1814,8 @@ proxy.configuration.{{ $key }}|an unknown key, which RocketMQ ignores
 {{- define "rocketmq.rule.configuration-value-parses.brokers" -}}
 {{- $patterns := dict "boolean" "(?i)^(true|false)$" "int" "^[+-]?[0-9]+$" "long" "^[+-]?[0-9]+$" "double" "^[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][+-]?[0-9]+)?[dDfF]?$" }}
 {{- $limits := dict "int" 2147483647.0 "long" 9223372036854775807.0 }}
-{{- if .Values.brokers.enabled }}
+{{- $section := .Values.brokers }}
+{{- if $section.enabled }}
 {{- range $key, $value := .Values.brokers.configuration }}
 {{- $type := include "rocketmq.propertyType.brokers" $key }}
 {{- $text := ternary $value (toJson $value) (kindIs "string" $value) }}
@@ -1602,10 +1827,27 @@ brokers.configuration.{{ $key }}|"{{ $text }}", which RocketMQ cannot parse as {
 {{- end }}
 {{- end }}
 
+{{- define "rocketmq.rule.configuration-value-parses.nameServers" -}}
+{{- $patterns := dict "boolean" "(?i)^(true|false)$" "int" "^[+-]?[0-9]+$" "long" "^[+-]?[0-9]+$" "double" "^[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][+-]?[0-9]+)?[dDfF]?$" }}
+{{- $limits := dict "int" 2147483647.0 "long" 9223372036854775807.0 }}
+{{- $section := .Values.nameServers }}
+{{- if (eq $section.source "Own") }}
+{{- range $key, $value := .Values.nameServers.configuration }}
+{{- $type := include "rocketmq.propertyType.nameServers" $key }}
+{{- $text := ternary $value (toJson $value) (kindIs "string" $value) }}
+{{- $limit := get $limits $type }}
+{{- if or (not (regexMatch (get $patterns $type) $text)) (and $limit (or (gt (float64 $text) $limit) (lt (float64 $text) (subf -1 $limit)))) }}
+nameServers.configuration.{{ $key }}|"{{ $text }}", which RocketMQ cannot parse as {{ $type }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "rocketmq.rule.configuration-value-parses.proxy" -}}
 {{- $patterns := dict "boolean" "(?i)^(true|false)$" "int" "^[+-]?[0-9]+$" "long" "^[+-]?[0-9]+$" "double" "^[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][+-]?[0-9]+)?[dDfF]?$" }}
 {{- $limits := dict "int" 2147483647.0 "long" 9223372036854775807.0 }}
-{{- if .Values.proxy.enabled }}
+{{- $section := .Values.proxy }}
+{{- if $section.enabled }}
 {{- range $key, $value := .Values.proxy.configuration }}
 {{- $type := include "rocketmq.propertyType.proxy" $key }}
 {{- $text := ternary $value (toJson $value) (kindIs "string" $value) }}
@@ -1624,11 +1866,19 @@ proxy.configuration.{{ $key }}|"{{ $text }}", which RocketMQ cannot parse as {{ 
 {{- $parts := splitn "|" 2 . }}
 {{- $_ := set $found $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: RocketMQ property names, which are case-sensitive; correct or remove the key; for a build with additional properties, use an image tag that contains -custom") }}
 {{- end }}
+{{- range include "rocketmq.rule.configuration-key-is-known.nameServers" . | splitList "\n" | compact }}
+{{- $parts := splitn "|" 2 . }}
+{{- $_ := set $found $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: RocketMQ property names, which are case-sensitive; correct or remove the key; for a build with additional properties, use an image tag that contains -custom") }}
+{{- end }}
 {{- range include "rocketmq.rule.configuration-key-is-known.proxy" . | splitList "\n" | compact }}
 {{- $parts := splitn "|" 2 . }}
 {{- $_ := set $found $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: RocketMQ property names, which are case-sensitive; correct or remove the key; for a build with additional properties, use an image tag that contains -custom") }}
 {{- end }}
 {{- range include "rocketmq.rule.configuration-value-parses.brokers" . | splitList "\n" | compact }}
+{{- $parts := splitn "|" 2 . }}
+{{- $_ := set $found $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: true or false for a boolean, and a number without a unit for an int (up to 2147483647), long or double; convert the value to the property's unit, such as 168 (hours) for 7d or 8388608 (bytes) for 8M") }}
+{{- end }}
+{{- range include "rocketmq.rule.configuration-value-parses.nameServers" . | splitList "\n" | compact }}
 {{- $parts := splitn "|" 2 . }}
 {{- $_ := set $found $parts._0 (print $parts._0 ": found " $parts._1 "; allowed: true or false for a boolean, and a number without a unit for an int (up to 2147483647), long or double; convert the value to the property's unit, such as 168 (hours) for 7d or 8388608 (bytes) for 8M") }}
 {{- end }}
@@ -1699,6 +1949,9 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $hidden = append $hidden "nameServers.addresses" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.nameServers).source) (list "Own"))) }}
+{{- $hidden = append $hidden "nameServers.configuration" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own"))) }}
 {{- $hidden = append $hidden "nameServers.image" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.nameServers).source) (list "Own"))) }}
@@ -1706,6 +1959,9 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- end }}
 {{- if not (and true (has (toString (.Values.nameServers).source) (list "Own"))) }}
 {{- $hidden = append $hidden "nameServers.heapMegabytes" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.nameServers).source) (list "Own"))) }}
+{{- $hidden = append $hidden "nameServers.jvmOptions" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.nameServers).source) (list "Own"))) }}
 {{- $hidden = append $hidden "nameServers.storage" }}
@@ -1736,6 +1992,9 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- end }}
 {{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.clusterName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "brokers.namePrefix" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.groups" }}
@@ -1792,6 +2051,9 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $hidden = append $hidden "brokers.directMemoryMegabytes" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "brokers.jvmOptions" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.storage" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.brokers).enabled) (list "true")) (has (toString (.Values.brokers).storage.mode) (list "EmptyDir" "StorageClass"))) }}
@@ -1818,6 +2080,12 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "brokers.pod" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "topics" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "consumerGroups" }}
+{{- end }}
 {{- if not (and true (has (toString (.Values.controllers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "controllers.count" }}
 {{- end }}
@@ -1832,6 +2100,9 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- end }}
 {{- if not (and true (has (toString (.Values.controllers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "controllers.heapMegabytes" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.controllers).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "controllers.jvmOptions" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.controllers).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "controllers.storage" }}
@@ -1888,6 +2159,9 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $hidden = append $hidden "proxy.heapMegabytes" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.proxy).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "proxy.jvmOptions" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.proxy).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "proxy.pod" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.console).enabled) (list "true"))) }}
@@ -1914,6 +2188,12 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- if not (and true (has (toString (.Values.outside).nodePorts) (list "true"))) }}
 {{- $hidden = append $hidden "outside.firstNodePort" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "outside.advertise" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.brokers).enabled) (list "true")) (has (toString (.Values.outside).advertise) (list "Host"))) }}
+{{- $hidden = append $hidden "outside.host" }}
+{{- end }}
 {{- if not (and true (has (toString (.Values.metrics).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.serviceMonitor" }}
 {{- end }}
@@ -1922,6 +2202,54 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- end }}
 {{- if not (and true (has (toString (.Values.metrics).enabled) (list "true")) (has (toString (.Values.metrics).serviceMonitor.enabled) (list "true"))) }}
 {{- $hidden = append $hidden "metrics.serviceMonitor.labels" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.format" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.resourceLabels" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.labels" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.annotations" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.runbookUrl" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.disabled" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.severities" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.durations" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.thresholds" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.webhook" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.webhook.secretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.webhook.secretKey" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.webhook.minimumSeverity" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.grafanaDashboard).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "grafanaDashboard.labels" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.grafanaDashboard).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "grafanaDashboard.annotations" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.zones).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "zones.count" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "selfHealing.schedule" }}
@@ -1944,7 +2272,64 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- if and (and true (has (toString (.Values.console).enabled) (list "true"))) (empty .Values.console.usersSecretName) }}
 {{- $findings = append $findings "console.usersSecretName: found no value; allowed: a value when console.enabled == true; set the field, or change console.enabled" }}
 {{- end }}
+{{- if and (and true (has (toString (.Values.brokers).enabled) (list "true")) (has (toString (.Values.outside).advertise) (list "Host"))) (empty .Values.outside.host) }}
+{{- $findings = append $findings "outside.host: found no value; allowed: a value when brokers.enabled == true && outside.advertise == Host; set the field, or change outside.advertise" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) (empty .Values.alerts.webhook.secretName) }}
+{{- $findings = append $findings "alerts.webhook.secretName: found no value; allowed: a value when alerts.enabled == true && alerts.webhook.enabled == true; set the field, or change alerts.webhook.enabled" }}
+{{- end }}
 {{- $violations := list }}
+{{- $taken := list }}
+{{- $taken = list "name-server" "owner" "program" }}
+{{- range $list, $containers := pick .Values.nameServers.pod "initContainers" "sidecars" }}
+{{- range $index, $container := $containers }}
+{{- $path := printf "nameServers.pod.%s[%d].name" $list $index }}
+{{- if has .name $taken }}
+{{- $violations = append $violations (list $path (print $path ": found " .name "; allowed: each name once, and none that the chart's own containers use; rename the container")) }}
+{{- end }}
+{{- $taken = append $taken .name }}
+{{- end }}
+{{- end }}
+{{- $taken = list "broker" "address" "owner" "program" }}
+{{- range $list, $containers := pick .Values.brokers.pod "initContainers" "sidecars" }}
+{{- range $index, $container := $containers }}
+{{- $path := printf "brokers.pod.%s[%d].name" $list $index }}
+{{- if has .name $taken }}
+{{- $violations = append $violations (list $path (print $path ": found " .name "; allowed: each name once, and none that the chart's own containers use; rename the container")) }}
+{{- end }}
+{{- $taken = append $taken .name }}
+{{- end }}
+{{- end }}
+{{- $taken = list "controller" "owner" "program" }}
+{{- range $list, $containers := pick .Values.controllers.pod "initContainers" "sidecars" }}
+{{- range $index, $container := $containers }}
+{{- $path := printf "controllers.pod.%s[%d].name" $list $index }}
+{{- if has .name $taken }}
+{{- $violations = append $violations (list $path (print $path ": found " .name "; allowed: each name once, and none that the chart's own containers use; rename the container")) }}
+{{- end }}
+{{- $taken = append $taken .name }}
+{{- end }}
+{{- end }}
+{{- $taken = list "proxy" "owner" "program" }}
+{{- range $list, $containers := pick .Values.proxy.pod "initContainers" "sidecars" }}
+{{- range $index, $container := $containers }}
+{{- $path := printf "proxy.pod.%s[%d].name" $list $index }}
+{{- if has .name $taken }}
+{{- $violations = append $violations (list $path (print $path ": found " .name "; allowed: each name once, and none that the chart's own containers use; rename the container")) }}
+{{- end }}
+{{- $taken = append $taken .name }}
+{{- end }}
+{{- end }}
+{{- $taken = list "console" "owner" "program" }}
+{{- range $list, $containers := pick .Values.console.pod "initContainers" "sidecars" }}
+{{- range $index, $container := $containers }}
+{{- $path := printf "console.pod.%s[%d].name" $list $index }}
+{{- if has .name $taken }}
+{{- $violations = append $violations (list $path (print $path ": found " .name "; allowed: each name once, and none that the chart's own containers use; rename the container")) }}
+{{- end }}
+{{- $taken = append $taken .name }}
+{{- end }}
+{{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.something-is-installed" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
@@ -2215,6 +2600,10 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: StatefulSet names of at most 52 characters; choose a shorter release name; the suffix -rocketmq is omitted if the name already contains rocketmq" }}
+{{- if or $.Values.nameOverride $.Values.fullnameOverride }}
+{{- $parts = dict "_0" (ternary "nameOverride" "fullnameOverride" (empty $.Values.fullnameOverride)) "_1" $parts._1 }}
+{{- $advice = print "; allowed: " "StatefulSet names of at most 52 characters" "; choose a shorter name" }}
+{{- end }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
@@ -2225,6 +2614,8 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $advice = get (dict
   "brokers.configuration.allAckInSyncStateSet" "; allowed: keys that the chart does not manage; remove the key and set brokers.replication instead"
   "brokers.configuration.brokerClusterName" "; allowed: keys that the chart does not manage; remove the key and set brokers.clusterName instead"
+  "brokers.configuration.brokerIP1" "; allowed: keys that the chart does not manage; remove the key and set outside.advertise instead"
+  "brokers.configuration.brokerName" "; allowed: keys that the chart does not manage; remove the key and set brokers.namePrefix instead"
   "brokers.configuration.brokerRole" "; allowed: keys that the chart does not manage; remove the key and set brokers.replication instead"
   "brokers.configuration.controllerAddr" "; allowed: keys that the chart does not manage; remove the key and set controllers.enabled instead"
   "brokers.configuration.enableControllerMode" "; allowed: keys that the chart does not manage; remove the key and set controllers.enabled instead"
@@ -2261,6 +2652,8 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $advice = get (dict
   "brokers.configuration.allAckInSyncStateSet" "; allowed: keys that the chart does not manage; remove the key and set brokers.replication instead"
   "brokers.configuration.brokerClusterName" "; allowed: keys that the chart does not manage; remove the key and set brokers.clusterName instead"
+  "brokers.configuration.brokerIP1" "; allowed: keys that the chart does not manage; remove the key and set outside.advertise instead"
+  "brokers.configuration.brokerName" "; allowed: keys that the chart does not manage; remove the key and set brokers.namePrefix instead"
   "brokers.configuration.brokerRole" "; allowed: keys that the chart does not manage; remove the key and set brokers.replication instead"
   "brokers.configuration.controllerAddr" "; allowed: keys that the chart does not manage; remove the key and set controllers.enabled instead"
   "brokers.configuration.enableControllerMode" "; allowed: keys that the chart does not manage; remove the key and set controllers.enabled instead"
@@ -2612,6 +3005,97 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.declared-names-are-distinct.topics" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: each topic and each consumer group once; remove or rename the duplicate entry" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.declared-names-are-distinct.consumerGroups" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: each topic and each consumer group once; remove or rename the duplicate entry" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.message-type-is-supported" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a message type only with RocketMQ 5; remove messageType; RocketMQ 4 topics accept every kind of message" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.jvm-memory-has-fields.nameServers" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: JVM options that do not size the heap or direct memory; set heapMegabytes, brokers.directMemoryMegabytes or resources.limits.memory instead" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.jvm-memory-has-fields.brokers" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: JVM options that do not size the heap or direct memory; set heapMegabytes, brokers.directMemoryMegabytes or resources.limits.memory instead" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.jvm-memory-has-fields.controllers" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: JVM options that do not size the heap or direct memory; set heapMegabytes, brokers.directMemoryMegabytes or resources.limits.memory instead" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.jvm-memory-has-fields.proxy" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: JVM options that do not size the heap or direct memory; set heapMegabytes, brokers.directMemoryMegabytes or resources.limits.memory instead" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.advertised-address-is-exposed" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: NodeIP or Host with outside.nodePorts; LoadBalancer with outside.loadBalancers, and with controllers also outside.nodePorts; enable the missing field, or set outside.advertise to ClusterDNS" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.name-server-configuration-is-not-managed" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: properties that the chart does not manage; remove the key; use nameServers.storage, outside, tls or controllers instead" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.alerts-need-metrics" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: true only while metrics.enabled is true; set metrics.enabled to true, or alerts.enabled to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.alerts-need-recent-samples" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: at most 120 while alerts.enabled is true; shorten the scrape interval" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.alert-labels-are-not-reserved" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: names other than alertname, alertstate, severity, namespace, release, chart, midships_cluster, pod, persistentvolumeclaim, job_name, node_id, topic, consumer_group; rename the label; use alerts.severities to change a severity, and alerts.resourceLabels to match the ruleSelector of Prometheus" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.majority-survives-zone-loss.controllers.count" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: fewer than half of the voting members in any one zone; use at least 3 zones with 3, or 5 or more, members; two data centers cannot fail over automatically (see docs/disaster-recovery.md)" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
 {{- range $line := splitList "\n" (include "rocketmq.rule.schedule-ranges-ascend" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
@@ -2621,7 +3105,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- end }}
 {{- range $violation := $violations }}
 {{- $path := first $violation }}
-{{- $matters := true }}
+{{- $matters := not (and $.Values.fullnameOverride (eq $path "Release.Name")) }}
 {{- range $place := $hidden }}
 {{- if or (eq $path $place) (hasPrefix (print $place ".") $path) (hasPrefix (print $place "[") $path) }}
 {{- $matters = false }}

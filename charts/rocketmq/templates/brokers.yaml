@@ -1,3 +1,4 @@
+{{- include "rocketmq.prepare" . -}}
 {{/* The brokers: a headless Service and a PodDisruptionBudget for all, a Service and a StatefulSet for each of them. */}}
 {{/* A digest of what a broker's pod is made of, by which the hook program knows whether an upgrade changes it. */}}
 {{- define "rocketmq.brokerTemplateDigest" -}}
@@ -41,6 +42,10 @@
       serviceAccountName: {{ include "rocketmq.fullName" $ }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $.Values.brokers.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with $.Values.brokers.pod.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
@@ -52,9 +57,29 @@
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with $.Values.brokers.pod.topologySpread }}
+      {{- $zoned := ($.Values.zones).enabled }}
+      {{- if or $zoned $.Values.brokers.pod.topologySpread }}
       topologySpreadConstraints:
-        {{- range . }}
+        {{- if $zoned }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          minDomains: {{ $.Values.zones.count | default 3 | int }}
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rocketmq.fullName" $ }}
+              midships/component: broker
+              midships/group: {{ $.group | quote }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rocketmq.fullName" $ }}
+              midships/component: broker
+        {{- end }}
+        {{- range $.Values.brokers.pod.topologySpread }}
+        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
         - topologyKey: {{ .topologyKey | quote }}
           maxSkew: {{ int .maxSkew }}
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
@@ -63,24 +88,71 @@
               midships/cluster: {{ include "rocketmq.fullName" $ }}
               midships/component: broker
         {{- end }}
+        {{- end }}
+      {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.brokers.pod.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (3000) "runAsGroup" (3000) "fsGroup" (3000) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.brokers.pod.securityContext) }}
+      {{- /* The image installs RocketMQ in a home directory that only this group can enter. */}}
+      {{- if not (or (eq 3000 (int $podSecurity.runAsGroup) (int $podSecurity.fsGroup)) (hasKey $podSecurity "supplementalGroups")) }}
+      {{- $_ := set $podSecurity "supplementalGroups" (list 3000) }}
       {{- end }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 3000
-        runAsGroup: 3000
-        fsGroup: 3000
+        runAsUser: {{ 3000 }}
+        runAsGroup: {{ 3000 }}
+        fsGroup: {{ 3000 }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       {{- $owned := eq $.Values.brokers.storage.mode "HostPath" }}
-      {{- if or $owned $.Values.tls.secretName }}
+      {{- $balanced := eq (toString $.Values.outside.advertise) "LoadBalancer" }}
+      {{- if or $owned $balanced $.Values.tls.secretName }}
       initContainers:
+        {{- if $balanced }}
+        - name: address
+          image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+          imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
+          args:
+            - service-address
+            - {{ include "rocketmq.fullName" $ }}-broker-{{ $group }}-{{ include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}-outside
+            - /var/rocketmq/advertised-host
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources:
+            {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
+          securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop:
+                - ALL
+            {{- end }}
+          volumeMounts:
+            - name: home
+              mountPath: /var/rocketmq
+            - name: midships-api-token
+              mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+              readOnly: true
+        {{- end }}
         {{- if $owned }}
         # The kubelet makes the directory for root; only root may hand it over to the user of the server.
         - name: owner
           image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.brokers.image) | quote }}
           imagePullPolicy: {{ $.Values.brokers.image.pullPolicy }}
-          command: ["chown", "3000:3000", "/data"]
+          command: ["chown", "{{ coalesce $containerSecurity.runAsUser $podSecurity.runAsUser 3000 | int64 }}:{{ coalesce $containerSecurity.runAsGroup $podSecurity.runAsGroup 3000 | int64 }}", "/data"]
           env:
             - name: MIDSHIPS_POD_NAME
               valueFrom:
@@ -112,16 +184,26 @@
           resources:
             {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: program
               mountPath: /midships
         {{- end }}
       {{- end }}
+      {{- if and $.Values.brokers.pod.initContainers (not (or $owned $balanced $.Values.tls.secretName)) }}
+      initContainers:
+      {{- end }}
+        {{- range $.Values.brokers.pod.initContainers }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
 
       {{- $strict := $.Values.brokers.pod.antiAffinity }}
       {{- if $.Values.brokers.pod.affinity }}
@@ -178,7 +260,17 @@
               value: {{ include "rocketmq.heap.brokers" $ | quote }}
             - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
               value: {{ include "rocketmq.directMemory.brokers" $ | quote }}
+            {{- $advertise := $.Values.outside.advertise | default "ClusterDNS" }}
+            {{- if eq $advertise "NodeIP" }}
             - name: MIDSHIPS_HOST
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.hostIP
+            {{- else if eq $advertise "Host" }}
+            - name: MIDSHIPS_HOST
+              value: {{ $.Values.outside.host | quote }}
+            {{- end }}
+            - name: {{ eq $advertise "ClusterDNS" | ternary "MIDSHIPS_HOST" "MIDSHIPS_SERVICE_HOST" }}
               value: {{ include "rocketmq.brokerHost" (dict "root" $ "group" $group "role" $role) | quote }}
             {{- if $.Values.outside.nodePorts }}
             - name: MIDSHIPS_PORT
@@ -187,7 +279,7 @@
             - name: MIDSHIPS_CLUSTER
               value: {{ include "rocketmq.clusterName" $ | quote }}
             - name: MIDSHIPS_BROKER
-              value: {{ printf "%s_%s-%d" $.Release.Namespace $service $group | quote }}
+              value: {{ printf "%s-%d" ($.Values.brokers.namePrefix | default (printf "%s_%s" $.Release.Namespace $service)) $group | quote }}
             {{- if $.Values.controllers.enabled }}
             - name: MIDSHIPS_GROUP_HOSTS
               value: {{ printf "%s-%d-" $service $group | quote }}
@@ -208,6 +300,10 @@
             {{- if $.Values.tls.secretName }}
             - name: MIDSHIPS_TLS
               value: {{ ternary "enforcing" "permissive" $.Values.tls.enforced }}
+            {{- end }}
+            {{- with $.Values.brokers.jvmOptions }}
+            - name: MIDSHIPS_JVM_OPTIONS
+              value: {{ join " " . | replace "$" "$$" | quote }}
             {{- end }}
             {{- with $.Values.brokers.pod.env }}
             {{- toYaml . | nindent 12 }}
@@ -250,11 +346,15 @@
           resources:
             {{- include "rocketmq.resources" $.Values.brokers.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -287,6 +387,9 @@
             {{- with $.Values.brokers.pod.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- range $.Values.brokers.pod.sidecars }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       volumes:
         - name: home
           emptyDir: {}
@@ -298,6 +401,9 @@
         - name: name-servers
           configMap:
             name: {{ include "rocketmq.fullName" $ }}-brokers
+        {{- if eq (toString $.Values.outside.advertise) "LoadBalancer" }}
+        {{- include "rocketmq.addressToken" $ }}
+        {{- end }}
         {{- with $.Values.accessControl.secretName }}
         - name: credentials
           secret:

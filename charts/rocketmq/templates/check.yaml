@@ -1,3 +1,4 @@
+{{- include "rocketmq.prepare" . -}}
 {{/* What `helm test` runs: asks every name server, and sends a message to every master and back. It never asks Kubernetes. */}}
 apiVersion: v1
 kind: Pod
@@ -15,15 +16,13 @@ metadata:
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- $apis := $.Capabilities.APIVersions }}
-    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
     {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
-    {{- with .Values.hook.annotations }}
-    {{- toYaml . | nindent 4 }}
+    {{- with include "rocketmq.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
+    {{- . | nindent 4 }}
     {{- end }}
 spec:
   activeDeadlineSeconds: 600
@@ -46,12 +45,25 @@ spec:
   tolerations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
+  {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+  {{- $containerSecurity := deepCopy $containerDefaults }}
+  {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
+  {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
+  {{- $podSecurity := deepCopy $podDefaults }}
+  {{- if and $.midships.openShift (not false) }}
+  {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+  {{- end }}
+  {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
   securityContext:
+    {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+    {{- toYaml $podSecurity | nindent 4 }}
+    {{- else }}
     runAsNonRoot: true
-    runAsUser: 65532
-    runAsGroup: 65532
+    runAsUser: {{ 65532 }}
+    runAsGroup: {{ 65532 }}
     seccompProfile:
       type: RuntimeDefault
+    {{- end }}
   containers:
     - name: hook
       image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
@@ -72,11 +84,15 @@ spec:
       resources:
         {{- include "rocketmq.resources" $.Values.hook.resources | nindent 8 }}
       securityContext:
+        {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+        {{- toYaml $containerSecurity | nindent 8 }}
+        {{- else }}
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true
         capabilities:
           drop:
             - ALL
+        {{- end }}
       volumeMounts:
         - name: desired
           mountPath: /etc/midships

@@ -1,3 +1,4 @@
+{{- include "rocketmq.prepare" . -}}
 {{/* The scripts of the pods, and what brokers read at start. */}}
 {{/* What brokers read at start: takes the root with `online` in it, false to leave out what a running broker takes too. */}}
 {{- define "rocketmq.brokerConfiguration" }}

@@ -1,3 +1,4 @@
+{{- include "rocketmq.prepare" . -}}
 {{/* The console: its configuration, a Service and a Deployment. */}}
 {{/* What the console reads at start, over what is in its image. */}}
 {{- define "rocketmq.consoleConfiguration" }}
@@ -118,6 +119,10 @@ spec:
       serviceAccountName: {{ include "rocketmq.fullName" $ }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $.Values.console.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with $.Values.console.pod.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
@@ -129,9 +134,20 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with $.Values.console.pod.topologySpread }}
+      {{- $zoned := ($.Values.zones).enabled }}
+      {{- if or $zoned $.Values.console.pod.topologySpread }}
       topologySpreadConstraints:
-        {{- range . }}
+        {{- if $zoned }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rocketmq.fullName" $ }}
+              midships/component: console
+        {{- end }}
+        {{- range $.Values.console.pod.topologySpread }}
+        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
         - topologyKey: {{ .topologyKey | quote }}
           maxSkew: {{ int .maxSkew }}
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
@@ -140,15 +156,33 @@ spec:
               midships/cluster: {{ include "rocketmq.fullName" $ }}
               midships/component: console
         {{- end }}
+        {{- end }}
+      {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.console.pod.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (3000) "runAsGroup" (3000) "fsGroup" (3000) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.console.pod.securityContext) }}
+      {{- /* The image installs RocketMQ in a home directory that only this group can enter. */}}
+      {{- if not (or (eq 3000 (int $podSecurity.runAsGroup) (int $podSecurity.fsGroup)) (hasKey $podSecurity "supplementalGroups")) }}
+      {{- $_ := set $podSecurity "supplementalGroups" (list 3000) }}
       {{- end }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 3000
-        runAsGroup: 3000
-        fsGroup: 3000
+        runAsUser: {{ 3000 }}
+        runAsGroup: {{ 3000 }}
+        fsGroup: {{ 3000 }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       {{- $strict := .Values.console.pod.antiAffinity }}
       {{- if .Values.console.pod.affinity }}
       affinity:
@@ -177,6 +211,12 @@ spec:
           {{- end }}
       {{- end }}
       terminationGracePeriodSeconds: {{ default 30 (int .Values.console.pod.terminationGracePeriodSeconds) }}
+      {{- if and $.Values.console.pod.initContainers (not (false)) }}
+      initContainers:
+      {{- end }}
+        {{- range $.Values.console.pod.initContainers }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       containers:
         - name: console
           image: {{ include "rocketmq.image" (dict "root" . "image" .Values.console.image) | quote }}
@@ -200,21 +240,18 @@ spec:
             - name: http
               containerPort: 8082
           startupProbe:
-            httpGet:
-              path: /actuator/health/liveness
+            tcpSocket:
               port: 8082
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: {{ div (add (int .Values.console.pod.startupSeconds) 4) 5 }}
           readinessProbe:
-            httpGet:
-              path: /actuator/health/readiness
+            tcpSocket:
               port: 8082
             periodSeconds: 10
             timeoutSeconds: 5
           livenessProbe:
-            httpGet:
-              path: /actuator/health/liveness
+            tcpSocket:
               port: 8082
             periodSeconds: 10
             timeoutSeconds: 10
@@ -222,11 +259,15 @@ spec:
           resources:
             {{- include "rocketmq.resources" .Values.console.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -252,6 +293,9 @@ spec:
             {{- with .Values.console.pod.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- range $.Values.console.pod.sidecars }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       volumes:
         - name: data
           emptyDir:

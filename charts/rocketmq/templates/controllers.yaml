@@ -1,3 +1,4 @@
+{{- include "rocketmq.prepare" . -}}
 {{/* The controllers: a Service of each of them, a headless one, a PodDisruptionBudget and a StatefulSet. */}}
 {{/* What a controller reads at start, but who it is: that its start script knows. */}}
 {{- define "rocketmq.controllerConfiguration" }}
@@ -185,6 +186,10 @@ spec:
       serviceAccountName: {{ include "rocketmq.fullName" $ }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $.Values.controllers.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with $.Values.controllers.pod.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
@@ -196,9 +201,21 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with $.Values.controllers.pod.topologySpread }}
+      {{- $zoned := ($.Values.zones).enabled }}
+      {{- if or $zoned $.Values.controllers.pod.topologySpread }}
       topologySpreadConstraints:
-        {{- range . }}
+        {{- if $zoned }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          minDomains: {{ $.Values.zones.count | default 3 | int }}
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rocketmq.fullName" $ }}
+              midships/component: controller
+        {{- end }}
+        {{- range $.Values.controllers.pod.topologySpread }}
+        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
         - topologyKey: {{ .topologyKey | quote }}
           maxSkew: {{ int .maxSkew }}
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
@@ -207,22 +224,40 @@ spec:
               midships/cluster: {{ include "rocketmq.fullName" $ }}
               midships/component: controller
         {{- end }}
+        {{- end }}
+      {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.controllers.pod.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (3000) "runAsGroup" (3000) "fsGroup" (3000) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.controllers.pod.securityContext) }}
+      {{- /* The image installs RocketMQ in a home directory that only this group can enter. */}}
+      {{- if not (or (eq 3000 (int $podSecurity.runAsGroup) (int $podSecurity.fsGroup)) (hasKey $podSecurity "supplementalGroups")) }}
+      {{- $_ := set $podSecurity "supplementalGroups" (list 3000) }}
       {{- end }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 3000
-        runAsGroup: 3000
-        fsGroup: 3000
+        runAsUser: {{ 3000 }}
+        runAsGroup: {{ 3000 }}
+        fsGroup: {{ 3000 }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       {{- if eq $.Values.controllers.storage.mode "HostPath" }}
       initContainers:
         # The kubelet makes the directory for root; only root may hand it over to the user of the server.
         - name: owner
           image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.controllers.image) | quote }}
           imagePullPolicy: {{ $.Values.controllers.image.pullPolicy }}
-          command: ["chown", "3000:3000", "/data"]
+          command: ["chown", "{{ coalesce $containerSecurity.runAsUser $podSecurity.runAsUser 3000 | int64 }}:{{ coalesce $containerSecurity.runAsGroup $podSecurity.runAsGroup 3000 | int64 }}", "/data"]
           env:
             - name: MIDSHIPS_POD_NAME
               valueFrom:
@@ -245,6 +280,12 @@ spec:
               mountPath: /data
               subPathExpr: "{{ $.Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
       {{- end }}
+      {{- if and $.Values.controllers.pod.initContainers (not (eq $.Values.controllers.storage.mode "HostPath")) }}
+      initContainers:
+      {{- end }}
+        {{- range $.Values.controllers.pod.initContainers }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
 
       {{- $strict := .Values.controllers.pod.antiAffinity }}
       {{- if .Values.controllers.pod.affinity }}
@@ -296,6 +337,10 @@ spec:
             - name: MIDSHIPS_TLS
               value: {{ ternary "enforcing" "permissive" $.Values.tls.enforced }}
             {{- end }}
+            {{- with $.Values.controllers.jvmOptions }}
+            - name: MIDSHIPS_JVM_OPTIONS
+              value: {{ join " " . | replace "$" "$$" | quote }}
+            {{- end }}
             {{- with $.Values.controllers.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -327,11 +372,15 @@ spec:
           resources:
             {{- include "rocketmq.resources" .Values.controllers.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -356,6 +405,9 @@ spec:
             {{- with $.Values.controllers.pod.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- range $.Values.controllers.pod.sidecars }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       volumes:
         - name: home
           emptyDir: {}

@@ -1,3 +1,4 @@
+{{- include "rocketmq.prepare" . -}}
 {{/* The hook Jobs that run operations before and after an upgrade, with exactly the rights that they need. */}}
 {{- $name := include "rocketmq.fullName" . }}
 {{- $templates := dict }}
@@ -7,6 +8,8 @@
 {{- if .Values.brokers.enabled }}
 {{- $_ := set $templates "broker" (include "rocketmq.brokerTemplateDigest" .) }}
 {{- end }}
+{{- $isUnchanged := include "rocketmq.isUnchanged" (merge (dict "digests" $templates) .) }}
+{{- $checksInstall := or .Values.accessControl.secretName (and .Values.brokers.enabled (or .Values.topics .Values.consumerGroups (ne .Values.nameServers.source "Own"))) }}
 {{- define "rocketmq.afterJob" -}}
 spec:
   backoffLimit: 3
@@ -33,9 +36,9 @@ spec:
         {{- with .Values.hook.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with .Values.hook.annotations }}
+      {{- with include "rocketmq.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
       annotations:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
     spec:
       restartPolicy: Never
@@ -57,12 +60,25 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
+        runAsUser: {{ 65532 }}
+        runAsGroup: {{ 65532 }}
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       containers:
         - name: hook
           image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
@@ -83,11 +99,15 @@ spec:
           resources:
             {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: desired
               mountPath: /etc/midships
@@ -137,6 +157,7 @@ spec:
 
       {{- end }}
 {{- end }}
+{{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -208,6 +229,7 @@ metadata:
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+{{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -218,7 +240,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if and $.Values.accessControl.secretName (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
@@ -235,7 +257,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if and $.Values.accessControl.secretName (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
@@ -261,6 +283,12 @@ rules:
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]
     verbs: [list]
+  {{- if ($.Values.zones).enabled }}
+  # EndpointSlices name the zone of each pod.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list]
+  {{- end }}
   # Quota, provisioning and mount errors appear only in Events.
   - apiGroups: [""]
     resources: [events]
@@ -441,7 +469,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if and $.Values.accessControl.secretName (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
@@ -465,7 +493,7 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if and $.Values.accessControl.secretName (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with $.Values.commonAnnotations }}
@@ -474,7 +502,10 @@ metadata:
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" (omit .Values "global" "enabled") | toJson | quote }}
+  gitops: {{ .midships.isGitOps | quote }}
+  desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
+  # The changed values that only templates read, by path.
+  manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}},\"console\":{\"image\":{\"repository\":\"apacherocketmq/rocketmq-dashboard\",\"tag\":\"2.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
@@ -487,15 +518,13 @@ metadata:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if and $.Values.accessControl.secretName (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- $apis := $.Capabilities.APIVersions }}
-    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
     {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
     {{- with $.Values.commonAnnotations }}
@@ -526,9 +555,9 @@ spec:
         {{- with .Values.hook.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with .Values.hook.annotations }}
+      {{- with include "rocketmq.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
       annotations:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
     spec:
       restartPolicy: Never
@@ -550,12 +579,25 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
+        runAsUser: {{ 65532 }}
+        runAsGroup: {{ 65532 }}
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       containers:
         - name: hook
           image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
@@ -576,11 +618,15 @@ spec:
           resources:
             {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: desired
               mountPath: /etc/midships
@@ -672,6 +718,12 @@ rules:
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]
     verbs: [list]
+  {{- if ($.Values.zones).enabled }}
+  # EndpointSlices name the zone of each pod.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list]
+  {{- end }}
   # Quota, provisioning and mount errors appear only in Events.
   - apiGroups: [""]
     resources: [events]
@@ -837,7 +889,10 @@ metadata:
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" (omit .Values "global" "enabled") | toJson | quote }}
+  gitops: {{ .midships.isGitOps | quote }}
+  desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
+  # The changed values that only templates read, by path.
+  manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}},\"console\":{\"image\":{\"repository\":\"apacherocketmq/rocketmq-dashboard\",\"tag\":\"2.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
@@ -854,11 +909,9 @@ metadata:
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
-    {{- $apis := $.Capabilities.APIVersions }}
-    {{- $flux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
     {{- if eq $logs "Always" }}
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
-    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $flux)) }}
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
     {{- range $key, $value := dict "argocd.argoproj.io/hook" "Sync" "argocd.argoproj.io/sync-wave" "0" }}

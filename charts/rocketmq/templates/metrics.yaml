@@ -1,3 +1,4 @@
+{{- include "rocketmq.prepare" . -}}
 {{/* Where the metrics of brokers, controllers and proxies are: a headless Service, which leads nobody outside to them, and a
      ServiceMonitor for an operator of Prometheus. */}}
 {{/* The annotations of pods that serve metrics, for those who look at pods. */}}

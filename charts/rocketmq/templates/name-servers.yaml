@@ -1,3 +1,4 @@
+{{- include "rocketmq.prepare" . -}}
 {{/* The name servers: a headless Service, a PodDisruptionBudget and a StatefulSet. */}}
 {{/* The pod of a name server, as its StatefulSet has it. */}}
 {{- define "rocketmq.nameServerTemplate" }}
@@ -22,6 +23,10 @@
       serviceAccountName: {{ include "rocketmq.fullName" $ }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $.Values.nameServers.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with $.Values.nameServers.pod.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
@@ -33,9 +38,21 @@
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with $.Values.nameServers.pod.topologySpread }}
+      {{- $zoned := ($.Values.zones).enabled }}
+      {{- if or $zoned $.Values.nameServers.pod.topologySpread }}
       topologySpreadConstraints:
-        {{- range . }}
+        {{- if $zoned }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          minDomains: {{ $.Values.zones.count | default 3 | int }}
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rocketmq.fullName" $ }}
+              midships/component: name-server
+        {{- end }}
+        {{- range $.Values.nameServers.pod.topologySpread }}
+        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
         - topologyKey: {{ .topologyKey | quote }}
           maxSkew: {{ int .maxSkew }}
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
@@ -44,22 +61,40 @@
               midships/cluster: {{ include "rocketmq.fullName" $ }}
               midships/component: name-server
         {{- end }}
+        {{- end }}
+      {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.nameServers.pod.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (3000) "runAsGroup" (3000) "fsGroup" (3000) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.nameServers.pod.securityContext) }}
+      {{- /* The image installs RocketMQ in a home directory that only this group can enter. */}}
+      {{- if not (or (eq 3000 (int $podSecurity.runAsGroup) (int $podSecurity.fsGroup)) (hasKey $podSecurity "supplementalGroups")) }}
+      {{- $_ := set $podSecurity "supplementalGroups" (list 3000) }}
       {{- end }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 3000
-        runAsGroup: 3000
-        fsGroup: 3000
+        runAsUser: {{ 3000 }}
+        runAsGroup: {{ 3000 }}
+        fsGroup: {{ 3000 }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       {{- if eq $.Values.nameServers.storage.mode "HostPath" }}
       initContainers:
         # The kubelet makes the directory for root; only root may hand it over to the user of the server.
         - name: owner
           image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.nameServers.image) | quote }}
           imagePullPolicy: {{ $.Values.nameServers.image.pullPolicy }}
-          command: ["chown", "3000:3000", "/data"]
+          command: ["chown", "{{ coalesce $containerSecurity.runAsUser $podSecurity.runAsUser 3000 | int64 }}:{{ coalesce $containerSecurity.runAsGroup $podSecurity.runAsGroup 3000 | int64 }}", "/data"]
           env:
             - name: MIDSHIPS_POD_NAME
               valueFrom:
@@ -82,6 +117,12 @@
               mountPath: /data
               subPathExpr: "{{ $.Release.Namespace }}/$(MIDSHIPS_POD_NAME)"
       {{- end }}
+      {{- if and $.Values.nameServers.pod.initContainers (not (eq $.Values.nameServers.storage.mode "HostPath")) }}
+      initContainers:
+      {{- end }}
+        {{- range $.Values.nameServers.pod.initContainers }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
 
       {{- $strict := .Values.nameServers.pod.antiAffinity }}
       {{- if .Values.nameServers.pod.affinity }}
@@ -121,6 +162,14 @@
               value: {{ include "rocketmq.heap.nameServers" . | quote }}
             - name: MIDSHIPS_DIRECT_MEMORY_MEGABYTES
               value: {{ include "rocketmq.directMemory.nameServers" . | quote }}
+            {{- with .Values.nameServers.configuration }}
+            {{- $lines := list }}
+            {{- range $key, $value := . }}
+            {{- $lines = append $lines (print $key "=" (ternary $value (toJson $value) (kindIs "string" $value))) }}
+            {{- end }}
+            - name: MIDSHIPS_CONFIGURATION
+              value: {{ join "\n" $lines | replace "\\" "\\\\" | replace "$" "$$" | quote }}
+            {{- end }}
             - name: MIDSHIPS_POD_NAME
               valueFrom:
                 fieldRef:
@@ -128,6 +177,10 @@
             {{- if $.Values.tls.secretName }}
             - name: MIDSHIPS_TLS
               value: {{ ternary "enforcing" "permissive" $.Values.tls.enforced }}
+            {{- end }}
+            {{- with $.Values.nameServers.jvmOptions }}
+            - name: MIDSHIPS_JVM_OPTIONS
+              value: {{ join " " . | replace "$" "$$" | quote }}
             {{- end }}
             {{- with $.Values.nameServers.pod.env }}
             {{- toYaml . | nindent 12 }}
@@ -154,11 +207,15 @@
           resources:
             {{- include "rocketmq.resources" .Values.nameServers.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: data
               mountPath: /data
@@ -180,6 +237,9 @@
             {{- with $.Values.nameServers.pod.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- range $.Values.nameServers.pod.sidecars }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       volumes:
         - name: home
           emptyDir: {}

@@ -1,3 +1,4 @@
+{{- include "rocketmq.prepare" . -}}
 {{/* Who may connect: clients to the ports for clients, other releases to name servers, the release's own pods to all, and nobody
      to the pods of the hook program. */}}
 {{- if .Values.networkPolicy.enabled }}

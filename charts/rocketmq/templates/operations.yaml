@@ -1,3 +1,4 @@
+{{- include "rocketmq.prepare" . -}}
 {{/* What the hook program writes to: the journal, and who may act. */}}
 apiVersion: v1
 kind: ConfigMap

@@ -1,3 +1,4 @@
+{{- include "rocketmq.prepare" . -}}
 {{/* What clients outside the cluster reach: a Service of the name servers and one of each broker, with the ports that are for
      clients. Clients know both by the names that they have inside. */}}
 {{/* The annotations of such a Service: takes a dict of the root and the host that clients are given. */}}

@@ -1,3 +1,4 @@
+{{- include "rocketmq.prepare" . -}}
 {{/* The proxies: their configuration, a Service, a PodDisruptionBudget and a Deployment. */}}
 {{/* What a proxy reads at start. */}}
 {{- define "rocketmq.proxyConfiguration" }}
@@ -157,6 +158,10 @@ spec:
       serviceAccountName: {{ include "rocketmq.fullName" $ }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $.Values.proxy.pod.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with $.Values.proxy.pod.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
@@ -168,9 +173,20 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with $.Values.proxy.pod.topologySpread }}
+      {{- $zoned := ($.Values.zones).enabled }}
+      {{- if or $zoned $.Values.proxy.pod.topologySpread }}
       topologySpreadConstraints:
-        {{- range . }}
+        {{- if $zoned }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              midships/cluster: {{ include "rocketmq.fullName" $ }}
+              midships/component: proxy
+        {{- end }}
+        {{- range $.Values.proxy.pod.topologySpread }}
+        {{- if not (and $zoned (eq .topologyKey "topology.kubernetes.io/zone")) }}
         - topologyKey: {{ .topologyKey | quote }}
           maxSkew: {{ int .maxSkew }}
           whenUnsatisfiable: {{ .whenUnsatisfiable }}
@@ -179,15 +195,33 @@ spec:
               midships/cluster: {{ include "rocketmq.fullName" $ }}
               midships/component: proxy
         {{- end }}
+        {{- end }}
+      {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.proxy.pod.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (3000) "runAsGroup" (3000) "fsGroup" (3000) "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.proxy.pod.securityContext) }}
+      {{- /* The image installs RocketMQ in a home directory that only this group can enter. */}}
+      {{- if not (or (eq 3000 (int $podSecurity.runAsGroup) (int $podSecurity.fsGroup)) (hasKey $podSecurity "supplementalGroups")) }}
+      {{- $_ := set $podSecurity "supplementalGroups" (list 3000) }}
       {{- end }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 3000
-        runAsGroup: 3000
-        fsGroup: 3000
+        runAsUser: {{ 3000 }}
+        runAsGroup: {{ 3000 }}
+        fsGroup: {{ 3000 }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       {{- if $.Values.tls.secretName }}
       initContainers:
         # A shell cannot speak TLS.
@@ -198,15 +232,25 @@ spec:
           resources:
             {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: program
               mountPath: /midships
       {{- end }}
+      {{- if and $.Values.proxy.pod.initContainers (not ($.Values.tls.secretName)) }}
+      initContainers:
+      {{- end }}
+        {{- range $.Values.proxy.pod.initContainers }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
 
       {{- $strict := .Values.proxy.pod.antiAffinity }}
       {{- if .Values.proxy.pod.affinity }}
@@ -263,6 +307,10 @@ spec:
             - name: MIDSHIPS_TLS
               value: {{ ternary "enforcing" "permissive" $.Values.tls.enforced }}
             {{- end }}
+            {{- with $.Values.proxy.jvmOptions }}
+            - name: MIDSHIPS_JVM_OPTIONS
+              value: {{ join " " . | replace "$" "$$" | quote }}
+            {{- end }}
             {{- with $.Values.proxy.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -294,11 +342,15 @@ spec:
           resources:
             {{- include "rocketmq.resources" .Values.proxy.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: home
               mountPath: /var/rocketmq
@@ -326,6 +378,9 @@ spec:
             {{- with $.Values.proxy.pod.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- range $.Values.proxy.pod.sidecars }}
+        {{- set (omit . "securityContext") "securityContext" (default $containerSecurity .securityContext) | list | toYaml | nindent 8 }}
+        {{- end }}
       volumes:
         - name: home
           emptyDir: {}

@@ -1,3 +1,4 @@
+{{- include "rocketmq.prepare" . -}}
 {{/* The account of name servers and brokers: without a token, since they never call Kubernetes. */}}
 apiVersion: v1
 kind: ServiceAccount
@@ -6,7 +7,7 @@ metadata:
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "rocketmq.labels" $ | nindent 4 }}
-  {{- with $.Values.commonAnnotations }}
+  {{- with include "rocketmq.serviceAccountAnnotations" $ | fromJson }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}

@@ -1,3 +1,4 @@
+{{- include "rocketmq.prepare" . -}}
 {{/* A topic moves to other brokers when a person asks for it, as a release of the chart rocketmq-topic-transfer does it. Whoever makes
      the Job says which topic, and where to. */}}
 {{- define "rocketmq.transferJob" -}}
@@ -24,9 +25,9 @@ spec:
         {{- with .Values.hook.labels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with .Values.hook.annotations }}
+      {{- with include "rocketmq.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
       annotations:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
     spec:
       restartPolicy: Never
@@ -48,12 +49,25 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "rocketmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
       securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
+        runAsUser: {{ 65532 }}
+        runAsGroup: {{ 65532 }}
         seccompProfile:
           type: RuntimeDefault
+        {{- end }}
       containers:
         - name: hook
           image: {{ include "rocketmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
@@ -74,11 +88,15 @@ spec:
           resources:
             {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
           securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop:
                 - ALL
+            {{- end }}
           volumeMounts:
             - name: desired
               mountPath: /etc/midships
@@ -139,7 +157,7 @@ metadata:
   labels:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: hook
-  {{- with $.Values.commonAnnotations }}
+  {{- with include "rocketmq.serviceAccountAnnotations" $ | fromJson }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
