@@ -12,14 +12,15 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
     let (view, members) = (View::new(seen), site.members(seen));
     let master = members.iter().find(|(_, one)| one.is_master());
     let standbys = || members.iter().filter(|(_, one)| one.is_standby());
-    // A server that has restarted since the link went down has data, but offset 0. Among equals, the first pod wins.
+    let is_forced = site.replication.force_promotion;
+    // After an outage, a restarted server has data but offset 0, while one that synced with a rebuilt primary has an offset but no
+    // data. Among equals, the first pod wins.
     let best = standbys()
         .rev()
-        .max_by_key(|(_, one)| (one.offset(), one.keys()));
+        .max_by_key(|(_, one)| (is_forced && one.keys() > 0, one.offset(), one.keys()));
     let Some(&(candidate, status)) = best else {
         return Ok(finish(site, master.is_some(), seen));
     };
-    let is_forced = site.replication.force_promotion;
     if master.is_none() && !is_forced && !status.is_loading() {
         verify(status, seen).map_err(|why| Problem {
             object: "replication.role".to_owned(),
