@@ -109,8 +109,8 @@ class Alerting:
         name = f"statefulset/{self.release.full_name}-{suffix}"
         output([*self.release.bed.kubectl, "--namespace", self.release.namespace, "scale", name, f"--replicas={replicas}"])
 
-    def check_queries(self, empty_panels: tuple[str, ...] = ()) -> None:
-        """Every rule evaluates, every metric in a rule or a panel was scraped, and all but the named panels have shown data."""
+    def check_queries(self, empty_panels: tuple[str, ...] = (), absent_metrics: tuple[str, ...] = ()) -> None:
+        """Every rule evaluates, every metric in a rule or a panel was scraped, and every panel has shown data, except those named."""
         release, trial, query = self.release, self.release.trial, self.monitoring.query
         groups = self.monitoring.get("rules")["groups"]
         [rules] = [group["rules"] for group in groups if group["name"] == f"{release.namespace}/{release.full_name}"]
@@ -120,7 +120,7 @@ class Alerting:
         dashboard = json.loads(text)
         panels = {panel["title"]: panel["targets"][0]["expr"] for panel in dashboard["panels"] if "targets" in panel}
         expressions = [rule["query"] for rule in rules] + [panel for title, panel in panels.items() if title not in empty_panels]
-        metrics = set(PRODUCT_METRIC.findall(" ".join(expressions)))
+        metrics = set(PRODUCT_METRIC.findall(" ".join(expressions))) - set(absent_metrics)
         trial.equal(sorted(name for name in metrics if not query(f"last_over_time({name}[1h])")), [], "metrics that were never scraped")
         span = {"start": time.time() - 1800, "end": time.time(), "step": 10}
         empty = [title for title, panel in panels.items() if not self.monitoring.get("query_range", query=panel, **span)["result"]]

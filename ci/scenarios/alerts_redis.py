@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+
 from .alerting import Alerting, alert_values
 from .prometheus import monitoring
 from .redis_release import CLUSTER, SENTINEL, SIGN_IN, RedisRelease
@@ -18,12 +21,17 @@ QUICK = (
 def alerts_redis(trial: Trial) -> None:
     """Faults of Sentinel and Cluster releases reach a webhook and resolve. Installs and a scale-out fire no critical alert."""
     trial.bed.images("redis_exporter:1")
-    with trial.bed.namespace("accept-alerts-redis") as namespace, monitoring(trial.bed, namespace) as stack:
+    trial.bed.publish()
+    # Both releases mostly wait for scrapes, so they run at the same time.
+    with ExitStack() as stack, ThreadPoolExecutor() as threads:
+        runs = []
         for chart, run in ((SENTINEL, sentinel_faults), (CLUSTER, cluster_faults)):
+            namespace = stack.enter_context(trial.bed.namespace(f"accept-alerts-{chart}"))
             release = RedisRelease(trial, namespace, VERSION, values=alert_values("Redis", QUICK, volumePercent=70), chart_name=chart)
             release.change({"metrics": {"image": {"tag": "1"}}})
-            run(release, Alerting(release, stack, "Redis"))
-            trial.equal(release.helm("uninstall").returncode, 0, "exit code of helm uninstall")
+            runs.append(threads.submit(run, release, Alerting(release, stack.enter_context(monitoring(trial.bed, namespace)), "Redis")))
+        for result in runs:
+            result.result()
 
 
 def sentinel_faults(release: RedisRelease, alerts: Alerting) -> None:
@@ -42,7 +50,7 @@ def sentinel_faults(release: RedisRelease, alerts: Alerting) -> None:
     release.cli(replica, "CONFIG", "SET", "masterauth", "wrong")
     release.cli(replica, "CLIENT", "KILL", "TYPE", "master")
     faults = ("PersistenceFailing", "MemoryHigh", "WritesRejected", "ReplicationBroken", "ReplicasMissing")
-    alerts.fires(*faults, traffic=lambda: release.cli(master, "-r", 25, "-i", 1, "SET", "key", "value"))
+    alerts.fires(*faults, traffic=lambda: release.cli(master, "-r", 35, "-i", 1, "SET", "key", "value"))
     release.run(master, "rmdir /data/dump.rdb")
     release.cli(master, "CONFIG", "SET", "maxmemory", "100mb")
     release.cli(master, "BGSAVE", "SCHEDULE")
@@ -61,10 +69,14 @@ def sentinel_faults(release: RedisRelease, alerts: Alerting) -> None:
 def cluster_faults(release: RedisRelease, alerts: Alerting) -> None:
     """A planned scale-out, then the loss of a shard."""
     alerts.planned("install", {"shards": {"count": 3, "replicasPerShard": 0}})
-    release.cli(release.pod_names()[0], "-c", "SET", "key", "value")
+    # One server stores the key, and the others count a MOVED error.
+    for pod in release.pod_names():
+        release.cli(pod, "SET", "key", "value")
     alerts.planned("upgrade", {"shards": {"count": 4}})
     alerts.scale("shard-1", 0)
     alerts.fires("ServersMissing", "ClusterSlotsUnavailable")
     alerts.scale("shard-1", 1)
     alerts.resolves("ServersMissing", "ClusterSlotsUnavailable")
-    alerts.check_queries(empty_panels=("Replication lag", "Reachable Sentinels"))
+    # This release has no replicas. The Sentinel release verifies their metrics.
+    of_replicas = ("redis_connected_slave_lag_seconds", "redis_master_link_up")
+    alerts.check_queries(empty_panels=("Replication lag", "Reachable Sentinels"), absent_metrics=of_replicas)

@@ -78,7 +78,8 @@ def alerts_rocketmq(trial: Trial) -> None:
             broker_faults(client, alerts)
         alerts.check_queries()
         # These two report the test's own consumer and dead letter for longer than the scenario runs.
-        alerts.planned("upgrade", {"brokers": {"groups": 2}, "alerts": {"disabled": ["RocketMQDeadLetters", "RocketMQConsumerGroupOffline"]}})
+        lasting = ["RocketMQDeadLetters", "RocketMQConsumerGroupOffline"]
+        alerts.planned("upgrade", {"brokers": {"groups": 2}, "alerts": {"disabled": lasting}})
 
 
 def consumer_faults(release: Release, alerts: Alerting) -> None:

@@ -58,10 +58,10 @@ def request(address: str, method: str, path: str, body: object = None, headers: 
     return text
 
 
-def is_ready(address: str) -> bool:
-    """Whether Prometheus or Alertmanager has started."""
+def is_ready(address: str, path: str = "/-/ready") -> bool:
+    """Whether a server has started."""
     try:
-        return bool(request(address, "GET", "/-/ready"))
+        return bool(request(address, "GET", path))
     except (OSError, Failed):
         return False
 
@@ -150,6 +150,7 @@ class Monitoring:
         paths = f"^/api/v1/(namespaces/{self.namespace}/pods|nodes|nodes/[^/]+/proxy/metrics(/cadvisor)?)$"
         read_only = [f"--accept-paths={paths}", "--reject-methods=POST,PUT,PATCH,DELETE"]
         self._start([*self.bed.kubectl, "proxy", f"--port={api.partition(':')[2]}", *read_only])
+        until("kubectl proxy is ready", lambda: is_ready(api, "/api/v1/nodes"), 60, 1)
         configuration = {
             "global": {"scrape_interval": "5s", "evaluation_interval": "5s"},
             "rule_files": ["*.rules.yaml"],
