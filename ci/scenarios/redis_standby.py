@@ -121,7 +121,8 @@ class Writer:
 
     def stop(self) -> None:
         """Stops the client."""
-        self._process.communicate(timeout=60)
+        if self._process.poll() is None:
+            self._process.communicate(timeout=60)
         self._directory.cleanup()
 
 
@@ -174,10 +175,13 @@ def fail_over(old: Site, new: Site, writer: Writer) -> None:
     lost = writer.lost(new, "forced promotion after one refused attempt")
     trial.check(all(index >= replicated for index in lost), f"writes that had been replicated were lost: {lost}")
 
+    # The next upgrade reopens the old primary's address before it demotes it, so no client may still try that address.
+    writer.stop()
+    kept = new.cli(new.leader(), "LLEN", redis_site_writer.KEY)
     trial.equal(old.cli(old.leader(), "SET", "diverged", "yes").strip(), "OK", "a write to the isolated site")
     old.check_refused(new.followed(), "replication.discardLocalData")
     old.succeed("upgrade", new.followed(discard=True))
     old.await_standby()
     for pod in old.pod_names():
         trial.equal([old.cli(pod, "GET", key).strip() for key in ("replicated", "diverged")], ["yes", ""], f"keys of {pod} after rejoining")
-    trial.equal(writer.lost(new, "rejoining"), lost, "lost writes after the old primary has rejoined")
+        trial.equal(old.cli(pod, "LLEN", redis_site_writer.KEY), kept, f"writes on {pod} after rejoining")
