@@ -8,7 +8,7 @@ from typing import Any
 
 from .authority import Authority
 from .rabbitmq_load import Load
-from .rabbitmq_release import NEWEST, RabbitMQ, declared
+from .rabbitmq_release import NEWEST, RabbitMQ
 from .trial import Trial, scenario
 
 APP = ("app", "p@ss word/#1")
@@ -65,13 +65,15 @@ def install(trial: Trial) -> None:
     """Five fresh installs, one per release series, each form exactly one cluster; a no-change upgrade restarts nothing."""
     for version, helm in (("3.13", 3), ("4.0", 4), ("4.1", 3), ("4.2", 4), (NEWEST, 4)):
         with trial.bed.namespace(f"accept-rabbitmq-install-{version.replace('.', '-')}") as namespace:
-            release = RabbitMQ(trial, namespace, version, values=declared(["orders"]))
+            release = RabbitMQ(trial, namespace, version, values={"topology": TOPOLOGY})
+            release.put_secret("app", {"password": APP[1]})
             if version == "3.13":
                 enable_every_listener(release)
             release.install(major=helm)
             release.check_one_cluster()
             check_listeners(release)
-            load = release.load(["orders"])
+            check_topology(release)
+            load = Load(trial, release.uri(vhost="shop", login=APP), ["orders"], ["audit"])
             if version == NEWEST:
                 check_no_change(release)
             load.verify(label=f"load on {version}")
