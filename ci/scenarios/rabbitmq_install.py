@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -29,22 +31,41 @@ TOPOLOGY: dict[str, list[dict[str, Any]]] = {
 @scenario("rabbitmq-smoke")
 def smoke(trial: Trial) -> None:
     """One install forms one cluster with the declared topology; removing the topology and expanding volumes loses nothing."""
-    with trial.bed.namespace("accept-rabbitmq-smoke") as namespace:
-        release = RabbitMQ(trial, namespace, values={"topology": TOPOLOGY})
-        release.put_secret("app", {"password": APP[1]})
-        release.install()
-        release.check_one_cluster()
-        check_topology(release)
-        load = Load(trial, release.uri(vhost="shop", login=APP), ["orders"], ["audit"])
+    with installed(trial, NEWEST) as release:
         release.helm_test()
-        release.upgrade(restarts=False)
-        load.stop()
+        check_no_change(release)
         release.upgrade({"topology": {name: [] for name in TOPOLOGY}, "persistence": {"storage": {"size": "2Gi"}}}, restarts=False)
         trial.equal(release.request("users/app")[0], 404, "HTTP status of the removed user")
         trial.equal(release.api("policies/shop") + release.api("bindings/shop/e/events/q/orders"), [], "removed policies and bindings")
-        sizes = [claim["spec"]["resources"]["requests"]["storage"] for claim in trial.bed.api.list("persistentvolumeclaims", namespace)]
-        trial.equal(sizes, ["2Gi"] * 3, "PVC sizes")
-        load.verify(release.uri(vhost="shop"))
+        claims = trial.bed.api.list("persistentvolumeclaims", release.namespace)
+        trial.equal([claim["spec"]["resources"]["requests"]["storage"] for claim in claims], ["2Gi"] * 3, "PVC sizes")
+
+
+@scenario("rabbitmq-install")
+def install(trial: Trial) -> None:
+    """Five fresh installs, one per release series, each form exactly one cluster; a no-change upgrade restarts nothing."""
+    smoke(trial)
+    for version, helm in (("3.13", 3), ("4.0", 4), ("4.1", 3), ("4.2", 4)):
+        with installed(trial, version, helm):
+            trial.note(f"{version} formed one cluster")
+
+
+@contextmanager
+def installed(trial: Trial, version: str, helm: int = 4) -> Iterator[RabbitMQ]:
+    """Installs and checks a release, and publishes messages that must still be there at the end."""
+    with trial.bed.namespace(f"accept-rabbitmq-install-{version.replace('.', '-')}") as namespace:
+        release = RabbitMQ(trial, namespace, version, values={"topology": TOPOLOGY})
+        release.put_secret("app", {"password": APP[1]})
+        if version == "3.13":
+            enable_every_listener(release)
+        release.install(major=helm)
+        release.check_one_cluster()
+        check_listeners(release)
+        check_topology(release)
+        load = Load(trial, release.uri(vhost="shop", login=APP), ["orders"], ["audit"])
+        load.stop()
+        yield release
+        load.verify(release.uri(vhost="shop"), f"load on {version}")
 
 
 def check_topology(release: RabbitMQ) -> None:
@@ -58,25 +79,6 @@ def check_topology(release: RabbitMQ) -> None:
     equal({queue["name"]: queue["arguments"] for queue in definitions["queues"]}, arguments, "queue arguments")
     message = {"routing_key": "order.created", "payload": "test", "payload_encoding": "string", "properties": {}}
     equal(release.api("exchanges/shop/events/publish", "POST", message), {"routed": True}, "routing through the declared binding")
-
-
-@scenario("rabbitmq-install")
-def install(trial: Trial) -> None:
-    """Five fresh installs, one per release series, each form exactly one cluster; a no-change upgrade restarts nothing."""
-    for version, helm in (("3.13", 3), ("4.0", 4), ("4.1", 3), ("4.2", 4), (NEWEST, 4)):
-        with trial.bed.namespace(f"accept-rabbitmq-install-{version.replace('.', '-')}") as namespace:
-            release = RabbitMQ(trial, namespace, version, values={"topology": TOPOLOGY})
-            release.put_secret("app", {"password": APP[1]})
-            if version == "3.13":
-                enable_every_listener(release)
-            release.install(major=helm)
-            release.check_one_cluster()
-            check_listeners(release)
-            check_topology(release)
-            load = Load(trial, release.uri(vhost="shop", login=APP), ["orders"], ["audit"])
-            if version == NEWEST:
-                check_no_change(release)
-            load.verify(label=f"load on {version}")
 
 
 def enable_every_listener(release: RabbitMQ) -> None:
