@@ -128,9 +128,9 @@ fn generate_writes_once_and_finds_every_change() {
     notes:   helm show values ./charts/rocketmq
     notes:   midships publish oci://REGISTRY/PATH --chart rocketmq --hook-image PATH/TO/midships-hook
     ");
-    assert_snapshot!(stage.run("generate --chart rabbitmq --root ."), @r"
+    assert_snapshot!(stage.run("generate --chart kafka --root ."), @r"
     exit 1
-    notes: error: unknown chart `rabbitmq`; available charts: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, midships-console
+    notes: error: unknown chart `kafka`; available charts: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, midships-console
     ");
 }
 
