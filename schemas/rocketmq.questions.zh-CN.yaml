@@ -1373,6 +1373,301 @@ questions:
     type: "string"
     max_length: 255
     show_if: "selfHealing.enabled=true"
+  - variable: backup.enabled
+    label: "启用备份"
+    description: "创建备份 CronJob。关闭此项或卸载 Release 不会删除任何备份。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份"
+    type: "boolean"
+  - variable: backup.schedule
+    label: "执行计划"
+    description: "备份的执行时间，cron 格式。留空表示仅按需备份。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true"
+  - variable: backup.beforeUpgrade
+    label: "升级前备份"
+    description: "每次 helm upgrade 之前先备份，备份失败则拒绝升级。不影响回滚。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份"
+    type: "boolean"
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.type
+    label: "目标存储：存储类型"
+    description: "存放备份的存储类型。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份"
+    type: "enum"
+    options: ["S3", "PVC"]
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.s3.bucket
+    label: "目标存储：S3：存储桶"
+    description: "已有存储桶的名称。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份"
+    type: "string"
+    max_length: 255
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.endpoint
+    label: "目标存储：S3：访问端点"
+    description: "S3 API 的 URL，不含存储桶。留空表示 Amazon S3。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.region
+    label: "目标存储：S3：区域"
+    description: "存储桶所在的区域。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份"
+    type: "string"
+    min_length: 1
+    max_length: 64
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.authentication
+    label: "目标存储：S3：凭据来源"
+    description: "凭据的来源。不会使用实例元数据服务提供的节点凭据。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份"
+    type: "enum"
+    options: ["Secret", "WebIdentity"]
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.secretName
+    label: "目标存储：S3：凭据 Secret"
+    description: "包含 AWS_ACCESS_KEY_ID、AWS_SECRET_ACCESS_KEY 及可选 AWS_SESSION_TOKEN 的 Secret。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=Secret"
+  - variable: backup.destination.s3.roleArn
+    label: "目标存储：S3：角色 ARN"
+    description: "要扮演的角色，须信任 Job 的 ServiceAccount。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份"
+    type: "string"
+    max_length: 2048
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: backup.destination.claimName
+    label: "目标存储：PVC 名称"
+    description: "Release 所在命名空间中已有 PVC 的名称。chart 不会删除它。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=PVC"
+  - variable: backup.retention.keepLast
+    label: "保留策略：保留数量"
+    description: "保留最近的多少个备份，升级前备份单独计数。更早的备份在下一次备份成功后删除。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份"
+    type: "int"
+    min: 1
+    max: 1000
+    show_if: "backup.enabled=true"
+  - variable: backup.retention.keepDays
+    label: "保留策略：保留天数 (d)"
+    description: "此天数内的备份也全部保留。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份"
+    type: "int"
+    min: 0
+    max: 3650
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.s3.addressing
+    label: "目标存储：S3：寻址方式"
+    description: "存储桶名称位于路径中还是主机名中。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 高级"
+    type: "enum"
+    options: ["Path", "VirtualHost"]
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.caSecretName
+    label: "目标存储：S3：CA Secret"
+    description: "除公共 CA 外，还信任该 Secret 中的 ca.crt。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.prefix
+    label: "目标存储：路径前缀"
+    description: "存储桶或卷中的目录。备份存放在 PREFIX/NAMESPACE/FULLNAME 下。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 高级"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true"
+  - variable: backup.compression
+    label: "压缩"
+    description: "备份文件的压缩方式。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 高级"
+    type: "enum"
+    options: ["Zstd", "Gzip", "None"]
+    show_if: "backup.enabled=true"
+  - variable: backup.encryption.recipients
+    label: "加密：公钥"
+    description: "age-keygen 生成的公钥。没有对应的私钥将无法恢复备份。留空表示不加密。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 高级"
+    type: "array[string]"
+    show_if: "backup.enabled=true"
+  - variable: backup.encryption.identitySecretName
+    label: "加密：私钥 Secret"
+    description: "键 identity 中存有私钥的 Secret，用于检查备份内容。未设置时 backup verify 只检查校验和。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "backup.enabled=true"
+  - variable: backup.timeoutMinutes
+    label: "超时 (min)"
+    description: "备份 Job 的总时限，包含重试及等待其他操作的时间（activeDeadlineSeconds）。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 高级"
+    type: "int"
+    min: 1
+    max: 1440
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.s3.stsEndpoint
+    label: "目标存储：S3：STS 端点"
+    description: "令牌服务的 URL。留空时使用 endpoint，若其也为空则使用该区域的 AWS STS。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 专家"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: backup.destination.s3.audience
+    label: "目标存储：S3：令牌受众"
+    description: "投射的 ServiceAccount 令牌的 audience。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 专家"
+    type: "string"
+    min_length: 1
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: restore.enabled
+    label: "安装时恢复"
+    description: "安装后恢复一次备份。之后的升级和 GitOps 同步不会重复执行。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复"
+    type: "boolean"
+  - variable: restore.source.type
+    label: "来源：存储类型"
+    description: "存放备份的存储类型。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复"
+    type: "enum"
+    options: ["S3", "PVC"]
+    show_if: "restore.enabled=true"
+  - variable: restore.source.s3.bucket
+    label: "来源：S3：存储桶"
+    description: "已有存储桶的名称。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复"
+    type: "string"
+    max_length: 255
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.endpoint
+    label: "来源：S3：访问端点"
+    description: "S3 API 的 URL，不含存储桶。留空表示 Amazon S3。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.region
+    label: "来源：S3：区域"
+    description: "存储桶所在的区域。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复"
+    type: "string"
+    min_length: 1
+    max_length: 64
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.authentication
+    label: "来源：S3：凭据来源"
+    description: "凭据的来源。不会使用实例元数据服务提供的节点凭据。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复"
+    type: "enum"
+    options: ["Secret", "WebIdentity"]
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.secretName
+    label: "来源：S3：凭据 Secret"
+    description: "包含 AWS_ACCESS_KEY_ID、AWS_SECRET_ACCESS_KEY 及可选 AWS_SESSION_TOKEN 的 Secret。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=Secret"
+  - variable: restore.source.s3.roleArn
+    label: "来源：S3：角色 ARN"
+    description: "要扮演的角色，须信任 Job 的 ServiceAccount。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复"
+    type: "string"
+    max_length: 2048
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
+  - variable: restore.source.claimName
+    label: "来源：PVC 名称"
+    description: "Release 所在命名空间中已有 PVC 的名称。chart 不会删除它。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=PVC"
+  - variable: restore.release
+    label: "被备份的 Release"
+    description: "被备份的 Release，格式为 NAMESPACE/FULLNAME，如 shop/orders-redis。留空表示本 Release。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复"
+    type: "string"
+    max_length: 127
+    show_if: "restore.enabled=true"
+  - variable: restore.backup
+    label: "备份 ID"
+    description: "midships-hook backup list 列出的 ID，或 latest。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复"
+    type: "string"
+    show_if: "restore.enabled=true"
+  - variable: restore.source.s3.addressing
+    label: "来源：S3：寻址方式"
+    description: "存储桶名称位于路径中还是主机名中。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复 – 高级"
+    type: "enum"
+    options: ["Path", "VirtualHost"]
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.caSecretName
+    label: "来源：S3：CA Secret"
+    description: "除公共 CA 外，还信任该 Secret 中的 ca.crt。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.prefix
+    label: "来源：路径前缀"
+    description: "存储桶或卷中的目录。备份存放在 PREFIX/NAMESPACE/FULLNAME 下。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复 – 高级"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true"
+  - variable: restore.files
+    label: "普通文件"
+    description: "不使用备份而恢复这些文件，路径相对于来源的前缀，如 Redis 的 dump.rdb。可经 gzip 或 zstd 压缩及 age 加密。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复 – 高级"
+    type: "array[string]"
+    show_if: "restore.enabled=true"
+  - variable: restore.identitySecretName
+    label: "私钥 Secret"
+    description: "键 identity 中存有 age 私钥的 Secret。恢复加密的备份时必填。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "restore.enabled=true"
+  - variable: restore.timeoutMinutes
+    label: "超时 (min)"
+    description: "恢复 Job 的总时限，包含重试及等待其他操作的时间（activeDeadlineSeconds）。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复 – 高级"
+    type: "int"
+    min: 1
+    max: 1440
+    show_if: "restore.enabled=true"
+  - variable: restore.source.s3.stsEndpoint
+    label: "来源：S3：STS 端点"
+    description: "令牌服务的 URL。留空时使用 endpoint，若其也为空则使用该区域的 AWS STS。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复 – 专家"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
+  - variable: restore.source.s3.audience
+    label: "来源：S3：令牌受众"
+    description: "投射的 ServiceAccount 令牌的 audience。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复 – 专家"
+    type: "string"
+    min_length: 1
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
   - variable: hook.image.tag
     label: "镜像：标签"
     description: "镜像标签，可在其后附加摘要。启用 TLS 时，更改会触发 Broker 和 Proxy 的滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。"

@@ -1373,6 +1373,301 @@ questions:
     type: "string"
     max_length: 255
     show_if: "selfHealing.enabled=true"
+  - variable: backup.enabled
+    label: "Enable backups"
+    description: "Create the backup CronJob. Disabling it or uninstalling the release deletes no backup. Changes apply without a restart."
+    group: "Metadata backup"
+    type: "boolean"
+  - variable: backup.schedule
+    label: "Schedule"
+    description: "When backups run, in cron format. Leave empty for on-demand backups only. Changes apply without a restart."
+    group: "Metadata backup"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true"
+  - variable: backup.beforeUpgrade
+    label: "Back up before upgrades"
+    description: "Take a backup before every `helm upgrade`, and refuse the upgrade if it fails. Rollbacks are not affected. Changes apply without a restart."
+    group: "Metadata backup"
+    type: "boolean"
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.type
+    label: "Destination: Storage type"
+    description: "Kind of storage that holds the backups. Changes apply without a restart."
+    group: "Metadata backup"
+    type: "enum"
+    options: ["S3", "PVC"]
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.s3.bucket
+    label: "Destination: S3: Bucket"
+    description: "Name of an existing bucket. Changes apply without a restart."
+    group: "Metadata backup"
+    type: "string"
+    max_length: 255
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.endpoint
+    label: "Destination: S3: Endpoint"
+    description: "URL of the S3 API, without the bucket. Leave empty for Amazon S3. Changes apply without a restart."
+    group: "Metadata backup"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.region
+    label: "Destination: S3: Region"
+    description: "Region of the bucket. Changes apply without a restart."
+    group: "Metadata backup"
+    type: "string"
+    min_length: 1
+    max_length: 64
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.authentication
+    label: "Destination: S3: Credentials source"
+    description: "Source of the credentials. Node credentials from an instance metadata service are never used. Changes apply without a restart."
+    group: "Metadata backup"
+    type: "enum"
+    options: ["Secret", "WebIdentity"]
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.secretName
+    label: "Destination: S3: Credentials Secret"
+    description: "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Changes apply without a restart."
+    group: "Metadata backup"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=Secret"
+  - variable: backup.destination.s3.roleArn
+    label: "Destination: S3: Role ARN"
+    description: "Role to assume. It must trust the Job's ServiceAccount. Changes apply without a restart."
+    group: "Metadata backup"
+    type: "string"
+    max_length: 2048
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: backup.destination.claimName
+    label: "Destination: PVC name"
+    description: "Name of an existing PVC in the release's namespace. The chart never deletes it. Changes apply without a restart."
+    group: "Metadata backup"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "backup.enabled=true&&backup.destination.type=PVC"
+  - variable: backup.retention.keepLast
+    label: "Retention: Backups to keep"
+    description: "Number of most recent backups to keep; pre-upgrade backups are counted separately. Older ones are deleted after the next successful backup. Changes apply without a restart."
+    group: "Metadata backup"
+    type: "int"
+    min: 1
+    max: 1000
+    show_if: "backup.enabled=true"
+  - variable: backup.retention.keepDays
+    label: "Retention: Days to keep (d)"
+    description: "Also keep every backup that is younger than this. Changes apply without a restart."
+    group: "Metadata backup"
+    type: "int"
+    min: 0
+    max: 3650
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.s3.addressing
+    label: "Destination: S3: Addressing style"
+    description: "Whether the bucket is part of the path or of the host name. Changes apply without a restart."
+    group: "Metadata backup – Advanced"
+    type: "enum"
+    options: ["Path", "VirtualHost"]
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.caSecretName
+    label: "Destination: S3: CA Secret"
+    description: "Secret whose `ca.crt` is trusted in addition to the public CAs. Changes apply without a restart."
+    group: "Metadata backup – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.prefix
+    label: "Destination: Path prefix"
+    description: "Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Changes apply without a restart."
+    group: "Metadata backup – Advanced"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true"
+  - variable: backup.compression
+    label: "Compression"
+    description: "Compression of the backup files. Changes apply without a restart."
+    group: "Metadata backup – Advanced"
+    type: "enum"
+    options: ["Zstd", "Gzip", "None"]
+    show_if: "backup.enabled=true"
+  - variable: backup.encryption.recipients
+    label: "Encryption: Public keys"
+    description: "Public keys from `age-keygen`. Without one of the private keys, a backup cannot be restored. Leave empty to disable encryption. Changes apply without a restart."
+    group: "Metadata backup – Advanced"
+    type: "array[string]"
+    show_if: "backup.enabled=true"
+  - variable: backup.encryption.identitySecretName
+    label: "Encryption: Private key Secret"
+    description: "Secret whose key `identity` holds a private key, used to check the content of backups. Without it, `backup verify` checks only checksums. Changes apply without a restart."
+    group: "Metadata backup – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "backup.enabled=true"
+  - variable: backup.timeoutMinutes
+    label: "Timeout (min)"
+    description: "Time limit of a backup Job, including retries and the wait for other operations (`activeDeadlineSeconds`). Changes apply without a restart."
+    group: "Metadata backup – Advanced"
+    type: "int"
+    min: 1
+    max: 1440
+    show_if: "backup.enabled=true"
+  - variable: backup.destination.s3.stsEndpoint
+    label: "Destination: S3: STS endpoint"
+    description: "URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region. Changes apply without a restart."
+    group: "Metadata backup – Expert"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: backup.destination.s3.audience
+    label: "Destination: S3: Token audience"
+    description: "Audience of the projected ServiceAccount token. Changes apply without a restart."
+    group: "Metadata backup – Expert"
+    type: "string"
+    min_length: 1
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: restore.enabled
+    label: "Restore at install"
+    description: "Restore a backup once, after the install. Later upgrades and Argo CD or Flux syncs do not repeat it. Changes apply without a restart."
+    group: "Metadata restore"
+    type: "boolean"
+  - variable: restore.source.type
+    label: "Source: Storage type"
+    description: "Kind of storage that holds the backups. Changes apply without a restart."
+    group: "Metadata restore"
+    type: "enum"
+    options: ["S3", "PVC"]
+    show_if: "restore.enabled=true"
+  - variable: restore.source.s3.bucket
+    label: "Source: S3: Bucket"
+    description: "Name of an existing bucket. Changes apply without a restart."
+    group: "Metadata restore"
+    type: "string"
+    max_length: 255
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.endpoint
+    label: "Source: S3: Endpoint"
+    description: "URL of the S3 API, without the bucket. Leave empty for Amazon S3. Changes apply without a restart."
+    group: "Metadata restore"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.region
+    label: "Source: S3: Region"
+    description: "Region of the bucket. Changes apply without a restart."
+    group: "Metadata restore"
+    type: "string"
+    min_length: 1
+    max_length: 64
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.authentication
+    label: "Source: S3: Credentials source"
+    description: "Source of the credentials. Node credentials from an instance metadata service are never used. Changes apply without a restart."
+    group: "Metadata restore"
+    type: "enum"
+    options: ["Secret", "WebIdentity"]
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.secretName
+    label: "Source: S3: Credentials Secret"
+    description: "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Changes apply without a restart."
+    group: "Metadata restore"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=Secret"
+  - variable: restore.source.s3.roleArn
+    label: "Source: S3: Role ARN"
+    description: "Role to assume. It must trust the Job's ServiceAccount. Changes apply without a restart."
+    group: "Metadata restore"
+    type: "string"
+    max_length: 2048
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
+  - variable: restore.source.claimName
+    label: "Source: PVC name"
+    description: "Name of an existing PVC in the release's namespace. The chart never deletes it. Changes apply without a restart."
+    group: "Metadata restore"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "restore.enabled=true&&restore.source.type=PVC"
+  - variable: restore.release
+    label: "Backed-up release"
+    description: "Release that was backed up, as `NAMESPACE/FULLNAME`, such as `shop/orders-redis`. Leave empty for this release. Changes apply without a restart."
+    group: "Metadata restore"
+    type: "string"
+    max_length: 127
+    show_if: "restore.enabled=true"
+  - variable: restore.backup
+    label: "Backup ID"
+    description: "ID from `midships-hook backup list`, or `latest`. Changes apply without a restart."
+    group: "Metadata restore"
+    type: "string"
+    show_if: "restore.enabled=true"
+  - variable: restore.source.s3.addressing
+    label: "Source: S3: Addressing style"
+    description: "Whether the bucket is part of the path or of the host name. Changes apply without a restart."
+    group: "Metadata restore – Advanced"
+    type: "enum"
+    options: ["Path", "VirtualHost"]
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.caSecretName
+    label: "Source: S3: CA Secret"
+    description: "Secret whose `ca.crt` is trusted in addition to the public CAs. Changes apply without a restart."
+    group: "Metadata restore – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.prefix
+    label: "Source: Path prefix"
+    description: "Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Changes apply without a restart."
+    group: "Metadata restore – Advanced"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true"
+  - variable: restore.files
+    label: "Plain files"
+    description: "Files to restore instead of a backup, relative to the source's prefix, such as `dump.rdb` for Redis. They may be compressed with gzip or zstd and encrypted with age. Changes apply without a restart."
+    group: "Metadata restore – Advanced"
+    type: "array[string]"
+    show_if: "restore.enabled=true"
+  - variable: restore.identitySecretName
+    label: "Private key Secret"
+    description: "Secret whose key `identity` holds the age private key. Required for an encrypted backup. Changes apply without a restart."
+    group: "Metadata restore – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "restore.enabled=true"
+  - variable: restore.timeoutMinutes
+    label: "Timeout (min)"
+    description: "Time limit of a restore Job, including retries and the wait for other operations (`activeDeadlineSeconds`). Changes apply without a restart."
+    group: "Metadata restore – Advanced"
+    type: "int"
+    min: 1
+    max: 1440
+    show_if: "restore.enabled=true"
+  - variable: restore.source.s3.stsEndpoint
+    label: "Source: S3: STS endpoint"
+    description: "URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region. Changes apply without a restart."
+    group: "Metadata restore – Expert"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
+  - variable: restore.source.s3.audience
+    label: "Source: S3: Token audience"
+    description: "Audience of the projected ServiceAccount token. Changes apply without a restart."
+    group: "Metadata restore – Expert"
+    type: "string"
+    min_length: 1
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
   - variable: hook.image.tag
     label: "Image: Tag"
     description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."

@@ -760,6 +760,134 @@ selfHealing:
   # * * * *" (minute 0-59, hour 0-23, day 1-31, month 1-12, weekday 0-6) or a macro such as @hourly.
   schedule: "*/5 * * * *"
 
+# Backups of topics, consumer groups, users and ACLs. Messages are not included.
+backup:
+  # Create the backup CronJob. Disabling it or uninstalling the release deletes no backup. Allowed: true,
+  # false.
+  enabled: false
+  # When backups run, in cron format. Leave empty for on-demand backups only. Allowed: a cron schedule such as
+  # "0 2 * * *", a macro such as @daily, or empty.
+  schedule: "0 2 * * *"
+  # Take a backup before every `helm upgrade`, and refuse the upgrade if it fails. Rollbacks are not affected.
+  # Allowed: true, false.
+  beforeUpgrade: false
+  # Storage for the backups.
+  destination:
+    # Kind of storage that holds the backups. Allowed: S3, PVC.
+    type: S3
+    # Bucket and credentials.
+    s3:
+      # Name of an existing bucket. Allowed: letters, digits, dashes, underscores and dots.
+      bucket: ""
+      # URL of the S3 API, without the bucket. Leave empty for Amazon S3. Allowed: a URL such as
+      # https://s3.example:9000, or empty.
+      endpoint: ""
+      # Region of the bucket. Allowed: letters, digits, dashes, underscores and dots.
+      region: us-east-1
+      # Whether the bucket is part of the path or of the host name. Allowed: Path, VirtualHost.
+      addressing: Path
+      # Source of the credentials. Node credentials from an instance metadata service are never used. Allowed:
+      # Secret, WebIdentity.
+      authentication: Secret
+      # Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Allowed:
+      # a name in lower-case letters, digits, dashes and dots, or empty.
+      secretName: ""
+      # Role to assume. It must trust the Job's ServiceAccount. Allowed: a single-line string.
+      roleArn: ""
+      # URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region.
+      # Allowed: a URL such as https://s3.example:9000, or empty.
+      stsEndpoint: ""
+      # Audience of the projected ServiceAccount token. Allowed: a single-line string.
+      audience: sts.amazonaws.com
+      # Secret whose `ca.crt` is trusted in addition to the public CAs. Allowed: a name in lower-case letters,
+      # digits, dashes and dots, or empty.
+      caSecretName: ""
+    # Name of an existing PVC in the release's namespace. The chart never deletes it. Allowed: a name in
+    # lower-case letters, digits, dashes and dots, or empty.
+    claimName: ""
+    # Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Allowed: a
+    # relative path such as backups/daily.
+    prefix: ""
+  # Which backups are kept.
+  retention:
+    # Number of most recent backups to keep; pre-upgrade backups are counted separately. Older ones are
+    # deleted after the next successful backup. Allowed: 1 to 1000.
+    keepLast: 7
+    # Also keep every backup that is younger than this. Unit: d. Allowed: 0 to 3650.
+    keepDays: 0
+  # Compression of the backup files. Allowed: Zstd, Gzip, None.
+  compression: Zstd
+  # Encrypt backups with age before they are stored.
+  encryption:
+    # Public keys from `age-keygen`. Without one of the private keys, a backup cannot be restored. Leave empty
+    # to disable encryption.
+    recipients: []
+    # Secret whose key `identity` holds a private key, used to check the content of backups. Without it,
+    # `backup verify` checks only checksums. Allowed: a name in lower-case letters, digits, dashes and dots,
+    # or empty.
+    identitySecretName: ""
+  # Time limit of a backup Job, including retries and the wait for other operations (`activeDeadlineSeconds`).
+  # Unit: min. Allowed: 1 to 1440.
+  timeoutMinutes: 60
+
+# Create the objects of a metadata backup that the release lacks, once. Messages are not restored.
+restore:
+  # Restore a backup once, after the install. Later upgrades and Argo CD or Flux syncs do not repeat it.
+  # Allowed: true, false.
+  enabled: false
+  # Storage that holds the backup.
+  source:
+    # Kind of storage that holds the backups. Allowed: S3, PVC.
+    type: S3
+    # Bucket and credentials.
+    s3:
+      # Name of an existing bucket. Allowed: letters, digits, dashes, underscores and dots.
+      bucket: ""
+      # URL of the S3 API, without the bucket. Leave empty for Amazon S3. Allowed: a URL such as
+      # https://s3.example:9000, or empty.
+      endpoint: ""
+      # Region of the bucket. Allowed: letters, digits, dashes, underscores and dots.
+      region: us-east-1
+      # Whether the bucket is part of the path or of the host name. Allowed: Path, VirtualHost.
+      addressing: Path
+      # Source of the credentials. Node credentials from an instance metadata service are never used. Allowed:
+      # Secret, WebIdentity.
+      authentication: Secret
+      # Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Allowed:
+      # a name in lower-case letters, digits, dashes and dots, or empty.
+      secretName: ""
+      # Role to assume. It must trust the Job's ServiceAccount. Allowed: a single-line string.
+      roleArn: ""
+      # URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region.
+      # Allowed: a URL such as https://s3.example:9000, or empty.
+      stsEndpoint: ""
+      # Audience of the projected ServiceAccount token. Allowed: a single-line string.
+      audience: sts.amazonaws.com
+      # Secret whose `ca.crt` is trusted in addition to the public CAs. Allowed: a name in lower-case letters,
+      # digits, dashes and dots, or empty.
+      caSecretName: ""
+    # Name of an existing PVC in the release's namespace. The chart never deletes it. Allowed: a name in
+    # lower-case letters, digits, dashes and dots, or empty.
+    claimName: ""
+    # Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Allowed: a
+    # relative path such as backups/daily.
+    prefix: ""
+  # Release that was backed up, as `NAMESPACE/FULLNAME`, such as `shop/orders-redis`. Leave empty for this
+  # release. Allowed: NAMESPACE/FULLNAME such as shop/orders-redis, or empty.
+  release: ""
+  # ID from `midships-hook backup list`, or `latest`. Allowed: latest, or a backup ID such as
+  # 20260131T020000Z-3fa9c1.
+  backup: latest
+  # Files to restore instead of a backup, relative to the source's prefix, such as `dump.rdb` for Redis. They
+  # may be compressed with gzip or zstd and encrypted with age.
+  files: []
+  # Secret whose key `identity` holds the age private key. Required for an encrypted backup. Allowed: a name
+  # in lower-case letters, digits, dashes and dots, or empty.
+  identitySecretName: ""
+  # Time limit of a restore Job, including retries and the wait for other operations
+  # (`activeDeadlineSeconds`). Unit: min. Allowed: 1 to 1440.
+  timeoutMinutes: 60
+
 # Helm hook Jobs that run operations before and after an upgrade.
 hook:
   # Container image of the hook Jobs.

@@ -1762,6 +1762,41 @@ controllers.count|{{ $held }} of {{ $size }} members in one of {{ $zones }} zone
 {{- end }}
 {{- end }}
 
+{{- define "rocketmq.rule.backup-needs-brokers.backup" -}}
+{{- if and .Values.backup.enabled (not .Values.brokers.enabled) }}
+backup.enabled|true without brokers
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.backup-needs-brokers.restore" -}}
+{{- if and .Values.restore.enabled (not .Values.brokers.enabled) }}
+restore.enabled|true without brokers
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.backup-schedule-ranges-ascend" -}}
+{{- $schedule := (.Values.backup).schedule | default "" }}
+{{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
+{{- $descends := false }}
+{{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
+{{- $ends := split "-" . }}
+{{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
+{{- end }}
+{{- if $descends }}
+backup.schedule|{{ $schedule }}
+{{- end }}
+{{- $schedule := ((.Values.backup).drill).schedule | default "" }}
+{{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
+{{- $descends := false }}
+{{- range regexFindAll "[a-z0-9]+-[a-z0-9]+" (lower $schedule) -1 }}
+{{- $ends := split "-" . }}
+{{- $descends = or $descends (gt (get $numbers $ends._0 | default (atoi $ends._0)) (get $numbers $ends._1 | default (atoi $ends._1))) }}
+{{- end }}
+{{- if $descends }}
+backup.drill.schedule|{{ $schedule }}
+{{- end }}
+{{- end }}
+
 {{- define "rocketmq.rule.schedule-ranges-ascend" -}}
 {{- $schedule := (.Values.selfHealing).schedule | default "" }}
 {{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
@@ -2254,6 +2289,81 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "selfHealing.schedule" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.schedule" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.beforeUpgrade" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.destination" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3"))) }}
+{{- $hidden = append $hidden "backup.destination.s3" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "Secret"))) }}
+{{- $hidden = append $hidden "backup.destination.s3.secretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "backup.destination.s3.roleArn" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "backup.destination.s3.stsEndpoint" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "backup.destination.s3.audience" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "PVC"))) }}
+{{- $hidden = append $hidden "backup.destination.claimName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.retention" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.compression" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.encryption" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "backup.timeoutMinutes" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.source" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3"))) }}
+{{- $hidden = append $hidden "restore.source.s3" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "Secret"))) }}
+{{- $hidden = append $hidden "restore.source.s3.secretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "restore.source.s3.roleArn" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "restore.source.s3.stsEndpoint" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "WebIdentity"))) }}
+{{- $hidden = append $hidden "restore.source.s3.audience" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "PVC"))) }}
+{{- $hidden = append $hidden "restore.source.claimName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.release" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.backup" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.files" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.identitySecretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "restore.timeoutMinutes" }}
+{{- end }}
 {{- if and (and true (has (toString (.Values.nameServers).source) (list "Release"))) (empty .Values.nameServers.release.name) }}
 {{- $findings = append $findings "nameServers.release.name: found no value; allowed: a value when nameServers.source == Release; set the field, or change nameServers.source" }}
 {{- end }}
@@ -2277,6 +2387,30 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- end }}
 {{- if and (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) (empty .Values.alerts.webhook.secretName) }}
 {{- $findings = append $findings "alerts.webhook.secretName: found no value; allowed: a value when alerts.enabled == true && alerts.webhook.enabled == true; set the field, or change alerts.webhook.enabled" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3"))) (empty .Values.backup.destination.s3.bucket) }}
+{{- $findings = append $findings "backup.destination.s3.bucket: found no value; allowed: a value when backup.enabled == true && backup.destination.type == S3; set the field, or change backup.destination.type" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "Secret"))) (empty .Values.backup.destination.s3.secretName) }}
+{{- $findings = append $findings "backup.destination.s3.secretName: found no value; allowed: a value when backup.enabled == true && backup.destination.type == S3 && backup.destination.s3.authentication == Secret; set the field, or change backup.destination.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3")) (has (toString (.Values.backup).destination.s3.authentication) (list "WebIdentity"))) (empty .Values.backup.destination.s3.roleArn) }}
+{{- $findings = append $findings "backup.destination.s3.roleArn: found no value; allowed: a value when backup.enabled == true && backup.destination.type == S3 && backup.destination.s3.authentication == WebIdentity; set the field, or change backup.destination.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "PVC"))) (empty .Values.backup.destination.claimName) }}
+{{- $findings = append $findings "backup.destination.claimName: found no value; allowed: a value when backup.enabled == true && backup.destination.type == PVC; set the field, or change backup.destination.type" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3"))) (empty .Values.restore.source.s3.bucket) }}
+{{- $findings = append $findings "restore.source.s3.bucket: found no value; allowed: a value when restore.enabled == true && restore.source.type == S3; set the field, or change restore.source.type" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "Secret"))) (empty .Values.restore.source.s3.secretName) }}
+{{- $findings = append $findings "restore.source.s3.secretName: found no value; allowed: a value when restore.enabled == true && restore.source.type == S3 && restore.source.s3.authentication == Secret; set the field, or change restore.source.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "S3")) (has (toString (.Values.restore).source.s3.authentication) (list "WebIdentity"))) (empty .Values.restore.source.s3.roleArn) }}
+{{- $findings = append $findings "restore.source.s3.roleArn: found no value; allowed: a value when restore.enabled == true && restore.source.type == S3 && restore.source.s3.authentication == WebIdentity; set the field, or change restore.source.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "PVC"))) (empty .Values.restore.source.claimName) }}
+{{- $findings = append $findings "restore.source.claimName: found no value; allowed: a value when restore.enabled == true && restore.source.type == PVC; set the field, or change restore.source.type" }}
 {{- end }}
 {{- $violations := list }}
 {{- $taken := list }}
@@ -3093,6 +3227,27 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: fewer than half of the voting members in any one zone; use at least 3 zones with 3, or 5 or more, members; two data centers cannot fail over automatically (see docs/disaster-recovery.md)" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.backup-needs-brokers.backup" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: backup and restore only in a release with brokers; enable it in the brokers' release, which also covers the name servers' KV config" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.backup-needs-brokers.restore" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: backup and restore only in a release with brokers; enable it in the brokers' release, which also covers the name servers' KV config" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.backup-schedule-ranges-ascend" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: cron ranges from a lower to a higher value; split a range that wraps around, such as 22-2, into 22-23,0-2" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

@@ -1,0 +1,3 @@
+{{- include "midships-console.prepare" . -}}
+{{/* Helm renders deeper paths first, so sibling subcharts register their names before any of them checks for a rename. */}}
+{{- include "midships-console.registerName" . }}

@@ -1,0 +1,17 @@
+#!/bin/sh
+# Mounted as rabbitmq-env.conf, which the server and the CLI tools source. Variables from server.pod.env take precedence.
+# shellcheck disable=SC2034
+
+# Containers share CPUs, so schedulers must neither spin nor bind to a core.
+SCHEDULER_BUSY_WAIT_THRESHOLD=none
+SCHEDULER_BIND_TYPE=u
+CTL_ERL_ARGS="+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none"
+# Erlang sizes its port table by the open file limit, which costs gigabytes on some container runtimes.
+export ERL_MAX_PORTS="${ERL_MAX_PORTS:-131072}"
+case "${MIDSHIPS_POD_IP:-}" in
+  *:*)
+    export ERL_INETRC=/etc/rabbitmq/inetrc-ipv6
+    SERVER_START_ARGS="-proto_dist inet6_tcp -osiris replica_ip_address_family inet6"
+    CTL_ERL_ARGS="$CTL_ERL_ARGS -proto_dist inet6_tcp"
+    ;;
+esac

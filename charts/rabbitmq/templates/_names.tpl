@@ -1,0 +1,209 @@
+{{/* Names, sizes, ports and credentials that several templates share. */}}
+
+{{/* The name from which all others are made. The chart's name is written out: as a subchart it may have an alias. */}}
+{{- define "rabbitmq.fullName" -}}
+{{- $name := default "rabbitmq" .Values.nameOverride }}
+{{- .Values.fullnameOverride | default (ternary .Release.Name (print .Release.Name "-" $name) (contains $name .Release.Name)) }}
+{{- end }}
+
+{{/* Labels of pods, the same for the life of a release. Argo CD rewrites the instance on objects, so no selector uses it. */}}
+{{- define "rabbitmq.podLabels" -}}
+app.kubernetes.io/name: rabbitmq
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+midships/cluster: {{ include "rabbitmq.fullName" . }}
+{{- end }}
+
+{{/* Labels of objects. */}}
+{{- define "rabbitmq.labels" -}}
+{{ include "rabbitmq.podLabels" . }}
+{{- with .Values.commonLabels }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{/* An image: takes a dict of the root and the image's values. A repository that names its registry stands as it is. */}}
+{{- define "rabbitmq.image" -}}
+{{- $first := .image.repository | splitList "/" | first }}
+{{- $named := and (contains "/" .image.repository) (or (contains "." $first) (contains ":" $first) (eq $first "localhost")) }}
+{{- if $named }}
+{{- else if .root.Values.imageRegistry }}{{ .root.Values.imageRegistry }}/
+{{- else if not (.root.midships).shortImages }}docker.io/{{ if not (contains "/" .image.repository) }}library/{{ end }}
+{{- end }}{{ .image.repository }}:{{ .image.tag }}
+{{- end }}
+
+{{/* CPU and memory of a container. Empty amounts are left out. */}}
+{{- define "rabbitmq.resources" -}}
+requests:
+  {{- with .requests.cpu }}
+  cpu: {{ . | quote }}
+  {{- end }}
+  memory: {{ .requests.memory }}
+  {{- with .requests.other }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+limits:
+  {{- with .limits.cpu }}
+  cpu: {{ . | quote }}
+  {{- end }}
+  memory: {{ .limits.memory }}
+  {{- with .limits.other }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- end }}
+
+{{/* A Kubernetes quantity as a number, capped at 2^63. */}}
+{{- define "rabbitmq.quantity" -}}
+{{- $factors := dict "" 1 "n" 1e-9 "u" 1e-6 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 }}
+{{- $suffix := regexFind "[A-Za-z]*$" (toString .) }}
+{{- mulf (toString . | trimSuffix $suffix) (get $factors $suffix) | minf 0x1p63 }}
+{{- end }}
+
+{{/* An amount of memory in mebibytes, rounded down. */}}
+{{- define "rabbitmq.mebibytes" -}}
+{{- divf (include "rabbitmq.quantity" .) 1048576 | int64 }}
+{{- end }}
+
+{{/* An amount of CPU in thousandths of a core. */}}
+{{- define "rabbitmq.thousandths" -}}
+{{- mulf (include "rabbitmq.quantity" .) 1000 | ceil | int64 }}
+{{- end }}
+
+{{- define "rabbitmq.serverImage" -}}
+{{- $image := .Values.server.image }}
+{{- include "rabbitmq.image" (dict "root" . "image" (dict "repository" (default "library/rabbitmq" $image.repository) "tag" (default .Values.version $image.tag))) }}
+{{- end }}
+
+{{- define "rabbitmq.serverSelector" -}}
+midships/cluster: {{ include "rabbitmq.fullName" . }}
+midships/component: server
+{{- end }}
+
+{{/* The DNS domain of the pods. It is part of the node names, so it can never change. */}}
+{{- define "rabbitmq.nodeDomain" -}}
+{{ include "rabbitmq.fullName" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "rabbitmq.watermarkMebibytes" -}}
+{{- div (mul (include "rabbitmq.mebibytes" .Values.server.resources.limits.memory) .Values.tuning.memoryPercent) 100 }}
+{{- end }}
+
+{{- define "rabbitmq.stopSeconds" -}}
+{{- int .Values.server.pod.terminationGracePeriodSeconds | default 180 }}
+{{- end }}
+
+{{/* The estimated duration of the longest operation, a rolling restart. */}}
+{{- define "rabbitmq.estimateSeconds" -}}
+{{- add 600 (mul .Values.replicas (add (include "rabbitmq.stopSeconds" .) .Values.server.pod.startupSeconds)) }}
+{{- end }}
+
+{{- define "rabbitmq.deadlineSeconds" -}}
+{{- int .Values.hook.deadlineSeconds | default (max 3600 (add (include "rabbitmq.estimateSeconds" .) 600)) }}
+{{- end }}
+
+{{/* The ports of the enabled messaging protocols, by name. */}}
+{{- define "rabbitmq.messagingPorts" -}}
+{{- if not .Values.tls.enforced }}
+amqp: 5672
+{{- end }}
+{{- if .Values.tls.secretName }}
+amqps: 5671
+{{- end }}
+{{- if contains "_mqtt" (join " " .Values.plugins) }}
+{{- if not .Values.tls.enforced }}
+mqtt: 1883
+{{- end }}
+{{- if .Values.tls.secretName }}
+mqtt-tls: 8883
+{{- end }}
+{{- end }}
+{{- if contains "_stomp" (join " " .Values.plugins) }}
+{{- if not .Values.tls.enforced }}
+stomp: 61613
+{{- end }}
+{{- if .Values.tls.secretName }}
+stomp-tls: 61614
+{{- end }}
+{{- end }}
+{{- if contains "_stream" (join " " .Values.plugins) }}
+{{- if not .Values.tls.enforced }}
+stream: 5552
+{{- end }}
+{{- if .Values.tls.secretName }}
+stream-tls: 5551
+{{- end }}
+{{- end }}
+{{- if contains "_web_mqtt" (join " " .Values.plugins) }}
+{{- if not .Values.tls.enforced }}
+web-mqtt: 15675
+{{- end }}
+{{- if .Values.tls.secretName }}
+web-mqtt-tls: 15676
+{{- end }}
+{{- end }}
+{{- if contains "_web_stomp" (join " " .Values.plugins) }}
+{{- if not .Values.tls.enforced }}
+web-stomp: 15674
+{{- end }}
+{{- if .Values.tls.secretName }}
+web-stomp-tls: 15673
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The same, with the management ports. */}}
+{{- define "rabbitmq.clientPorts" -}}
+{{- include "rabbitmq.messagingPorts" . }}
+{{- if not .Values.tls.enforced }}
+management: 15672
+{{- end }}
+{{- if .Values.tls.secretName }}
+management-tls: 15671
+{{- end }}
+{{- end }}
+
+{{/* The Secret name and key of each credential that the agent reads, by file name. */}}
+{{- define "rabbitmq.credentials" -}}
+{{- $name := include "rabbitmq.fullName" . }}
+hook-password: [{{ $name }}-hook, password]
+{{- if eq .Values.authentication.source "Secret" }}
+password: {{ list .Values.authentication.secretName .Values.authentication.secretKey | toJson }}
+{{- else }}
+password: [{{ $name }}-password, password]
+{{- end }}
+{{- if eq .Values.cookie.source "Secret" }}
+cookie: {{ list .Values.cookie.secretName .Values.cookie.secretKey | toJson }}
+{{- else }}
+cookie: [{{ $name }}-cookie, password]
+{{- end }}
+{{- end }}
+
+{{/* A projected volume. Takes a dict of such files and whether they are optional. */}}
+{{- define "rabbitmq.projectedSecrets" -}}
+projected:
+  sources:
+    {{- range $path, $secret := .files }}
+    - secret:
+        name: {{ first $secret | quote }}
+        optional: {{ $.optional }}
+        items:
+          - key: {{ last $secret | quote }}
+            path: {{ $path }}
+    {{- end }}
+{{- end }}
+
+{{/* Hook Jobs also read the Secrets of the declared topology. */}}
+{{- define "rabbitmq.hookSecrets" -}}
+{{- $files := include "rabbitmq.credentials" . | fromYaml }}
+{{- range $index, $_ := .Values.topology.users }}
+{{- $_ := set $files (print "user-" $index) (list .secretName (default "password" .secretKey)) }}
+{{- end }}
+{{- range $index, $_ := .Values.topology.federationUpstreams }}
+{{- $_ := set $files (print "upstream-" $index) (list .secretName (default "uri" .secretKey)) }}
+{{- end }}
+{{- toJson $files }}
+{{- end }}
+
+{{- define "rabbitmq.hookCredentials" -}}
+{{- include "rabbitmq.projectedSecrets" (dict "files" (include "rabbitmq.hookSecrets" . | fromJson) "optional" true) }}
+{{- end }}

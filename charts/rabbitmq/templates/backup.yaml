@@ -1,0 +1,414 @@
+{{- include "rabbitmq.prepare" . -}}
+{{/* The Jobs that back up and restore metadata. */}}
+{{- define "rabbitmq.plainJob" -}}
+spec:
+  backoffLimit: 3
+  activeDeadlineSeconds: {{ include "rabbitmq.deadlineSeconds" . }}
+  # Helm deletes a successful Job. A failed one is kept for a day.
+  ttlSecondsAfterFinished: 86400
+  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
+  podFailurePolicy:
+    rules:
+      - action: FailJob
+        onExitCodes:
+          containerName: hook
+          operator: In
+          values: [10, 11, 12, 13, 64, 70]
+      - action: Ignore
+        onPodConditions:
+          - type: DisruptionTarget
+            status: "True"
+  template:
+    metadata:
+      labels:
+        {{- include "rabbitmq.podLabels" . | nindent 8 }}
+        midships/component: hook
+        {{- with .Values.hook.labels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- with include "rabbitmq.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
+      annotations:
+        {{- . | nindent 8 }}
+      {{- end }}
+    spec:
+      restartPolicy: Never
+      {{- with $.Values.imagePullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ . | quote }}
+        {{- end }}
+      {{- end }}
+      serviceAccountName: unset
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 20
+      {{- with $.Values.hook.nodeSelector }}
+      nodeSelector:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with $.Values.hook.tolerations }}
+      tolerations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "rabbitmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "rabbitmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
+      securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
+        runAsNonRoot: true
+        runAsUser: {{ 65532 }}
+        runAsGroup: {{ 65532 }}
+        seccompProfile:
+          type: RuntimeDefault
+        {{- end }}
+      containers:
+        - name: hook
+          image: {{ include "rabbitmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+          imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
+          args: [--desired, /etc/midships/desired.json{{ if true }}, --credentials, /etc/midships-credentials{{ end }}{{ if $.Values.tls.secretName }}, --tls, /etc/midships-tls{{ end }}]
+          env:
+            - name: MIDSHIPS_IDENTITY
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: MIDSHIPS_JOB
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['job-name']
+            - name: MIDSHIPS_LOG
+              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources:
+            {{- include "rabbitmq.resources" $.Values.hook.resources | nindent 12 }}
+          securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop:
+                - ALL
+            {{- end }}
+          volumeMounts:
+            - name: desired
+              mountPath: /etc/midships
+              readOnly: true
+            {{- if true }}
+            - name: credentials
+              mountPath: /etc/midships-credentials
+              readOnly: true
+            {{- end }}
+            {{- if $.Values.tls.secretName }}
+            - name: certificates
+              mountPath: /etc/midships-tls
+              readOnly: true
+            {{- end }}
+      volumes:
+        - name: desired
+          configMap:
+            name: {{ include "rabbitmq.fullName" $ }}-after
+      {{- with true }}
+        # Optional, so that the hook starts and reports a missing Secret.
+        - name: credentials
+          {{- include "rabbitmq.hookCredentials" $ | nindent 10 }}
+      {{- end }}
+      {{- with $.Values.tls.secretName }}
+        - name: certificates
+          secret:
+            secretName: {{ . | quote }}
+            optional: true
+            items:
+              - key: ca.crt
+                path: ca.crt
+              - key: tls.crt
+                path: tls.crt
+
+      {{- end }}
+{{- end }}
+
+{{/* Secrets are optional, so that the Job starts and reports a missing one. */}}
+{{- define "rabbitmq.storeVolumes" -}}
+{{- if eq .location.type "PVC" }}
+volume:
+  persistentVolumeClaim:
+    claimName: {{ .location.claimName | quote }}
+    readOnly: {{ ne .command "create" }}
+{{- else }}
+{{- $s3 := .location.s3 }}
+credentials:
+  {{- if eq $s3.authentication "WebIdentity" }}
+  projected:
+    sources:
+      - serviceAccountToken:
+          audience: {{ $s3.audience | quote }}
+          path: token
+  {{- else }}
+  secret:
+    secretName: {{ $s3.secretName | quote }}
+    optional: true
+  {{- end }}
+{{- with $s3.caSecretName }}
+ca:
+  secret:
+    secretName: {{ . | quote }}
+    optional: true
+    items: [{key: ca.crt, path: ca.crt}]
+{{- end }}
+{{- end }}
+{{- with .identity }}
+age:
+  secret:
+    secretName: {{ . | quote }}
+    optional: true
+    items: [{key: identity, path: identity}]
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.storeJob" -}}
+{{- $job := (include "rabbitmq.plainJob" .root | fromYaml).spec }}
+{{- $pod := $job.template.spec }}
+{{- $hook := first $pod.containers }}
+{{- with int .minutes }}
+{{- $_ := set $job "activeDeadlineSeconds" (mul 60 .) }}
+{{- end }}
+{{- $_ := set $pod "serviceAccountName" .account }}
+{{- $_ := set $hook "args" (concat (list "backup" .command) $hook.args (.flags | default (list))) }}
+{{- $_ := set (first $pod.volumes).configMap "name" .desired }}
+{{- range $name, $source := include "rabbitmq.storeVolumes" . | fromYaml }}
+{{- $isWritten := and (eq $name "volume") (eq $.command "create") }}
+{{- $_ := set $pod "volumes" (append $pod.volumes (set $source "name" (print "backup-" $name))) }}
+{{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" $source.name "mountPath" (print "/backup/" $name) "readOnly" (not $isWritten))) }}
+{{- if and $isWritten $pod.securityContext.runAsGroup }}
+{{- $_ := merge $pod.securityContext (dict "fsGroup" $pod.securityContext.runAsGroup "fsGroupChangePolicy" "OnRootMismatch") }}
+{{- end }}
+{{- end }}
+{{- toYaml $job }}
+{{- end }}
+{{- $name := include "rabbitmq.fullName" . }}
+{{- $backup := $.Values.backup }}
+{{- $restore := $.Values.restore }}
+{{- $create := dict "root" $ "command" "create" "account" (print $name "-backup") "desired" (print $name "-after") "location" $backup.destination "identity" $backup.encryption.identitySecretName "minutes" $backup.timeoutMinutes }}
+{{- if $backup.enabled }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $name }}-backup
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with include "rabbitmq.serviceAccountAnnotations" $ | fromJson }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-backup
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+rules:
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    verbs: [get, update]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [get]
+  # To yield to Helm's hook Jobs.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-before", "{{ $name }}-after"]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-backup
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}-backup
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}-backup
+    namespace: {{ $.Release.Namespace | quote }}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ $name }}-backup
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    kubernetes.io/description: "Backs up the release"
+    argocd.argoproj.io/ignore-healthcheck: "true"
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  suspend: {{ empty $backup.schedule }}
+  schedule: {{ $backup.schedule | default "0 0 1 1 *" | quote }}
+  startingDeadlineSeconds: 3600
+  concurrencyPolicy: Forbid
+  successfulJobsHistoryLimit: 1
+  failedJobsHistoryLimit: 1
+  jobTemplate:
+    metadata:
+      labels:
+        {{- include "rabbitmq.labels" $ | nindent 8 }}
+        midships/component: hook
+    spec:
+      {{- include "rabbitmq.storeJob" $create | nindent 6 }}
+{{- if $backup.beforeUpgrade }}
+{{- $before := dict "root" $ "command" "create" "flags" (list "--before-upgrade") "account" (print $name "-before") "desired" (print $name "-before") "location" $backup.destination "minutes" $backup.timeoutMinutes }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-pre-backup
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: pre-upgrade
+    helm.sh/hook-weight: "4"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
+    {{- if eq $logs "Always" }}
+    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- end }}
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  {{- include "rabbitmq.storeJob" $before | nindent 2 }}
+{{- end }}
+{{- end }}
+{{- if $restore.enabled }}
+{{- $load := dict "root" $ "command" "restore" "account" (print $name "-restore") "desired" (print $name "-after") "location" $restore.source "identity" $restore.identitySecretName "minutes" $restore.timeoutMinutes }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $name }}-restore
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with include "rabbitmq.serviceAccountAnnotations" $ | fromJson }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-restore
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+rules:
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    verbs: [get, update]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [get]
+  # To yield to Helm's hook Jobs.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-before"]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-restore
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}-restore
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}-restore
+    namespace: {{ $.Release.Namespace | quote }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-restore
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: post-install,post-upgrade
+    helm.sh/hook-weight: "6"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
+    {{- if eq $logs "Always" }}
+    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- end }}
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  {{- include "rabbitmq.storeJob" $load | nindent 2 }}
+{{- end }}

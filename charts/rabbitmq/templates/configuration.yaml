@@ -1,0 +1,143 @@
+{{- include "rabbitmq.prepare" . -}}
+{{/* The ConfigMaps of the server and of the agent. */}}
+{{/* The chart's rabbitmq.conf settings, as YAML. tuning.configuration can override those that are not reserved. */}}
+{{- define "rabbitmq.settings" -}}
+{{- $memory := mul (include "rabbitmq.mebibytes" .Values.server.resources.limits.memory) 1048576 }}
+{{- $watermark := mul (include "rabbitmq.watermarkMebibytes" .) 1048576 }}
+{{- $diskFree := mul (include "rabbitmq.mebibytes" .Values.tuning.diskFreeLimit) 1048576 }}
+cluster_name: {{ include "rabbitmq.fullName" . }}.{{ .Release.Namespace }}
+log.console: true
+log.console.use_colors: "off"
+log.file: false
+loopback_users.guest: false
+total_memory_available_override_value: {{ $memory }}
+vm_memory_high_watermark.absolute: {{ $watermark }}
+disk_free_limit.absolute: {{ $diskFree }}
+# The write-ahead log is also held in memory, so its default of 512 MiB would raise the memory alarm on small nodes.
+raft.wal_max_size_bytes: {{ div $watermark 8 | min 536870912 }}
+management.tcp.port: 15672
+{{- if has .Values.version (list "3.13" "4.0" "4.1" "4.2") }}
+cluster_partition_handling: pause_minority
+{{- end }}
+{{- if .Values.tls.enforced }}
+listeners.tcp: none
+{{- end }}
+{{- if .Values.tls.secretName }}
+listeners.ssl.default: 5671
+ssl_options.cacertfile: /etc/rabbitmq-tls/ca.crt
+ssl_options.certfile: /etc/rabbitmq-tls/tls.crt
+ssl_options.keyfile: /etc/rabbitmq-tls/tls.key
+ssl_options.verify: {{ ternary "verify_peer" "verify_none" .Values.tls.verifyClients }}
+ssl_options.fail_if_no_peer_cert: {{ .Values.tls.verifyClients }}
+management.ssl.port: 15671
+management.ssl.cacertfile: /etc/rabbitmq-tls/ca.crt
+management.ssl.certfile: /etc/rabbitmq-tls/tls.crt
+management.ssl.keyfile: /etc/rabbitmq-tls/tls.key
+{{- end }}
+{{- if contains "_mqtt" (join " " .Values.plugins) }}
+{{- if .Values.tls.enforced }}
+mqtt.listeners.tcp: none
+{{- end }}
+{{- if .Values.tls.secretName }}
+mqtt.listeners.ssl.default: 8883
+{{- end }}
+{{- end }}
+{{- if contains "_stomp" (join " " .Values.plugins) }}
+{{- if .Values.tls.enforced }}
+stomp.listeners.tcp: none
+{{- end }}
+{{- if .Values.tls.secretName }}
+stomp.listeners.ssl.default: 61614
+{{- end }}
+{{- end }}
+{{- if contains "_stream" (join " " .Values.plugins) }}
+stream.advertised_host: $(MIDSHIPS_POD_NAME).{{ include "rabbitmq.nodeDomain" . }}
+{{- if .Values.tls.enforced }}
+stream.listeners.tcp: none
+{{- end }}
+{{- if .Values.tls.secretName }}
+stream.listeners.ssl.default: 5551
+{{- end }}
+{{- end }}
+{{- if contains "_web_mqtt" (join " " .Values.plugins) }}
+{{- if .Values.tls.enforced }}
+web_mqtt.tcp.listener: none
+{{- end }}
+{{- if .Values.tls.secretName }}
+web_mqtt.ssl.port: 15676
+web_mqtt.ssl.cacertfile: /etc/rabbitmq-tls/ca.crt
+web_mqtt.ssl.certfile: /etc/rabbitmq-tls/tls.crt
+web_mqtt.ssl.keyfile: /etc/rabbitmq-tls/tls.key
+{{- end }}
+{{- end }}
+{{- if contains "_web_stomp" (join " " .Values.plugins) }}
+{{- if .Values.tls.enforced }}
+web_stomp.tcp.listener: none
+{{- end }}
+{{- if .Values.tls.secretName }}
+web_stomp.ssl.port: 15673
+web_stomp.ssl.cacertfile: /etc/rabbitmq-tls/ca.crt
+web_stomp.ssl.certfile: /etc/rabbitmq-tls/tls.crt
+web_stomp.ssl.keyfile: /etc/rabbitmq-tls/tls.key
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The files that a node reads at startup. They must not depend on the node count, the volume size or the topology. */}}
+{{- define "rabbitmq.configuration" -}}
+{{- $settings := include "rabbitmq.settings" . | fromYaml }}
+{{- range $key, $value := .Values.tuning.configuration }}{{ $_ := set $settings $key $value }}{{ end }}
+{{- $plugins := append .Values.plugins "rabbitmq_management" }}
+{{- if .Values.metrics.enabled }}{{ $plugins = append $plugins "rabbitmq_prometheus" }}{{ end -}}
+enabled_plugins: |
+  [{{ $plugins | uniq | sortAlpha | join "," }}].
+rabbitmq.conf: |
+  {{- range $key, $value := $settings }}
+  {{- $text := ternary $value (toJson $value) (kindIs "string" $value) }}
+  {{- /* Without quotes, # starts a comment. */}}
+  {{ $key }} = {{ if regexMatch "^([^'].*)?#" $text }}'{{ replace "'" `\'` $text }}'{{ else }}{{ $text }}{{ end }}
+  {{- end }}
+{{- with .Values.tuning.advancedConfig }}
+advanced.config: {{ print . "\n" | toJson }}
+{{- end }}
+{{- end }}
+{{- $name := include "rabbitmq.fullName" . }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-server
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: server
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+data:
+  {{- include "rabbitmq.configuration" . | nindent 2 }}
+  inetrc-ipv6: |
+    {inet6, true}.
+  rabbitmq-env.conf: |
+    {{- .Files.Get "scripts/environment.sh" | trim | replace "\n\n" "\n" | nindent 4 }}
+  start.sh: |
+    {{- .Files.Get "scripts/start.sh" | trim | replace "\n\n" "\n" | nindent 4 }}
+  drain.sh: |
+    {{- .Files.Get "scripts/drain.sh" | trim | replace "\n\n" "\n" | nindent 4 }}
+---
+# The agent rereads these files, so changing them restarts nothing.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-agent
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: server
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+data:
+  replicas: {{ .Values.replicas | quote }}
+  username: {{ .Values.authentication.username | quote }}

@@ -1,0 +1,687 @@
+{{- include "rabbitmq.prepare" . -}}
+{{/* The hook Jobs that run operations before and after an install, upgrade or rollback, with their RBAC objects. */}}
+{{- $name := include "rabbitmq.fullName" . }}
+{{- $templates := dict "server" (include "rabbitmq.serverTemplateDigest" .) }}
+{{- if not $.midships.uniqueObjects }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $name }}-before
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: post-delete
+    helm.sh/hook-weight: "1"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-before
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: post-delete
+    helm.sh/hook-weight: "2"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+rules: []
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-before
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: post-delete
+    helm.sh/hook-weight: "3"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}-before
+subjects: []
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-before
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: post-delete
+    helm.sh/hook-weight: "4"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+{{- end }}
+{{- define "rabbitmq.beforeJob" -}}
+spec:
+  backoffLimit: 3
+  activeDeadlineSeconds: {{ include "rabbitmq.deadlineSeconds" . }}
+  # Helm deletes a successful Job. A failed one is kept for a day.
+  ttlSecondsAfterFinished: 86400
+  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
+  podFailurePolicy:
+    rules:
+      - action: FailJob
+        onExitCodes:
+          containerName: hook
+          operator: In
+          values: [10, 11, 12, 13, 64, 70]
+      - action: Ignore
+        onPodConditions:
+          - type: DisruptionTarget
+            status: "True"
+  template:
+    metadata:
+      labels:
+        {{- include "rabbitmq.podLabels" . | nindent 8 }}
+        midships/component: hook
+        {{- with .Values.hook.labels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- with include "rabbitmq.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
+      annotations:
+        {{- . | nindent 8 }}
+      {{- end }}
+    spec:
+      restartPolicy: Never
+      {{- with $.Values.imagePullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ . | quote }}
+        {{- end }}
+      {{- end }}
+      serviceAccountName: {{ include "rabbitmq.fullName" . }}-before
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 20
+      {{- with $.Values.hook.nodeSelector }}
+      nodeSelector:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with $.Values.hook.tolerations }}
+      tolerations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "rabbitmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "rabbitmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
+      securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
+        runAsNonRoot: true
+        runAsUser: {{ 65532 }}
+        runAsGroup: {{ 65532 }}
+        seccompProfile:
+          type: RuntimeDefault
+        {{- end }}
+      containers:
+        - name: hook
+          image: {{ include "rabbitmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+          imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
+          args: [run, --phase, before, --desired, /etc/midships/desired.json{{ if true }}, --credentials, /etc/midships-credentials{{ end }}{{ if $.Values.tls.secretName }}, --tls, /etc/midships-tls{{ end }}]
+          env:
+            - name: MIDSHIPS_IDENTITY
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: MIDSHIPS_JOB
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['job-name']
+            - name: MIDSHIPS_LOG
+              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources:
+            {{- include "rabbitmq.resources" $.Values.hook.resources | nindent 12 }}
+          securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop:
+                - ALL
+            {{- end }}
+          volumeMounts:
+            - name: desired
+              mountPath: /etc/midships
+              readOnly: true
+            {{- if true }}
+            - name: credentials
+              mountPath: /etc/midships-credentials
+              readOnly: true
+            {{- end }}
+            {{- if $.Values.tls.secretName }}
+            - name: certificates
+              mountPath: /etc/midships-tls
+              readOnly: true
+            {{- end }}
+            {{- $secrets := include "rabbitmq.hookSecrets" $ | fromJson }}
+            {{- range $file, $_ := $secrets }}
+            - name: secret-{{ $file }}
+              mountPath: /etc/midships-secrets/{{ $file }}
+              readOnly: true
+            {{- end }}
+      volumes:
+        {{- range $file, $secret := $secrets }}
+        - name: secret-{{ $file }}
+          secret:
+            secretName: {{ first $secret | quote }}
+            optional: true
+        {{- end }}
+        - name: desired
+          configMap:
+            name: {{ include "rabbitmq.fullName" $ }}-before
+      {{- with true }}
+        # Optional, so that the hook starts and reports a missing Secret.
+        - name: credentials
+          {{- include "rabbitmq.hookCredentials" $ | nindent 10 }}
+      {{- end }}
+      {{- with $.Values.tls.secretName }}
+        - name: certificates
+          secret:
+            secretName: {{ . | quote }}
+            optional: true
+            items:
+              - key: ca.crt
+                path: ca.crt
+              - key: tls.crt
+                path: tls.crt
+              - key: tls.key
+                path: tls.key
+
+      {{- end }}
+{{- end }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $name }}-before
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook-weight: "1"
+    helm.sh/hook-delete-policy: before-hook-creation
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-before
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook-weight: "2"
+    helm.sh/hook-delete-policy: before-hook-creation
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+rules:
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    verbs: [get, update]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [get]
+  # To yield to the Job of a newer revision.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-before"]
+    verbs: [get]
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods, persistentvolumeclaims]
+    verbs: [list]
+  {{- if ($.Values.zones).enabled }}
+  # EndpointSlices name the zone of each pod.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list]
+  {{- end }}
+  # Quota, provisioning and mount errors appear only in Events.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create, list]
+  # For the CLI commands that have no HTTP equivalent. A WebSocket exec needs get, and from Kubernetes 1.35 also create.
+  - apiGroups: [""]
+    resources: [pods/exec]
+    resourceNames:
+      {{- range until 7 }}
+      - {{ $name }}-server-{{ . }}
+      {{- end }}
+    verbs: [get, create]
+  # Volume expansion patches PVCs and recreates the StatefulSet. Only PVCs that were never bound are deleted.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      {{- range until 7 }}
+      - data-{{ $name }}-server-{{ . }}
+      {{- end }}
+    verbs: [patch, delete]
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames: ["{{ $name }}-server"]
+    verbs: [delete]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-before
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook-weight: "3"
+    helm.sh/hook-delete-policy: before-hook-creation
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}-before
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}-before
+    namespace: {{ $.Release.Namespace | quote }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-before
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook-weight: "4"
+    helm.sh/hook-delete-policy: before-hook-creation
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+data:
+  # Lets the hook distinguish a rollback from an upgrade.
+  revision: {{ .Release.Revision | quote }}
+  gitops: {{ .midships.isGitOps | quote }}
+  desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
+  # The changed values that only templates read, by path.
+  manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
+  # Defaults set when the chart was published. Tools that export the values omit them.
+  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-before
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook-weight: "5"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
+    {{- if eq $logs "Always" }}
+    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- end }}
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+{{ include "rabbitmq.beforeJob" . }}
+{{- define "rabbitmq.afterJob" -}}
+spec:
+  backoffLimit: 3
+  activeDeadlineSeconds: {{ include "rabbitmq.deadlineSeconds" . }}
+  # Helm deletes a successful Job. A failed one is kept for a day.
+  ttlSecondsAfterFinished: 86400
+  # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
+  podFailurePolicy:
+    rules:
+      - action: FailJob
+        onExitCodes:
+          containerName: hook
+          operator: In
+          values: [10, 11, 12, 13, 64, 70]
+      - action: Ignore
+        onPodConditions:
+          - type: DisruptionTarget
+            status: "True"
+  template:
+    metadata:
+      labels:
+        {{- include "rabbitmq.podLabels" . | nindent 8 }}
+        midships/component: hook
+        {{- with .Values.hook.labels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- with include "rabbitmq.jobAnnotations" (dict "root" . "annotations" .Values.hook.annotations) }}
+      annotations:
+        {{- . | nindent 8 }}
+      {{- end }}
+    spec:
+      restartPolicy: Never
+      {{- with $.Values.imagePullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ . | quote }}
+        {{- end }}
+      {{- end }}
+      serviceAccountName: {{ include "rabbitmq.fullName" . }}-after
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 20
+      {{- with $.Values.hook.nodeSelector }}
+      nodeSelector:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with $.Values.hook.tolerations }}
+      tolerations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- $containerDefaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+      {{- $containerSecurity := deepCopy $containerDefaults }}
+      {{- include "rabbitmq.override" (list $containerSecurity $.Values.containerSecurityContext $.Values.hook.containerSecurityContext) }}
+      {{- $podDefaults := dict "runAsNonRoot" true "runAsUser" (65532) "runAsGroup" (65532) "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- $podSecurity := deepCopy $podDefaults }}
+      {{- if and $.midships.openShift (not false) }}
+      {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
+      {{- end }}
+      {{- include "rabbitmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.hook.securityContext) }}
+      securityContext:
+        {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
+        {{- toYaml $podSecurity | nindent 8 }}
+        {{- else }}
+        runAsNonRoot: true
+        runAsUser: {{ 65532 }}
+        runAsGroup: {{ 65532 }}
+        seccompProfile:
+          type: RuntimeDefault
+        {{- end }}
+      containers:
+        - name: hook
+          image: {{ include "rabbitmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
+          imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
+          args: [run, --phase, after, --desired, /etc/midships/desired.json{{ if true }}, --credentials, /etc/midships-credentials{{ end }}{{ if $.Values.tls.secretName }}, --tls, /etc/midships-tls{{ end }}]
+          env:
+            - name: MIDSHIPS_IDENTITY
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: MIDSHIPS_JOB
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['job-name']
+            - name: MIDSHIPS_LOG
+              value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources:
+            {{- include "rabbitmq.resources" $.Values.hook.resources | nindent 12 }}
+          securityContext:
+            {{- if not (deepEqual $containerSecurity $containerDefaults) }}
+            {{- toYaml $containerSecurity | nindent 12 }}
+            {{- else }}
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop:
+                - ALL
+            {{- end }}
+          volumeMounts:
+            - name: desired
+              mountPath: /etc/midships
+              readOnly: true
+            {{- if true }}
+            - name: credentials
+              mountPath: /etc/midships-credentials
+              readOnly: true
+            {{- end }}
+            {{- if $.Values.tls.secretName }}
+            - name: certificates
+              mountPath: /etc/midships-tls
+              readOnly: true
+            {{- end }}
+      volumes:
+        - name: desired
+          configMap:
+            name: {{ include "rabbitmq.fullName" $ }}-after
+      {{- with true }}
+        # Optional, so that the hook starts and reports a missing Secret.
+        - name: credentials
+          {{- include "rabbitmq.hookCredentials" $ | nindent 10 }}
+      {{- end }}
+      {{- with $.Values.tls.secretName }}
+        - name: certificates
+          secret:
+            secretName: {{ . | quote }}
+            optional: true
+            items:
+              - key: ca.crt
+                path: ca.crt
+              - key: tls.crt
+                path: tls.crt
+
+      {{- end }}
+{{- end }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $name }}-after
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-after
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+rules:
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    verbs: [get, update]
+  # To yield to the Job of a newer revision.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-before", "{{ $name }}-after"]
+    verbs: [get]
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods, persistentvolumeclaims]
+    verbs: [list]
+  {{- if ($.Values.zones).enabled }}
+  # EndpointSlices name the zone of each pod.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list]
+  {{- end }}
+  # Quota, provisioning and mount errors appear only in Events.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create, list]
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    resourceNames:
+      {{- range until 7 }}
+      - {{ $name }}-server-{{ . }}
+      {{- end }}
+    verbs: [create]
+  # For the CLI commands that have no HTTP equivalent. A WebSocket exec needs get, and from Kubernetes 1.35 also create.
+  - apiGroups: [""]
+    resources: [pods/exec]
+    resourceNames:
+      {{- range until 7 }}
+      - {{ $name }}-server-{{ . }}
+      {{- end }}
+    verbs: [get, create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-after
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}-after
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}-after
+    namespace: {{ $.Release.Namespace | quote }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-after
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+data:
+  # Lets the hook distinguish a rollback from an upgrade.
+  revision: {{ .Release.Revision | quote }}
+  gitops: {{ .midships.isGitOps | quote }}
+  desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
+  # The changed values that only templates read, by path.
+  manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
+  # Defaults set when the chart was published. Tools that export the values omit them.
+  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-after
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: post-install,post-upgrade,post-rollback
+    helm.sh/hook-weight: "5"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
+    {{- if eq $logs "Always" }}
+    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- end }}
+    {{- range $key, $value := dict "argocd.argoproj.io/hook" "Sync" "argocd.argoproj.io/sync-wave" "0" }}
+    {{- if not (hasKey (default (dict) $.Values.commonAnnotations) $key) }}
+    {{ $key }}: {{ quote $value }}
+    {{- end }}
+    {{- end }}
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+{{ include "rabbitmq.afterJob" . }}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ $name }}-after
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    kubernetes.io/description: "Reconciles the release with its values; scheduled runs only repair it"
+    argocd.argoproj.io/ignore-healthcheck: "true"
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  {{- $healing := $.Values.selfHealing | default (dict) }}
+  {{- if $healing.enabled }}
+  suspend: false
+  schedule: {{ $healing.schedule | default "*/5 * * * *" | quote }}
+  startingDeadlineSeconds: 300
+  {{- else }}
+  suspend: true
+  schedule: "0 0 1 1 *"
+  {{- end }}
+  concurrencyPolicy: Forbid
+  successfulJobsHistoryLimit: 1
+  failedJobsHistoryLimit: 1
+  jobTemplate:
+    metadata:
+      labels:
+        {{- include "rabbitmq.labels" $ | nindent 8 }}
+        midships/component: hook
+    {{- include "rabbitmq.afterJob" $ | nindent 4 }}

@@ -1,0 +1,39 @@
+{{- include "rabbitmq.prepare" . -}}
+{{/* The Ingress of the management UI. */}}
+{{- if .Values.ingress.enabled }}
+{{- $name := include "rabbitmq.fullName" . }}
+{{- $backend := ternary (dict "nginx.ingress.kubernetes.io/backend-protocol" "HTTPS") (dict) .Values.tls.enforced }}
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: server
+  {{- with merge (dict) $.Values.ingress.annotations $backend $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  {{- with .Values.ingress.className }}
+  ingressClassName: {{ . | quote }}
+  {{- end }}
+  {{- with .Values.ingress.tlsSecretName }}
+  tls:
+    - hosts:
+        - {{ lower $.Values.ingress.host | quote }}
+      secretName: {{ . | quote }}
+  {{- end }}
+  rules:
+    - host: {{ lower .Values.ingress.host | quote }}
+      http:
+        paths:
+          - path: /
+            pathType: Prefix
+            backend:
+              service:
+                name: {{ $name }}
+                port:
+                  name: {{ ternary "management-tls" "management" .Values.tls.enforced }}
+{{- end }}

@@ -1,0 +1,111 @@
+{{- include "rabbitmq.prepare" . -}}
+{{/* Ingress rules for the server pods and the hook Jobs. */}}
+{{- if .Values.networkPolicy.enabled }}
+{{- $name := include "rabbitmq.fullName" . }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "rabbitmq.serverSelector" . | nindent 6 }}
+  policyTypes:
+    - Ingress
+  ingress:
+    # Erlang distribution, the CLI tools and stream replication use port ranges, which not every network plugin supports.
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "rabbitmq.serverSelector" . | nindent 14 }}
+    - from:
+        - podSelector:
+            matchLabels:
+              midships/cluster: {{ $name }}
+      ports:
+        - port: 15672
+        - port: 15680
+    - from:
+        {{- range .Values.networkPolicy.clients }}
+        - podSelector:
+            {{- if .pods }}
+            matchLabels:
+              {{- toYaml .pods | nindent 14 }}
+            {{- else }} {}
+            {{- end }}
+          {{- with .namespaces }}
+          namespaceSelector:
+            matchLabels:
+              {{- toYaml . | nindent 14 }}
+          {{- end }}
+        {{- else }}
+        - namespaceSelector: {}
+        {{- end }}
+      ports:
+        {{- range include "rabbitmq.clientPorts" . | fromYaml }}
+        - port: {{ . }}
+        {{- end }}
+    {{- if .Values.tls.enforced }}
+    # Of the allowed clients, only the console keeps the plaintext management port.
+    - from:
+        {{- range default (list (dict)) .Values.networkPolicy.clients }}
+        - podSelector:
+            matchLabels:
+              {{- default (dict) .pods | toYaml | nindent 14 }}
+            matchExpressions:
+              - {key: app.kubernetes.io/name, operator: In, values: [midships-console]}
+          {{- if or .namespaces (not .pods) }}
+          namespaceSelector:
+            matchLabels:
+              {{- default (dict) .namespaces | toYaml | nindent 14 }}
+          {{- end }}
+        {{- end }}
+      ports:
+        - port: 15672
+    {{- end }}
+    {{- if ne .Values.outside.type "ClusterIP" }}
+    # The source addresses of external clients are not known in advance.
+    - ports:
+        {{- range include "rabbitmq.messagingPorts" . | fromYaml }}
+        - port: {{ . }}
+        {{- end }}
+    {{- end }}
+    {{- if .Values.ingress.enabled }}
+    # The ingress controller may run on the host network or outside the cluster.
+    - ports:
+        - port: {{ ternary 15671 15672 .Values.tls.enforced }}
+    {{- end }}
+    {{- if .Values.metrics.enabled }}
+    - from:
+        - namespaceSelector: {}
+      ports:
+        - port: 15692
+    {{- end }}
+---
+# Hook Jobs accept no connections.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $name }}-hook
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  podSelector:
+    matchLabels:
+      midships/cluster: {{ $name }}
+      midships/component: hook
+  policyTypes:
+    - Ingress
+{{- end }}

@@ -1,0 +1,93 @@
+{{- include "rabbitmq.prepare" . -}}
+{{/* The client Service, the headless Service that names the nodes, and the optional external Service. */}}
+{{- $name := include "rabbitmq.fullName" . }}
+{{- $clientPorts := include "rabbitmq.clientPorts" . | fromYaml }}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: server
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  selector:
+    {{- include "rabbitmq.serverSelector" . | nindent 4 }}
+  ports:
+    {{- range $portName, $port := $clientPorts }}
+    - name: {{ $portName }}
+      port: {{ $port }}
+      targetPort: {{ has $portName (list "epmd" "distribution") | ternary $port $portName }}
+      appProtocol: {{ get (dict "management" "http" "management-tls" "https") $portName | default "tcp" }}
+    {{- end }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-nodes
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: server
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  clusterIP: None
+  # Nodes must find each other before they are ready.
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "rabbitmq.serverSelector" . | nindent 4 }}
+  ports:
+    {{- range $portName, $port := dict "epmd" 4369 "distribution" 25672 "management" 15672 "agent" 15680 }}
+    - name: {{ $portName }}
+      port: {{ $port }}
+      targetPort: {{ has $portName (list "epmd" "distribution") | ternary $port $portName }}
+      appProtocol: {{ get (dict "management" "http" "management-tls" "https") $portName | default "tcp" }}
+    {{- end }}
+{{- if ne .Values.outside.type "ClusterIP" }}
+{{- $nodePorts := dict }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-outside
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: server
+  {{- with merge (dict) $.Values.outside.annotations $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ .Values.outside.type }}
+  {{- if eq .Values.outside.type "NodePort" }}
+  {{- $nodePorts = dict "amqp" .Values.outside.nodePort "amqps" .Values.outside.tlsNodePort }}
+  {{- else }}
+  {{- with $.Values.outside.loadBalancerClass }}
+  loadBalancerClass: {{ . | quote }}
+  {{- end }}
+  {{- with .Values.outside.sourceRanges }}
+  loadBalancerSourceRanges:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- end }}
+  selector:
+    {{- include "rabbitmq.serverSelector" . | nindent 4 }}
+  ports:
+    {{- range $portName, $port := include "rabbitmq.messagingPorts" . | fromYaml }}
+    - name: {{ $portName }}
+      port: {{ $port }}
+      targetPort: {{ has $portName (list "epmd" "distribution") | ternary $port $portName }}
+      appProtocol: {{ get (dict "management" "http" "management-tls" "https") $portName | default "tcp" }}
+      {{- with get $nodePorts $portName }}
+      nodePort: {{ int . }}
+      {{- end }}
+    {{- end }}
+{{- end }}

@@ -1,0 +1,23 @@
+{{- include "redis-restore.prepare" . -}}
+{{- $name := include "redis-restore.fullName" . }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-desired
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-restore.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+data:
+  # Lets the hook distinguish a rollback from an upgrade.
+  revision: {{ .Release.Revision | quote }}
+  gitops: {{ .midships.isGitOps | quote }}
+  desired.json: {{ dict "format" 1 "chart" "redis-restore" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" dict "values" .midships.hookValues | toJson | quote }}
+  # The changed values that only templates read, by path.
+  manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
+  # Defaults set when the chart was published. Tools that export the values omit them.
+  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"

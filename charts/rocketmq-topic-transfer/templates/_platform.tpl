@@ -1,0 +1,93 @@
+{{/* Decisions that depend on the cluster, the installed release and the other charts of an umbrella release. */}}
+
+{{/* Resolves each `platform` field to a boolean in .midships. */}}
+{{- define "rocketmq-topic-transfer.detectPlatform" -}}
+{{- $name := include "rocketmq-topic-transfer.fullName" . }}
+{{- $installed := or (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-after")) (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-desired")) (dict) }}
+{{- /* With a cluster, a list is never empty, even if it has no items. */}}
+{{- $all := dict }}
+{{- if not $installed }}
+  {{- $all = lookup "v1" "ConfigMap" .Release.Namespace "" | default (dict) }}
+{{- end }}
+{{- $isLive := not (empty (or $installed $all)) }}
+{{- $isLegacy := and .Release.IsUpgrade (not $isLive) }}
+{{- if $installed }}
+  {{- $isLegacy = dig "data" "manifest.json" "{}" $installed | fromJson | dig "legacyDefaults" true }}
+{{- end }}
+{{- $isLegacy = eq .Values.platform.legacyDefaults "Enabled" (ternary "Auto" "" $isLegacy) }}
+{{- $apis := .Capabilities.APIVersions }}
+{{- $hasFlux := or ($apis.Has "helm.toolkit.fluxcd.io/v2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta2") ($apis.Has "helm.toolkit.fluxcd.io/v2beta1") }}
+{{- $hasMesh := or ($apis.Has "networking.istio.io/v1") ($apis.Has "networking.istio.io/v1beta1") ($apis.Has "linkerd.io/v1alpha2") }}
+{{- $assignsIds := and ($apis.Has "security.openshift.io/v1") (not $isLegacy) }}
+{{- $_ := set .midships "installed" $installed }}
+{{- $_ := set .midships "configMaps" (default (list) $all.items) }}
+{{- $_ := set .midships "isLive" $isLive }}
+{{- $_ := set .midships "hasFlux" $hasFlux }}
+{{- $_ := set .midships "isGitOps" (or $hasFlux (not $isLive)) }}
+{{- $_ := set .midships "legacyDefaults" $isLegacy }}
+{{- $_ := set .midships "shortImages" $isLegacy }}
+{{- $_ := set .midships "openShift" (eq .Values.platform.openShift "Enabled" (ternary "Auto" "" $assignsIds)) }}
+{{- $_ := set .midships "serviceMesh" (eq .Values.platform.serviceMesh "Enabled" (ternary "Auto" "" $hasMesh)) }}
+{{- $_ := set .midships "uniqueObjects" (eq .Values.platform.uniqueObjects "Enabled" (ternary "Auto" "" .midships.isGitOps)) }}
+{{- end }}
+
+{{/* The default image of an unpublished chart is a Docker Hub name that this project does not own, so it is never pulled. */}}
+{{- define "rocketmq-topic-transfer.guardPlaceholder" -}}
+{{- $image := .Values.hook.image }}
+{{- $reference := include "rocketmq-topic-transfer.image" (dict "root" . "image" $image) }}
+{{- if and (regexMatch `^(([a-z0-9-]+\.)?docker\.io/)?midships/hook:[^@]+$` $reference) (ne $image.pullPolicy "Never") }}
+  {{- $_ := set $image "pullPolicy" "Never" }}
+  {{- $message := printf "hook.image: %s is a placeholder and is never pulled. Run `midships publish` with --hook-image and install the published chart (docs/platform/publishing.md), or set hook.image.repository to your own copy. If the image is preloaded on every node, set hook.image.pullPolicy to Never." $reference }}
+  {{- $old := dig "data" "desired.json" "{}" .midships.installed | fromJson | dig "values" (dict) }}
+  {{- $isInUse := and (eq (dig "hook" "image" "repository" "" $old) $image.repository) (eq (get $old "imageRegistry") .Values.imageRegistry) }}
+  {{- if and .midships.isLive (not $isInUse) }}
+    {{- $_ := set .midships "refusal" $message }}
+  {{- end }}
+  {{- $_ := set .midships "warnings" (append .midships.warnings $message) }}
+{{- end }}
+{{- end }}
+
+{{/* Records this chart's name prefix in .Release, the only state that all subcharts share, and fails if it is taken. */}}
+{{- define "rocketmq-topic-transfer.registerName" -}}
+{{- $name := include "rocketmq-topic-transfer.fullName" . }}
+{{- $taken := default (dict) .Release.midshipsNames }}
+{{- with get $taken $name }}
+{{- fail (printf "nameOverride: the subcharts %s and %s would both name their objects %s. Set nameOverride or fullnameOverride for one of them, for example %s.nameOverride=%s. In an existing release, the subchart that keeps its name keeps the data." $.Chart.Name . $name . (kebabcase .)) }}
+{{- end }}
+{{- $_ := set .Release "midshipsNames" (set $taken $name .Chart.Name) }}
+{{- end }}
+
+{{/* A new name prefix would make Helm delete the servers and start empty ones. */}}
+{{- define "rocketmq-topic-transfer.refuseRename" -}}
+{{- range .midships.configMaps }}
+{{- $old := dig "data" "desired.json" "{}" . | fromJson }}
+{{- $name := get $old "fullName" | toString }}
+{{- $isOurs := and (has .metadata.name (list (print $name "-after") (print $name "-desired"))) (eq (toString $old.chart) "rocketmq-topic-transfer") (eq (toString $old.release) $.Release.Name) }}
+{{- if and $.Release.IsUpgrade $isOurs (not (hasKey (default (dict) $.Release.midshipsNames) $name)) }}
+{{- fail (printf "nameOverride, fullnameOverride: cannot rename %s to %s, because Helm would delete the existing objects and start empty ones. Restore the previous value or set fullnameOverride to %s. To start empty, uninstall the release or remove the subchart first." $name (include "rocketmq-topic-transfer.fullName" $) $name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Replaces keys of the first mapping in a list with those of the others. A null removes the key. */}}
+{{- define "rocketmq-topic-transfer.override" -}}
+{{- range rest . }}
+{{- range $key, $value := . }}
+{{- $_ := set (first $) $key $value }}
+{{- if kindIs "invalid" $value }}{{ $_ := unset (first $) $key }}{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The annotations of a hook pod. An injected proxy must be a native sidecar, or the pod never completes. */}}
+{{- define "rocketmq-topic-transfer.jobAnnotations" -}}
+{{- $annotations := dict }}
+{{- if .root.midships.serviceMesh }}
+{{- $annotations = dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true" "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
+{{- end }}
+{{- with mergeOverwrite $annotations .annotations }}{{ toYaml . }}{{ end }}
+{{- end }}
+
+{{- define "rocketmq-topic-transfer.serviceAccountAnnotations" -}}
+{{- mergeOverwrite (dict) .Values.commonAnnotations .Values.serviceAccount.annotations | toJson }}
+{{- end }}

@@ -1,0 +1,6 @@
+{{- include "rocketmq-topic-transfer.prepare" . -}}
+{{/* Only strings are templates, so that braces in an object, such as those of a Prometheus rule, stay text. */}}
+{{- range .Values.extraManifests }}
+---
+{{ if kindIs "string" . }}{{ tpl . $ }}{{ else }}{{ toYaml . }}{{ end }}
+{{- end }}

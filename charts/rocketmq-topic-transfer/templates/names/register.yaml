@@ -1,0 +1,3 @@
+{{- include "rocketmq-topic-transfer.prepare" . -}}
+{{/* Helm renders deeper paths first, so sibling subcharts register their names before any of them checks for a rename. */}}
+{{- include "rocketmq-topic-transfer.registerName" . }}

@@ -1,0 +1,34 @@
+{{/* The data of the hook ConfigMaps. Takes the root with the pod template digests. */}}
+{{- define "rocketmq.hookData" }}
+{{- $name := include "rocketmq.fullName" . }}
+data:
+  # Lets the hook distinguish a rollback from an upgrade.
+  revision: {{ .Release.Revision | quote }}
+  gitops: {{ .midships.isGitOps | quote }}
+  desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.1.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" .digests "values" .midships.hookValues | toJson | quote }}
+  # The changed values that only templates read, by path.
+  manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
+  # Defaults set when the chart was published. Tools that export the values omit them.
+  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.1.0\",\"pullPolicy\":\"IfNotPresent\"}},\"console\":{\"image\":{\"repository\":\"apacherocketmq/rocketmq-dashboard\",\"tag\":\"2.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+{{- end }}
+
+{{/*
+"true" if this upgrade repeats the applied values and the last hooks finished, which leaves the pre-upgrade Job nothing to check
+or take over. Empty wherever lookup finds nothing, as under Argo CD. Takes the root with the pod template digests.
+*/}}
+{{- define "rocketmq.isUnchanged" -}}
+{{- if .Release.IsUpgrade }}
+{{- $name := include "rocketmq.fullName" . }}
+{{- $namespace := .Release.Namespace }}
+{{- $desired := include "rocketmq.hookData" . | fromYaml | dig "data" "desired.json" "" }}
+{{- $applied := lookup "v1" "ConfigMap" $namespace (print $name "-after") | dig "data" "desired.json" "" }}
+{{- if and $applied (eq $desired $applied) (not (fromJson $applied | dig "values" "backup" "beforeUpgrade" false)) }}
+{{- $lease := lookup "v1" "ConfigMap" $namespace (print $name "-operations") | dig "data" dict }}
+{{- $journal := lookup "v1" "ConfigMap" $namespace (print $name "-journal") }}
+{{- $isIdle := and $journal (not (dig "data" "plan" "" $journal)) (not $lease.holder) (eq (toString $lease.upgradePending) "false") }}
+{{- if and $isIdle (not (lookup "batch/v1" "Job" $namespace (print $name "-before"))) (not (lookup "batch/v1" "Job" $namespace (print $name "-after"))) -}}
+true
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,145 @@
+{{/* Normalizes .Values in place, as fields.json describes, so that other templates see one spelling of each value. */}}
+
+{{/* Every template includes this first. It runs once and leaves its results in .midships. */}}
+{{- define "rocketmq.prepare" -}}
+{{- if not .midships }}
+{{- $fields := .Files.Get "fields.json" | mustFromJson }}
+{{- $_ := set . "midships" (dict "absent" (list) "warnings" (list)) }}
+{{- include "rocketmq.normalize" (dict "value" .Values "shape" $fields.shape "path" "" "state" .midships) }}
+{{- include "rocketmq.detectPlatform" . }}
+{{- range $fields.globals }}
+{{- include "rocketmq.applyGlobal" (list $ .) }}
+{{- end }}
+{{- include "rocketmq.splitValues" (list . $fields.manifest) }}
+{{- include "rocketmq.guardPlaceholder" . }}
+{{- end }}
+{{- end }}
+
+{{/* Replaces .value with its canonical form. With .isNew, the whole group was absent. */}}
+{{- define "rocketmq.normalize" -}}
+{{- $value := .value }}
+{{- $shape := .shape }}
+{{- $kind := get $shape "kind" }}
+{{- $fields := default (dict) $shape.fields }}
+{{- if kindIs "map" $value }}
+  {{- $added := dict }}
+  {{- if eq $kind "group" "resources" }}
+    {{- range $name, $field := $fields }}
+      {{- $isGroup := eq (get $field "kind") "group" "resources" }}
+      {{- $found := kindOf (index $value $name) }}
+      {{- if ternary (ne $found "map") (and (eq $found "invalid") (hasKey $field "default")) $isGroup }}
+        {{- $source := ternary "cleared" "default" (and (hasKey $field "cleared") (not $.isNew)) }}
+        {{- $_ := set $value $name (ternary (dict) (get $field $source) $isGroup) }}
+        {{- $_ := set $added $name true }}
+        {{- if $field.optional }}
+          {{- $_ := set $.state "absent" (append $.state.absent (print $.path $name)) }}
+        {{- end }}
+      {{- end }}
+    {{- end }}
+    {{- range $key := keys $value }}
+      {{- if hasPrefix "x-" $key }}
+        {{- $_ := unset $value $key }}
+      {{- else if and (eq $kind "resources") (not (hasKey $fields $key)) }}
+        {{- $_ := set $value.other $key (index $value $key) }}
+        {{- $_ := unset $value $key }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+  {{- range $key, $member := $value }}
+    {{- if or (hasKey $fields $key) (hasKey $shape "each") }}
+      {{- $inner := get $fields $key | default $shape.each | default (dict) }}
+      {{- if kindIs "invalid" $member }}
+        {{- $_ := unset $value $key }}
+      {{- else if or $inner.kind $inner.fields (and $member (hasKey $inner "each")) }}
+        {{- $call := dict "value" $member "shape" $inner "path" (print $.path $key ".") "state" $.state "isNew" (hasKey $added $key) }}
+        {{- include "rocketmq.normalize" $call }}
+        {{- $_ := set $value $key $call.value }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- else if and (kindIs "slice" $value) (eq $kind "secrets") }}
+  {{- $names := list }}
+  {{- range $value }}
+    {{- $names = append $names (or (and (kindIs "map" .) .name) .) }}
+  {{- end }}
+  {{- $_ := set . "value" (uniq $names) }}
+{{- else if and (kindIs "slice" $value) $shape.each }}
+  {{- range $value }}
+    {{- include "rocketmq.normalize" (dict "value" . "shape" $shape.each "path" $.path "state" $.state) }}
+  {{- end }}
+{{- else if eq $kind "bytes" "quantity" }}
+  {{- $_ := set . "value" (toJson $value | trimAll `"`) }}
+{{- end }}
+{{- end }}
+
+{{/* Copies a global value into a field that still has its default. Pull Secrets are added to the field's own. */}}
+{{- define "rocketmq.applyGlobal" -}}
+{{- $root := first . }}
+{{- $target := last . }}
+{{- with $given := get (get $root.Values "global" | default (dict)) $target.key }}
+{{- $group := $root.Values }}
+{{- range splitList "." $target.path | initial }}{{ $group = get $group . | default (dict) }}{{ end }}
+{{- $key := splitList "." $target.path | last }}
+{{- $isList := kindIs "slice" $target.default }}
+{{- $isValid := kindIs (kindOf $target.default) $given }}
+{{- $names := list }}
+{{- range ternary $given (list $given) (kindIs "slice" $given) }}
+  {{- $name := or (and (kindIs "map" .) .name) . }}
+  {{- $names = append $names (regexReplaceAll "/+$" (toString $name) "") }}
+  {{- $isValid = and $isValid (kindIs "string" $name) (regexMatch $target.pattern (last $names)) }}
+{{- end }}
+{{- $current := get $group $key }}
+{{- $new := $current }}
+{{- if $isList }}
+  {{- $new = concat $current $names | uniq }}
+{{- else if eq $current $target.default }}
+  {{- $new = first $names }}
+{{- end }}
+{{- if deepEqual $new $current }}
+{{- else if and $isValid (not $root.midships.legacyDefaults) }}
+  {{- $_ := set $group $key $new }}
+  {{- range $root.midships.absent }}
+    {{- if hasPrefix (print . ".") (print $target.path ".") }}
+      {{- $_ := set $root.midships "absent" (without $root.midships.absent .) }}
+    {{- end }}
+  {{- end }}
+{{- else }}
+  {{- $reason := ternary "this release keeps the defaults of an older chart. To apply it, set platform.legacyDefaults to Disabled" "its value is malformed" $isValid }}
+  {{- $_ := set $root.midships "warnings" (append $root.midships.warnings (printf "global.%s is ignored because %s." $target.key $reason)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
+Splits the values into those that the hook reads and those that only templates read. Keys that were absent stay absent for the hook,
+because `--reuse-values` also keeps the older hook image, which would reject them.
+*/}}
+{{- define "rocketmq.splitValues" -}}
+{{- $root := first . }}
+{{- $hook := omit $root.Values "global" "enabled" | toJson | fromJson }}
+{{- $changed := dict }}
+{{- $removed := $root.midships.absent }}
+{{- range $field := last . }}
+{{- $group := $hook }}
+{{- range splitList "." $field.path | initial }}{{ $group = get $group . | default (dict) }}{{ end }}
+{{- $key := splitList "." $field.path | last }}
+{{- if not (deepEqual (get $group $key) $field.default) }}
+  {{- $_ := set $changed $field.path (get $group $key) }}
+{{- end }}
+{{- $removed = append $removed $field.remove }}
+{{- end }}
+{{- range $path := $removed }}
+{{- $group := $hook }}
+{{- range splitList "." $path | initial }}{{ $group = get $group . | default (dict) }}{{ end }}
+{{- $key := splitList "." $path | last }}
+{{- $_ := unset $group $key }}
+{{- end }}
+{{- /* The result is stored in a ConfigMap, which must not expose a Secret. */}}
+{{- range $changed.extraManifests }}
+  {{- if regexMatch `kind\W+Secret` (toJson .) }}
+    {{- $_ := set $changed "extraManifests" (without $changed.extraManifests .) }}
+  {{- end }}
+{{- end }}
+{{- $_ := set $root.midships "hookValues" $hook }}
+{{- $_ := set $root.midships "manifestValues" $changed }}
+{{- end }}

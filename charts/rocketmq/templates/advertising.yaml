@@ -1,0 +1,63 @@
+{{- include "rocketmq.prepare" . -}}
+{{/* With outside.advertise LoadBalancer, an init container reads the broker's address from its Service. */}}
+{{/* Only the init container mounts this, so the broker itself has no API token. */}}
+{{- define "rocketmq.addressToken" }}
+        - name: midships-api-token
+          projected:
+            sources:
+              - serviceAccountToken:
+                  path: token
+              - configMap:
+                  name: kube-root-ca.crt
+              - downwardAPI:
+                  items:
+                    - path: namespace
+                      fieldRef:
+                        fieldPath: metadata.namespace
+{{- end }}
+{{- if and .Values.brokers.enabled (eq (toString .Values.outside.advertise) "LoadBalancer") }}
+{{- $name := include "rocketmq.fullName" . }}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-address
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rocketmq.labels" $ | nindent 4 }}
+    midships/component: broker
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+rules:
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames:
+      {{- range $group := until (int .Values.brokers.groups) }}
+      {{- range $number := until (add1 $.Values.brokers.replicasPerGroup | int) }}
+      - {{ $name }}-broker-{{ $group }}-{{ include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}-outside
+      {{- end }}
+      {{- end }}
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-address
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rocketmq.labels" $ | nindent 4 }}
+    midships/component: broker
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}-address
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}
+    namespace: {{ .Release.Namespace | quote }}
+{{- end }}

@@ -1,0 +1,186 @@
+{{- include "rocketmq.prepare" . -}}
+{{/* Alert rules, their webhook receiver and the Grafana dashboard. */}}
+{{- define "rocketmq.alertParameters" -}}
+{{- $groups := ternary (int .Values.brokers.groups) 0 .Values.brokers.enabled }}
+{{- $brokers := mul $groups (add1 .Values.brokers.replicasPerGroup) }}
+{{- $nameServers := ternary 0 (int .Values.nameServers.count) (has .Values.nameServers.source (list "Addresses" "Release")) }}
+{{- $controllers := ternary (int .Values.controllers.count) 0 (and .Values.brokers.enabled .Values.controllers.enabled) }}
+{{- $proxies := ternary (int .Values.proxy.replicas) 0 .Values.proxy.enabled }}
+features:
+  brokers: {{ gt $brokers 0 }}
+  replicas: {{ gt $brokers $groups }}
+  nameServers: {{ gt $nameServers 0 }}
+  controllers: {{ gt $controllers 0 }}
+  proxies: {{ gt $proxies 0 }}
+sizes:
+  groupCount: {{ $groups }}
+  serverCount: {{ $brokers }}
+  nameServerCount: {{ $nameServers }}
+  controllerCount: {{ $controllers }}
+  proxyCount: {{ $proxies }}
+  podCount: {{ add $brokers $nameServers $controllers $proxies }}
+  memoryLimitMebibytes: {{ ternary (include "rocketmq.mebibytes" .Values.brokers.resources.limits.memory) 0 .Values.brokers.enabled }}
+{{- end }}
+
+{{/* Prometheus expands labels and annotations as templates. Escapes a map's values so that they stay text. */}}
+{{- define "rocketmq.alertText" -}}
+{{- $escaped := dict }}
+{{- range $key, $text := . }}
+{{- $_ := set $escaped $key (replace "{{" `{{ "{{" }}` $text) }}
+{{- end }}
+{{- toJson $escaped }}
+{{- end }}
+
+{{/* The release's Prometheus rule file. */}}
+{{- define "rocketmq.alertRules" -}}
+{{- $alerts := .Values.alerts }}
+{{- $name := include "rocketmq.fullName" . }}
+{{- $parameters := include "rocketmq.alertParameters" . | fromYaml }}
+{{- $backup := get .Values "backup" | default (dict) }}
+{{- $features := set $parameters.features "backup" (and $backup.enabled $backup.schedule) }}
+{{- $text := .Files.Get "monitoring/alert-templates.json" | replace "@namespace@" .Release.Namespace | replace "@fullName@" $name }}
+{{- range $key, $number := merge (dict) $parameters.sizes $alerts.thresholds }}
+{{- $text = replace (print "@" $key "@") (int64 $number | toString) $text }}
+{{- end }}
+{{- $catalog := fromJson $text }}
+{{- $scope := dict "namespace" .Release.Namespace "release" .Release.Name "chart" "rocketmq" "midships_cluster" $name }}
+{{- $labels := include "rocketmq.alertText" $alerts.labels | fromJson }}
+{{- $annotations := include "rocketmq.alertText" $alerts.annotations | fromJson }}
+{{- $runbook := (include "rocketmq.alertText" (dict "url" $alerts.runbookUrl) | fromJson).url }}
+groups:
+  - name: {{ print .Release.Namespace "/" $name | quote }}
+    rules:
+      - record: {{ $catalog.record }}
+        expr: vector({{ int $parameters.sizes.podCount }})
+        labels:
+          {{- toYaml $scope | nindent 10 }}
+      {{- range $catalog.alerts }}
+      {{- if and (or (not .requires) (get $features .requires)) (not (has .name $alerts.disabled)) }}
+      - alert: {{ .name }}
+        expr: {{ squote .expr }}
+        for: {{ get $alerts.durations .name | default .for }}
+        labels:
+          {{- range $key, $value := merge (dict "severity" (get $alerts.severities .name | default .severity)) $scope $labels }}
+          {{ quote $key }}: {{ quote $value }}
+          {{- end }}
+        annotations:
+          {{- range $key, $value := merge (dict) $annotations (pick . "summary" "description") (dict "runbook_url" (print $runbook "#" .anchor)) }}
+          {{ quote $key }}: {{ quote $value }}
+          {{- end }}
+      {{- end }}
+      {{- end }}
+{{- end }}
+
+{{- $name := include "rocketmq.fullName" . }}
+{{- if .Values.alerts.enabled }}
+{{- $operator := eq .Values.alerts.format "PrometheusRule" }}
+---
+apiVersion: {{ ternary "monitoring.coreos.com/v1" "v1" $operator }}
+kind: {{ .Values.alerts.format }}
+metadata:
+  name: {{ $name }}-alerts
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- mergeOverwrite (include "rocketmq.labels" . | fromYaml) .Values.alerts.resourceLabels | toYaml | nindent 4 }}
+  {{- with merge (dict) (dict) .Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+{{- if $operator }}
+spec:
+  {{- include "rocketmq.alertRules" . | trim | nindent 2 }}
+{{- else }}
+data:
+  {{ .Release.Namespace }}_{{ $name }}.rules.yaml: |
+    {{- include "rocketmq.alertRules" . | trim | nindent 4 }}
+{{- end }}
+{{- $webhook := .Values.alerts.webhook }}
+{{- if $webhook.enabled }}
+{{- $severities := get (dict "info" "info|warning|critical" "warning" "warning|critical" "critical" "critical") $webhook.minimumSeverity }}
+---
+{{- if $operator }}
+apiVersion: monitoring.coreos.com/v1alpha1
+kind: AlertmanagerConfig
+metadata:
+  name: {{ $name }}-webhook
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- mergeOverwrite (include "rocketmq.labels" . | fromYaml) .Values.alerts.resourceLabels | toYaml | nindent 4 }}
+  {{- with merge (dict) (dict) .Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  route:
+    receiver: webhook
+    groupBy: [alertname]
+    matchers:
+      - {name: namespace, matchType: "=", value: {{ quote .Release.Namespace }}}
+      - {name: midships_cluster, matchType: "=", value: {{ quote $name }}}
+      - {name: severity, matchType: "=~", value: {{ quote $severities }}}
+  receivers:
+    - name: webhook
+      webhookConfigs:
+        - sendResolved: true
+          urlSecret:
+            name: {{ quote $webhook.secretName }}
+            key: {{ quote $webhook.secretKey }}
+{{- else }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-webhook
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- mergeOverwrite (include "rocketmq.labels" . | fromYaml) (dict) | toYaml | nindent 4 }}
+  {{- with merge (dict) (dict) .Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+data:
+  alertmanager.yaml: |
+    # Merge this into the Alertmanager configuration, and mount the Secret at the path in url_file.
+    route:
+      routes:
+        - receiver: {{ .Release.Namespace }}/{{ $name }}
+          group_by: [alertname]
+          continue: true
+          matchers:
+            - namespace={{ quote .Release.Namespace }}
+            - midships_cluster={{ quote $name }}
+            - severity=~{{ quote $severities }}
+    receivers:
+      - name: {{ .Release.Namespace }}/{{ $name }}
+        webhook_configs:
+          - send_resolved: true
+            url_file: /etc/alertmanager/secrets/{{ $webhook.secretName }}/{{ $webhook.secretKey }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if .Values.grafanaDashboard.enabled }}
+{{- /* Grafana does not provision dashboards that share a UID or a title, so each release gets its own. */}}
+{{- $id := print .Release.Namespace "/" $name }}
+{{- $dashboard := .Files.Get "monitoring/dashboard.json" | fromJson }}
+{{- $_ := set $dashboard "uid" (print $dashboard.uid "-" (sha256sum $id | trunc 16)) }}
+{{- $_ := set $dashboard "title" (replace "midships" $id $dashboard.title) }}
+{{- range $variable := $dashboard.templating.list }}
+{{- with get (dict "namespace" $.Release.Namespace "release" $name) $variable.name }}
+{{- $_ := set $variable "current" (dict "text" . "value" .) }}
+{{- end }}
+{{- end }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-grafana
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- mergeOverwrite (include "rocketmq.labels" . | fromYaml) (dict "grafana_dashboard" "1") .Values.grafanaDashboard.labels | toYaml | nindent 4 }}
+  {{- with merge (dict) .Values.grafanaDashboard.annotations .Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+data:
+  {{ .Release.Namespace }}_{{ $name }}.json: |
+    {{- toRawJson $dashboard | nindent 4 }}
+{{- end }}
