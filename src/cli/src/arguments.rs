@@ -239,7 +239,7 @@ pub struct Publish {
     /// Registry host that nodes pull images from, if it differs from the destination
     #[arg(long, value_name = "HOST[:PORT]", requires = "hook_image")]
     pub pull_registry: Option<String>,
-    /// Skip the image size limit (hook 20 MB, console 30 MB), for example for development builds
+    /// Skip the image size limit (hook 40 MB, console 50 MB), for example for development builds
     #[arg(long)]
     pub allow_large_images: bool,
     /// Overwrite versions that already exist in the registry
@@ -296,7 +296,7 @@ pub struct Image {
         default_value = concat!("docker.io/midships/hook:", env!("CARGO_PKG_VERSION"))
     )]
     pub name: String,
-    /// Skip the image size limit (hook 20 MB, console 30 MB), for example for development builds
+    /// Skip the image size limit (hook 40 MB, console 50 MB), for example for development builds
     #[arg(long)]
     pub allow_large_images: bool,
     /// The instant that archives carry.

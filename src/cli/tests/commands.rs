@@ -105,7 +105,7 @@ fn generate_writes_once_and_finds_every_change() {
     let first = stage.run("generate");
     assert!(
         first.starts_with(
-            "exit 0\nnotes: Generated 7 charts in ./charts and form schemas in ./schemas ("
+            "exit 0\nnotes: Generated 9 charts in ./charts and form schemas in ./schemas ("
         ),
         "{first}"
     );
@@ -130,7 +130,7 @@ fn generate_writes_once_and_finds_every_change() {
     ");
     assert_snapshot!(stage.run("generate --chart kafka --root ."), @r"
     exit 1
-    notes: error: unknown chart `kafka`; available charts: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, midships-console
+    notes: error: unknown chart `kafka`; available charts: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, redis-restore, rabbitmq, midships-console
     ");
 }
 
@@ -196,7 +196,7 @@ fn check_names_every_field_that_would_be_refused() {
     ");
     assert_snapshot!(stage.run("check good.yaml --chart kafka"), @r"
     exit 2
-    notes: error: unknown chart `kafka`; available charts: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, midships-console
+    notes: error: unknown chart `kafka`; available charts: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, redis-restore, rabbitmq, midships-console
     ");
     assert_snapshot!(stage.run("check none.yaml --chart rocketmq"), @r"
     exit 2
@@ -307,7 +307,7 @@ fn change_tells_what_each_changed_field_takes() {
     ");
     assert_snapshot!(stage.run("change old.yaml new.yaml --chart kafka"), @r"
     exit 2
-    notes: error: unknown chart `kafka`; available charts: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, midships-console
+    notes: error: unknown chart `kafka`; available charts: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, redis-restore, rabbitmq, midships-console
     ");
 }
 
@@ -322,6 +322,8 @@ fn package_gives_the_same_bytes_twice() {
     output: DIGEST first/redis-VERSION.tgz
     output: DIGEST first/redis-sentinel-VERSION.tgz
     output: DIGEST first/redis-cluster-VERSION.tgz
+    output: DIGEST first/redis-restore-VERSION.tgz
+    output: DIGEST first/rabbitmq-VERSION.tgz
     output: DIGEST first/midships-console-VERSION.tgz
     ");
     assert_snapshot!(stage.run("package --chart nfs-storage --out one"), @r"
@@ -330,7 +332,7 @@ fn package_gives_the_same_bytes_twice() {
     ");
     assert_snapshot!(stage.run("package --chart kafka --out one"), @r"
     exit 1
-    notes: error: unknown chart `kafka`; available charts: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, midships-console
+    notes: error: unknown chart `kafka`; available charts: rocketmq, nfs-storage, rocketmq-topic-transfer, redis, redis-sentinel, redis-cluster, redis-restore, rabbitmq, midships-console
     ");
     stage.run("package --out second");
     let name = format!("rocketmq-{}.tgz", env!("CARGO_PKG_VERSION"));
@@ -424,6 +426,8 @@ fn publish_pushes_charts_and_hook_image_once() {
     output: created REGISTRY/with/redis:VERSION@DIGEST
     output: created REGISTRY/with/redis-sentinel:VERSION@DIGEST
     output: created REGISTRY/with/redis-cluster:VERSION@DIGEST
+    output: created REGISTRY/with/redis-restore:VERSION@DIGEST
+    output: created REGISTRY/with/rabbitmq:VERSION@DIGEST
     output: created REGISTRY/with/midships-console:VERSION@DIGEST
     ");
     let (_, manifest) = server.get(
@@ -607,8 +611,9 @@ fn an_offering_is_made_checked_and_packed() {
     output:  --> wrong.yaml:2:1
     output:   |
     output: 2 | brokers: {groups: 1}
-    output:   | ^^^^^^^ allowed: size, commonLabels
+    output:   | ^^^^^^^
     output:   |
+    output:   = note: allowed: size, commonLabels, nameOverride, fullnameOverride, platform
     output:   = help: remove the field
     output:
     notes: error: wrong.yaml: 2 errors for chart queue
@@ -846,7 +851,7 @@ fn large_images_need_a_flag() {
         .write(true)
         .open(stage.path().join("console"))
         .unwrap()
-        .set_len(30_000_000)
+        .set_len(50_000_000)
         .unwrap();
     let image = "image --program console --binary console --out image.tar";
     for command in [image, "publish oci://127.0.0.1:1/a --hook-image console"] {

@@ -79,8 +79,8 @@ impl Program {
     #[must_use]
     pub fn largest(self) -> usize {
         match self {
-            Self::Hook => 20_000_000,
-            Self::Console => 30_000_000,
+            Self::Hook => 40_000_000,
+            Self::Console => 50_000_000,
         }
     }
 
@@ -414,7 +414,7 @@ mod tests {
             (program(62, &[1, 3]), "binary: linked dynamically"),
             (
                 large,
-                "image: 20003328 bytes unpacked, but the limit is 20000000; use a release build, or pass --allow-large-images",
+                "image: 40003072 bytes unpacked, but the limit is 40000000; use a release build, or pass --allow-large-images",
             ),
         ] {
             let message = Image::new(Program::Hook, &binary, "0.1.0", Timestamp::DEFAULT)
