@@ -249,7 +249,7 @@ impl Offering {
     /// The values of the offering, defaults included, as values of the base chart.
     #[must_use]
     pub fn complete(&self, values: &Value) -> Value {
-        self.completion.complete(values)
+        midships_model::manifest::strip_defaults(self.completion.complete(values))
     }
 
     /// Checks a file of values for the offering's chart, as [`crate::validate()`] does for a chart of this project.

@@ -107,17 +107,23 @@ impl<'a> States<'a> {
                 .map(|(name, _)| *name)
                 .collect();
             twice(file, path, &set_by, exposed, hidden, findings);
+            let is_in_fixed_resources = path.strip_suffix(".other").is_some_and(|group| {
+                let amounts = ["cpu", "memory"].map(|name| format!("{group}.{name}"));
+                amounts
+                    .iter()
+                    .all(|amount| locked.contains_key(amount) || sized.contains_key(amount))
+            });
             let state = if let Some(value) = locked.get(path) {
                 State::Locked(value.clone())
             } else if let Some(values) = sized.get(path) {
                 State::Sized(values.clone())
-            } else if field.schema["x-privileged"] == true
+            } else if (field.schema["x-privileged"] == true || is_in_fixed_resources)
                 && [exposed, hidden]
                     .iter()
                     .flatten()
                     .all(|(_, length)| *length < path.len())
             {
-                // These fields could get around any lock, so a group or `others` does not open them.
+                // These fields could get around a lock, so a group or `others` does not open them.
                 State::Locked(states.defaults[path].clone())
             } else {
                 match (exposed, hidden) {
