@@ -19,6 +19,8 @@ from .trial import Trial, scenario
 Values = dict[str, Any]
 CLIENT = [sys.executable, CI / "scenarios/redis_contents.py"]
 VOLUME = {"type": "PVC", "claimName": "backups"}
+# With the default request, hook Jobs time out on a busy machine.
+HOOK = {"resources": {"requests": {"cpu": "200m"}}}
 
 
 class RestoreRelease(ChartRelease):
@@ -30,7 +32,7 @@ class RestoreRelease(ChartRelease):
 
 def restorer(target: RedisRelease, values: Values, name: str = "recover") -> RestoreRelease:
     """A restore into a release, not installed yet."""
-    return RestoreRelease(target.trial, target.namespace, "", name, {"target": target.full_name, **values})
+    return RestoreRelease(target.trial, target.namespace, "", name, merged({"target": target.full_name, "hook": HOOK}, values))
 
 
 def directory(release: RedisRelease) -> str:
@@ -69,9 +71,40 @@ def check_restored(release: RedisRelease, expected: Values, acknowledged: int, w
 
 def installed(trial: Trial, namespace: str, name: str, chart: str, version: str, values: Values) -> RedisRelease:
     """Installs a release whose backups run on demand."""
-    release = RedisRelease(trial, namespace, version, name, merged({"backup": {"schedule": ""}}, values), chart)
+    release = RedisRelease(trial, namespace, version, name, merged({"backup": {"schedule": ""}, "hook": HOOK}, values), chart)
     release.install()
     return release
+
+
+def create_volume(trial: Trial, namespace: str) -> None:
+    """Creates the PVC for backups."""
+    claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+    trial.bed.api.create("persistentvolumeclaims", namespace, {"metadata": {"name": "backups"}, "spec": claim})
+
+
+@scenario("redis-backup-jobs", needs_power=True)
+def backup_jobs(trial: Trial) -> None:
+    """Each kind of backup and restore Job runs once, with single servers and a PVC."""
+    with trial.bed.namespace("accept-redis-backup-jobs") as namespace:
+        create_volume(trial, namespace)
+        backup = {"enabled": True, "beforeUpgrade": True, "destination": VOLUME, "drill": {"enabled": True}}
+        first = installed(trial, namespace, "first", STANDALONE, "Redis 7.0", {"backup": backup})
+        expected = contents(first, fill=10)
+        backup_command(first, "create")
+        first.succeed("upgrade")
+        trial.equal([backup["trigger"] for backup in listed_backups(first)], ["upgrade", "manual"], "triggers of the backups")
+        backup_command(first, "drill")
+        source = {"source": VOLUME, "release": directory(first)}
+        second = installed(trial, namespace, "second", STANDALONE, "Redis 7.0", {"restore": {"enabled": True, **source}})
+        check_restored(second, expected, 0, "the restore at install")
+        contents(second, fill=20)
+        recover = restorer(second, {**source, "overwrite": "Everything"})
+        recover.succeed("install")
+        check_restored(second, expected, 0, "redis-restore")
+        later = contents(second, fill=20)
+        for release in (recover, second):
+            release.succeed("upgrade")
+        trial.equal(contents(second), later, "data after upgrades, which must not repeat a restore")
 
 
 @scenario("redis-backup-restore", needs_power=True)
@@ -90,8 +123,7 @@ def backup_restore(trial: Trial) -> None:
         trial.equal(contents(five)["keys"], {}, "keys after an upgrade, which must not repeat the restore")
         five.helm("uninstall", "--no-hooks")
 
-        claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
-        trial.bed.api.create("persistentvolumeclaims", namespace, {"metadata": {"name": "backups"}, "spec": claim})
+        create_volume(trial, namespace)
         backup = {"enabled": True, "beforeUpgrade": True, "destination": VOLUME, "compression": "Gzip"}
         single = installed(trial, namespace, "single", STANDALONE, "Redis 8.8", {"backup": backup})
         recover = restorer(single, source)
