@@ -2,7 +2,7 @@
 
 use futures::future::select_ok;
 use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
-use midships_client_rabbitmq::{self as client, Client, QueueType};
+use midships_client_rabbitmq::{self as client, Client, Node, QueueType};
 use serde::Serialize;
 
 use crate::scope::{Endpoint, Scope, listed, short};
@@ -78,6 +78,13 @@ impl From<client::Queue> for Queue {
 }
 
 impl Queue {
+    /// A queue's statistics can still list a stopped node as online.
+    fn without_stopped(mut self, nodes: &[Node]) -> Self {
+        self.online
+            .retain(|name| nodes.iter().any(|node| node.running && node.name == *name));
+        self
+    }
+
     fn problem(&self) -> Option<Problem> {
         let offline = listed(
             self.members
@@ -147,7 +154,7 @@ impl Queues {
         scope: &Scope,
         filter: &Filter,
     ) -> Result<(), Problem> {
-        let endpoint = responsive(client, &scope.endpoints).await?;
+        let (endpoint, nodes) = responsive(client, &scope.endpoints).await?;
         if let Some(vhost) = &filter.vhost {
             let vhosts: Vec<Named> = client
                 .get(&endpoint.address, &["vhosts"], &[("columns", "name")])
@@ -169,8 +176,12 @@ impl Queues {
                 .queue_page(&endpoint.address, number)
                 .await
                 .map_err(|error| failed(endpoint, &error))?;
-            self.queues
-                .extend(page.items.into_iter().filter(is_wanted).map(Queue::from));
+            self.queues.extend(
+                page.items
+                    .into_iter()
+                    .filter(is_wanted)
+                    .map(|queue| Queue::from(queue).without_stopped(&nodes)),
+            );
             if number >= page.page_count {
                 break;
             }
@@ -193,20 +204,19 @@ struct Named {
     name: String,
 }
 
-/// Races a cheap request, so that a node that is down costs no timeout.
+/// Races the member list request, so that a node that is down costs no timeout.
 async fn responsive<'a>(
     client: &Client,
     endpoints: &'a [Endpoint],
-) -> Result<&'a Endpoint, Problem> {
+) -> Result<(&'a Endpoint, Vec<Node>), Problem> {
     if endpoints.is_empty() {
         return Err(Problem::new("cluster", "has no node to query"));
     }
     let requests = endpoints.iter().map(|endpoint| {
         Box::pin(async move {
-            let user = client
-                .get::<Named>(&endpoint.address, &["whoami"], &[])
-                .await;
-            user.map(|_| endpoint)
+            let nodes = client.nodes(&endpoint.address).await;
+            nodes
+                .map(|nodes| (endpoint, nodes))
                 .map_err(|error| failed(endpoint, &error))
         })
     });
@@ -273,6 +283,17 @@ mod tests {
                 expected
             );
         }
+    }
+
+    #[test]
+    fn a_replica_on_a_stopped_node_is_offline() {
+        let nodes = [("a", true), ("b", false)].map(|(name, running)| Node {
+            name: name.to_owned(),
+            running,
+            ..Node::default()
+        });
+        let queue = queue("minority", "ab", "ab").without_stopped(&nodes);
+        assert_eq!(queue.online, ["a"]);
     }
 
     #[test]
