@@ -62,7 +62,7 @@ def publish(trial: Trial, offered: dict) -> None:
     with tempfile.TemporaryDirectory(prefix="midships-offering-") as directory:
         file = Path(directory, "offering.yaml")
         file.write_text(json.dumps(offered))
-        how = ["--offering", file, "--force", "--hook-image", program("midships-hook")]
+        how = ["--offering", file, "--force", "--allow-large-images", "--hook-image", program("midships-hook")]
         output(trial.bed.net(program("midships"), "publish", address, *trial.bed.plain, *how), cwd=ROOT)
 
 
