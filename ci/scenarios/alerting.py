@@ -23,7 +23,7 @@ def alert_values(product: str, quick: str, **thresholds: int) -> dict:
         "enabled": True,
         "format": "ConfigMap",
         "labels": {"team": "{{ payments }}"},
-        "durations": {product + name: "15s" for name in quick.split()},
+        "durations": {product + name: "25s" for name in quick.split()},
         "thresholds": thresholds,
         "webhook": {"enabled": True, "secretName": "pager"},
     }
@@ -116,7 +116,7 @@ class Alerting:
         [rules] = [group["rules"] for group in groups if group["name"] == f"{release.namespace}/{release.full_name}"]
         trial.equal({rule["name"]: rule.get("lastError") for rule in rules if rule["health"] != "ok"}, {}, "rules that fail")
         [text] = (release.bed.api.get("configmaps", release.namespace, f"{release.full_name}-grafana") or {})["data"].values()
-        text = text.replace("$namespace", release.namespace).replace("${release}", release.full_name).replace("$__rate_interval", "30s")
+        text = text.replace("$namespace", release.namespace).replace("${release}", release.full_name).replace("$__rate_interval", "1m")
         dashboard = json.loads(text)
         panels = {panel["title"]: panel["targets"][0]["expr"] for panel in dashboard["panels"] if "targets" in panel}
         expressions = [rule["query"] for rule in rules] + [panel for title, panel in panels.items() if title not in empty_panels]

@@ -50,7 +50,7 @@ def sentinel_faults(release: RedisRelease, alerts: Alerting) -> None:
     release.cli(replica, "CONFIG", "SET", "masterauth", "wrong")
     release.cli(replica, "CLIENT", "KILL", "TYPE", "master")
     faults = ("PersistenceFailing", "MemoryHigh", "WritesRejected", "ReplicationBroken", "ReplicasMissing")
-    alerts.fires(*faults, traffic=lambda: release.cli(master, "-r", 35, "-i", 1, "SET", "key", "value"))
+    alerts.fires(*faults, traffic=lambda: release.cli(master, "-r", 55, "-i", 1, "SET", "key", "value"))
     release.run(master, "rmdir /data/dump.rdb")
     release.cli(master, "CONFIG", "SET", "maxmemory", "100mb")
     release.cli(master, "BGSAVE", "SCHEDULE")

@@ -152,7 +152,7 @@ class Monitoring:
         self._start([*self.bed.kubectl, "proxy", f"--port={api.partition(':')[2]}", *read_only])
         until("kubectl proxy is ready", lambda: is_ready(api, "/api/v1/nodes"), 60, 1)
         configuration = {
-            "global": {"scrape_interval": "5s", "evaluation_interval": "5s"},
+            "global": {"scrape_interval": "10s", "evaluation_interval": "5s"},
             "rule_files": ["*.rules.yaml"],
             "alerting": {"alertmanagers": [{"static_configs": [{"targets": [self._alertmanager]}]}]},
             "scrape_configs": scrape_configs(api, self.namespace),
