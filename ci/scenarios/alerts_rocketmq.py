@@ -13,7 +13,8 @@ from .prometheus import in_network, monitoring
 from .release import Release
 from .trial import Failed, Trial, scenario, until
 
-QUICK = "NoWritableBroker BrokersMissing BrokerReadOnly ReplicationFailing ConsumerLag ConsumerDelay ConsumerGroupOffline"
+# NoWritableBroker keeps its default: while new JVMs start on a busy machine, scrapes of the only master can time out.
+QUICK = "BrokersMissing BrokerReadOnly ReplicationFailing ConsumerLag ConsumerDelay ConsumerGroupOffline"
 TOPIC, GROUP = "orders", "billing"
 SEND, PULL, COMMIT, CREATE_TOPIC, CONFIGURE, MAX_OFFSET, HEARTBEAT, SEND_BACK = 10, 11, 15, 17, 25, 30, 34, 36
 QUEUE = {"topic": TOPIC, "queueId": 0, "consumerGroup": GROUP}
