@@ -885,7 +885,13 @@ fn checkout_with_notes() -> tempfile::TempDir {
 }
 
 /// Charts with values, and two parts of what their notes say then.
-const NOTES: [(&str, &str, &str, &str); 16] = [
+const NOTES: [(&str, &str, &str, &str); 17] = [
+    (
+        "redis",
+        "",
+        "midships-hook watch orders -n shop",
+        "is a placeholder and is never pulled",
+    ),
     (
         "rocketmq",
         "",

@@ -16,7 +16,9 @@ fn notes_warn_about_advisories_in_the_words_of_the_model() {
                 model.advise(&merged(model.chart, example.values).unwrap(), &description);
             let expected: Vec<_> = findings.iter().map(ToString::to_string).collect();
             for program in helms() {
-                let rendered = made(model.chart, &program, root.path(), example.values, &[]);
+                // The placeholder hook image has a warning of its own.
+                let image = ["--set", "hook.image.repository=registry.example/hook"];
+                let rendered = made(model.chart, &program, root.path(), example.values, &image);
                 let warnings: Vec<_> = rendered
                     .lines()
                     .filter_map(|line| line.strip_prefix("  WARNING: "))
