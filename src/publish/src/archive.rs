@@ -56,11 +56,17 @@ pub fn tar(entries: &[Entry<'_>], modified: Timestamp) -> io::Result<Vec<u8>> {
 /// # Errors
 /// Never in memory; the signature is that of the writer.
 pub fn gzip(bytes: &[u8]) -> io::Result<Vec<u8>> {
+    // Only development builds are this large, and the best level takes half a minute for each.
+    let level = if bytes.len() > 50_000_000 {
+        Compression::fast()
+    } else {
+        Compression::best()
+    };
     // 255 is "unknown" in RFC 1952; the compiling machine's system must not show in the bytes.
     let mut encoder = GzBuilder::new()
         .mtime(0)
         .operating_system(255)
-        .write(Vec::new(), Compression::best());
+        .write(Vec::new(), level);
     encoder.write_all(bytes)?;
     encoder.finish()
 }
