@@ -97,8 +97,9 @@ fn each_upgrade_has_exactly_its_risks() {
 fn forms_mention_downtime_for_every_field_that_restarts_servers() {
     for model in models() {
         for field in model.description().unwrap().fields() {
-            let restarts =
-                field.schema["x-mutability"] == "restart" && !field.path.starts_with("sentinels.");
+            let only_sentinels = field.path.starts_with("sentinels.")
+                || (model.chart, field.path) == ("redis-sentinel", "alerts.enabled");
+            let restarts = field.schema["x-mutability"] == "restart" && !only_sentinels;
             let (text, _) = field_words(field.schema);
             assert_eq!(text.contains("downtime"), restarts, "{}", field.path);
             assert_eq!(
