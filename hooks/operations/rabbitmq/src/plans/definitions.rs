@@ -49,9 +49,12 @@ pub(crate) fn check_topology(context: &Context<'_>) -> Plan {
 fn apply(context: &Context<'_>, mut wanted: Definitions, prunes: bool) -> Plan {
     let found = context.cluster.entry()?.definitions()?;
     let owned: BTreeSet<Id> = Ledger::OWNED.read(found).into_iter().collect();
+    let administrator = &context.desired.values.authentication.username;
     let removed = owned
         .iter()
         .filter(|id| prunes && is_pruned(id) && !wanted.contains_key(id))
+        // A virtual host outlives its entry, so the administrator must still be able to reach its messages.
+        .filter(|id| !matches!(id, Id::Permission(_, user) if user == administrator))
         .cloned()
         .collect();
     wanted.retain(|id, fields| {
