@@ -3,6 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Any
+
+# A parsed YAML or JSON object.
+Document = dict[str, Any]
 
 
 @dataclass(frozen=True)
@@ -22,7 +26,7 @@ class Topology:
 
     chart: str
     product: str
-    values: dict
+    values: Document
     healthy: State
     faults: list[tuple[str, State]]
     harmless: State

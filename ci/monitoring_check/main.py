@@ -18,6 +18,7 @@ from scenarios.definitions import PROMETHEUS_DEFINITIONS
 from scenarios.trial import Failed
 
 from . import cases
+from .cases import Document
 from .rule_tests import NAMESPACE, RELEASE, fault_test, inputs, release_tests, scale_out_test
 
 HERE = Path(__file__).resolve().parent
@@ -49,7 +50,7 @@ def helm_template(chart: str) -> list[object]:
     return [tool("helm4"), "template", RELEASE, ROOT / "charts" / chart, "--namespace", NAMESPACE, "--values", "-"]
 
 
-def render(chart: str, values: dict) -> dict[str, dict]:
+def render(chart: str, values: Document) -> dict[str, Document]:
     """The monitoring objects of a release, by the last word of their names."""
     only = ["--show-only", "templates/metrics.yaml", "--show-only", "templates/monitoring.yaml"]
     text = output([*helm_template(chart), *only], input=json.dumps(merged(ENABLED, values)))
@@ -57,7 +58,7 @@ def render(chart: str, values: dict) -> dict[str, dict]:
     return {item["metadata"]["name"].rpartition("-")[2]: item for item in objects}
 
 
-def only_file(config_map: dict) -> str:
+def only_file(config_map: Document) -> str:
     """The content of a ConfigMap with one key."""
     [content] = config_map["data"].values()
     return str(content)
@@ -69,8 +70,8 @@ class Check:
     def __init__(self, directory: Path) -> None:
         self.directory = directory
         self.tests: list[Path] = []
-        self.resources: list[dict] = []
-        self.dashboards: list[dict] = []
+        self.resources: list[Document] = []
+        self.dashboards: list[Document] = []
 
     def write(self, name: str, content: object) -> Path:
         """Writes a temporary JSON file."""
@@ -78,7 +79,7 @@ class Check:
         path.write_text(json.dumps(content, ensure_ascii=False), encoding="utf-8")
         return path
 
-    def add_tests(self, rules: list[dict], *tests: dict) -> None:
+    def add_tests(self, rules: list[Document], *tests: Document) -> None:
         """Queues promtool tests of some rules."""
         number = len(self.tests)
         file = self.write(f"rules-{number}.json", {"groups": [{"name": "test", "rules": rules}]})
@@ -100,7 +101,7 @@ class Check:
             self.add_tests([record, rule], fault_test(topology, rule, change))
         self.add_tests(rules, *release_tests(topology))
 
-    def add_scale_out(self, topology: cases.Topology, larger: dict) -> None:
+    def add_scale_out(self, topology: cases.Topology, larger: Document) -> None:
         """Queues a test of the rules of a larger size against the pods of the current one."""
         objects = render(topology.chart, merged(topology.values, larger))
         self.add_tests(objects["alerts"]["spec"]["groups"][0]["rules"], scale_out_test(topology))
@@ -135,7 +136,7 @@ class Check:
         self.add_tests(rules, {"input_series": inputs([(cases.standalone().healthy, 2)], "orders-redis"), "alert_rule_test": [firing]})
         self.routes(yaml.safe_load(only_file(plain["webhook"])), scope)
 
-    def routes(self, snippet: dict, scope: dict[str, str]) -> None:
+    def routes(self, snippet: Document, scope: dict[str, str]) -> None:
         """The plain Alertmanager route takes only this release's alerts, from the minimum severity up."""
         snippet["route"]["receiver"] = "other"
         snippet["receivers"].append({"name": "other"})

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from .cases import Rising, State, Topology
+from .cases import Document, Rising, State, Topology
 
 NAMESPACE, RELEASE = "shop", "orders"
 # States, each with the number of minutes that it lasts.
@@ -27,7 +27,7 @@ def samples(series: str, timeline: Timeline) -> str:
     return " ".join(words)
 
 
-def inputs(timeline: Timeline, full_name: str, namespace: str = NAMESPACE) -> list[dict]:
+def inputs(timeline: Timeline, full_name: str, namespace: str = NAMESPACE) -> list[Document]:
     """The series of one release. Two jobs scrape each, as when pod annotations and a ServiceMonitor overlap."""
     return [
         {
@@ -39,13 +39,13 @@ def inputs(timeline: Timeline, full_name: str, namespace: str = NAMESPACE) -> li
     ]
 
 
-def expect(query: str, minute: int, names: list[str]) -> dict:
+def expect(query: str, minute: int, names: list[str]) -> Document:
     """Asserts which alerts a query over ALERTS returns."""
     expected = [{"labels": f'{{alertname="{name}"}}', "value": 1} for name in names]
     return {"expr": f"group by (alertname) ({query})", "eval_time": f"{minute}m", "exp_samples": expected}
 
 
-def fault_test(topology: Topology, rule: dict, change: State) -> dict:
+def fault_test(topology: Topology, rule: Document, change: State) -> Document:
     """The alert is silent, fires and resolves. Two neighboring releases do the opposite, which must make no difference."""
     name, healthy, faulty = f"{RELEASE}-{topology.chart}", topology.healthy, topology.healthy | change
     opposite = [(faulty, 20), (healthy, 20), (faulty, 30)]
@@ -59,7 +59,7 @@ def fault_test(topology: Topology, rule: dict, change: State) -> dict:
     }
 
 
-def release_tests(topology: Topology) -> Iterator[dict]:
+def release_tests(topology: Topology) -> Iterator[Document]:
     """Tests of all rules together."""
     name, healthy = f"{RELEASE}-{topology.chart}", topology.healthy
     yield {
@@ -78,7 +78,7 @@ def release_tests(topology: Topology) -> Iterator[dict]:
     }
 
 
-def scale_out_test(topology: Topology) -> dict:
+def scale_out_test(topology: Topology) -> Document:
     """For the rules of a larger size: the new pods take ten minutes to appear, and no critical alert fires."""
     return {
         "name": f"{topology.chart}: scale-out",
