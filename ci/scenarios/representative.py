@@ -19,10 +19,20 @@ REQUIRED: dict[str, dict] = {
     "rocketmq-topic-transfer": {"topic": "orders", "source": {"release": "old"}, "target": {"release": "new"}},
     "team-brokers": {"brokers": {"clusterName": "orders"}},
 }
+S3 = {"bucket": "backups", "endpoint": "http://127.0.0.1:9000"}
+BACKUP_LOCATIONS: list[object] = [
+    {"type": "PVC", "claimName": "backups"},
+    {"s3": {**S3, "secretName": "keys", "caSecretName": "authority"}},
+    {"s3": {**S3, "authentication": "WebIdentity", "roleArn": "role"}},
+]
 MOST_SMALL = 9  # a number up to which a field's ends are values worth combining
 # Values of fields of which a schema tells no choice. Those that only pass through text count as one.
 SAMPLES: dict[str, list[object]] = {
     "accessControl.secretName": ["", "administrator"],
+    "backup.destination": BACKUP_LOCATIONS,
+    "restore.source": BACKUP_LOCATIONS,
+    "source.claimName": ["backups"],
+    "s3.roleArn": ["role"],
     "tls.secretName": ["", "certificates"],
     "console.usersSecretName": ["people"],
     "webhook.secretName": ["pager"],
