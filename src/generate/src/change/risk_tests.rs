@@ -104,7 +104,7 @@ fn forms_mention_downtime_for_every_field_that_restarts_servers() {
             assert_eq!(text.contains("downtime"), restarts, "{}", field.path);
             assert_eq!(
                 text.contains("all data is lost"),
-                restarts && model.chart == "redis",
+                restarts && matches!(model.chart, "redis" | "rabbitmq"),
                 "{}",
                 field.path
             );
