@@ -181,3 +181,14 @@ fn removing_the_topology_keeps_messages_and_undeclared_objects() {
     assert!(!release.cluster().definitions.contains_key(&user));
     release.assert_healthy();
 }
+
+#[test]
+fn the_administrator_keeps_access_to_a_removed_virtual_host() {
+    let mut release = Release::running(1, V4_3);
+    release.values.topology.vhosts = from_value(json!([{"name": "shop"}])).unwrap();
+    release.upgrade().unwrap();
+    release.values.topology.vhosts.clear();
+    release.upgrade().unwrap();
+    let access = Id::Permission("shop".to_owned(), "admin".to_owned());
+    assert!(release.cluster().definitions.contains_key(&access));
+}
