@@ -885,7 +885,13 @@ fn checkout_with_notes() -> tempfile::TempDir {
 }
 
 /// Charts with values, and two parts of what their notes say then.
-const NOTES: [(&str, &str, &str, &str); 17] = [
+const NOTES: [(&str, &str, &str, &str); 18] = [
+    (
+        "redis",
+        "",
+        "WARNING: this release runs Redis 7.0",
+        "gets no security fixes",
+    ),
     (
         "redis",
         "",

@@ -22,6 +22,8 @@ fn notes_warn_about_advisories_in_the_words_of_the_model() {
                 let warnings: Vec<_> = rendered
                     .lines()
                     .filter_map(|line| line.strip_prefix("  WARNING: "))
+                    // An unmaintained version is never refused, so it is not an advisory.
+                    .filter(|warning| !warning.starts_with("this release runs "))
                     .collect();
                 assert_eq!(warnings, expected, "{}", example.values);
             }
