@@ -30,7 +30,7 @@ fn requests_are_tunneled_through_the_configured_proxy() {
         let file = tempfile::NamedTempFile::new().unwrap();
         serde_json::to_writer(&file, &kubeconfig).unwrap();
         let output = Command::new(env!("CARGO_BIN_EXE_midships-hook"))
-            .args(["status", "example"])
+            .args(["status", "--release", "example"])
             .env_clear()
             .env("KUBECONFIG", file.path())
             .env("HTTPS_PROXY", if is_explicit { "" } else { &proxy })

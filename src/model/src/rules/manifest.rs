@@ -46,7 +46,7 @@ pub(crate) fn check(rules: &[RuleText], values: &Value, description: &Descriptio
             match rule.id {
                 "text-is-printable" => text::visit(field.path, value, &mut violations),
                 "requests-are-within-limits" => {
-                    violations = above_limits(field.path, values).unwrap_or_default()
+                    violations = above_limits(field.path, values).unwrap_or_default();
                 }
                 _ => {}
             }

@@ -82,7 +82,7 @@ fn every_truncation_and_every_changed_byte_is_noticed() {
 #[test]
 fn huge_lengths_fail_without_an_allocation() {
     let huge: &[u8] = b"\x81\x7f\xff\xff\xff\xff\xff\xff\xff";
-    for kind in 0..=u8::MAX - 1 {
+    for kind in 0..u8::MAX {
         for body in [
             &[huge][..],
             &[b"\x01k", huge],

@@ -247,7 +247,7 @@ impl Simulator {
             Cli::RemoveStreamReplica(_, name, node) => self.remove_replica(name, node)?,
             Cli::RestoreAccess => self.is_locked_out = false,
             Cli::ForceMetadata if !self.disabled_flags.contains("khepri_db") => {
-                self.members = [ordinal].into()
+                self.members = [ordinal].into();
             }
             Cli::ForceQueue(_, name) => self.force_queues(ordinal, Some(name)),
             Cli::ForceLocalQueues => self.force_queues(ordinal, None),

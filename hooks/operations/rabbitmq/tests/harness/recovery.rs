@@ -28,7 +28,7 @@ fn disturb(release: &mut Release, random: &mut Rng) {
     println!("event {event} on pod {ordinal}");
     match event {
         0 | 1 if can_lose(&release.cluster(), ordinal) => {
-            release.edit(|cluster| cluster.lose_disk(ordinal))
+            release.edit(|cluster| cluster.lose_disk(ordinal));
         }
         2 => release.edit(|cluster| cluster.pods.clear()),
         3 => release.edit(|cluster| cluster.unreachable.insert(ordinal)),
