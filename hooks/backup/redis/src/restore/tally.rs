@@ -29,12 +29,13 @@ impl Overhead {
         if line >= if product == "valkey" { (8, 1) } else { (8, 2) } {
             Self { key: 32, entry: 24 }
         } else {
-            Self { key: 52, entry: 32 }
+            // A 32-byte entry and its share of the buckets; a key also has an object header.
+            Self { key: 58, entry: 42 }
         }
     }
 
     pub fn memory(self, name: &[u8], key: &Key, value: &Value) -> u64 {
-        let expiry = if key.expiry.is_some() { 32 } else { 0 };
+        let expiry = u64::from(key.expiry.is_some()) * self.entry.max(32);
         self.key
             + allocation(name.len() as u64)
             + value.memory
