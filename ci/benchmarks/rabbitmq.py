@@ -118,7 +118,7 @@ def compare(root: Path, hook: Path, runs: int) -> None:
     each = [shlex.join(["rabbitmqctl", "-n", f"n{node}@localhost", "cluster_status", "--formatter", "json"]) for node in range(NODES)]
     few = min(runs, SLOW_RUNS)
     print(f"{IMAGE}, {NODES} nodes, {QUEUES} queues\n\n| Command | Median | Peak memory | Runs |\n| --- | --- | --- | --- |")
-    theirs = timed("`rabbitmqctl cluster_status` on each node in turn", in_image(root, "sh", "-c", " && ".join(each)), few, running, NODES**2)
+    theirs = timed("`rabbitmqctl cluster_status` on each node", in_image(root, "sh", "-c", " && ".join(each)), few, running, NODES**2)
     status = timed("`midships-hook rabbitmq status`", ours("status"), runs, lambda text: len(json.loads(text)["nodes"]), NODES)
     queues = timed("`midships-hook rabbitmq queues`", ours("queues"), few, lambda text: len(json.loads(text)["queues"]), QUEUES)
     print(f"\nStatus check: {theirs.seconds / status.seconds:.0f}x as fast (target: {TARGET_SPEEDUP}x).")

@@ -57,7 +57,8 @@ def write_parent(trial: Trial, directory: Path) -> None:
         output([*trial.bed.helm(), "pull", f"{trial.bed.publish()}/{chart}", *trial.bed.plain, "--destination", directory / "charts"])
     aliases = {"cache": "redis", "sessions": "redis", "broker": "rabbitmq"}
     dependencies = [{"name": chart, "version": "*", "alias": alias} for alias, chart in aliases.items()]
-    (directory / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": dependencies}))
+    metadata = {"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": dependencies}
+    (directory / "Chart.yaml").write_text(json.dumps(metadata))
 
 
 def parent_values(redis: RedisRelease, broker: Broker, storage_class: str) -> dict[str, Any]:

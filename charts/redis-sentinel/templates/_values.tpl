@@ -136,7 +136,7 @@ because `--reuse-values` also keeps the older hook image, which would reject the
 {{- end }}
 {{- /* The result is stored in a ConfigMap, which must not expose a Secret. */}}
 {{- range $changed.extraManifests }}
-  {{- if regexMatch `kind\W+Secret` (toJson .) }}
+  {{- if regexMatch `kind\W+Secret\b` (toJson .) }}
     {{- $_ := set $changed "extraManifests" (without $changed.extraManifests .) }}
   {{- end }}
 {{- end }}

@@ -178,7 +178,8 @@ fn aliases_need_distinct_names_and_cannot_be_renamed() {
 fn an_offline_render_keeps_the_image_name_of_volatile_data() {
     let values = "persistence: {mode: None, storage: {mode: EmptyDir}}";
     assert!(
-        made("redis", &helms()[0], checkout().path(), values, &[]).contains(r#"image: "library/redis:"#)
+        made("redis", &helms()[0], checkout().path(), values, &[])
+            .contains(r#"image: "library/redis:"#)
     );
 }
 

@@ -187,7 +187,7 @@ fn retention_deletes_only_what_newer_good_backups_replace() {
     let id = |day: u8| format!("202001{day:02}T000000Z-000000");
     let path = |day| directory.path().join(id(day));
     let dated = |day, to: &Destination, content| {
-        fs::rename(directory.path().join(create(to, content).id), path(day)).unwrap()
+        fs::rename(directory.path().join(create(to, content).id), path(day)).unwrap();
     };
     dated(
         1,

@@ -18,7 +18,9 @@ impl Client {
     /// # Errors
     /// When the request fails.
     pub async fn zones(&self, cluster: &str) -> Result<PodZones, Error> {
-        let slices = self.list_as::<EndpointSlice, EndpointSlice>(cluster).await?;
+        let slices = self
+            .list_as::<EndpointSlice, EndpointSlice>(cluster)
+            .await?;
         let mut zones = PodZones::new();
         for endpoint in slices.into_iter().flat_map(|slice| slice.endpoints) {
             if let Some(pod) = endpoint.target_ref.and_then(|target| target.name) {

@@ -286,7 +286,11 @@ impl Simulator {
                         .unwrap();
                     self.add_queue(name, kind, &[ordinal], 0);
                 }
-                self.definitions.insert(id.clone(), fields.clone());
+                let stored = match id {
+                    Id::Vhost(_) => serde_json::json!({ "metadata": fields }),
+                    _ => fields.clone(),
+                };
+                self.definitions.insert(id.clone(), stored);
             }
             Write::DeleteIfEmpty(_, name) => {
                 ensure(
