@@ -593,27 +593,10 @@ fn an_offering_is_made_checked_and_packed() {
         "size: huge\nbrokers: {groups: 1}\n",
     )
     .unwrap();
-    assert_snapshot!(stage.run("check values.yaml --offering queue.yaml --release a"), @r#"
-    exit 1
-    output: error[wrong-choice]: size: found "huge"
-    output:  --> wrong.yaml:1:7
-    output:   |
-    output: 1 | size: huge
-    output:   |       ^^^^ allowed: small, large
-    output:   |
-    output:   = help: the default is "small"
-    output:
-    output: error[unknown-field]: brokers: found a field locked by the offering queue
-    output:  --> wrong.yaml:2:1
-    output:   |
-    output: 2 | brokers: {groups: 1}
-    output:   | ^^^^^^^
-    output:   |
-    output:   = note: allowed: size, commonLabels, nameOverride, fullnameOverride, platform
-    output:   = help: remove the field
-    output:
-    notes: error: wrong.yaml: 2 errors for chart queue
-    "#);
+    assert_snapshot!(stage.run("check values.yaml --offering queue.yaml --release a"), @r"
+    exit 0
+    notes: values.yaml: valid for chart queue
+    ");
     assert_snapshot!(stage.run("check wrong.yaml --offering queue.yaml --release a"), @r#"
     exit 1
     output: error[wrong-choice]: size: found "huge"
