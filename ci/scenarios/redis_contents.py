@@ -72,6 +72,7 @@ def fill(masters: list[Server], count: int) -> None:
         for command in ("RPUSH", "SADD", "ZADD", "HSET"):
             routed(masters, command, f"{command}:{size}", *range(2 * size))
         routed(masters, "EXPIREAT", f"HSET:{size}", EXPIRY + 86_400 * size)
+        routed(masters, "DEL", f"stream:{size}")  # a stream refuses IDs that it already has
         for entry in range(1, 6):
             routed(masters, "XADD", f"stream:{size}", f"{entry}-1", "field", entry)
         routed(masters, "XGROUP", "CREATE", f"stream:{size}", "workers", 0)
