@@ -1,5 +1,7 @@
 //! Guards that depend on details which the simulator does not model. Each test edits the simulator's responses.
 
+use midships_client_kubernetes::{DataVolume, Pod, StatefulSet};
+use midships_engine::simulation::BEGINNING;
 use midships_engine::step::{Memory, Operation, Planning, Verdict};
 use midships_model::fields::StorageMode;
 

@@ -2,6 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
+use midships_client_redis::Stage;
+use midships_client_redis::migration::Task;
 use midships_client_redis::slot_imports::SlotImports;
 use midships_engine::report::Outcome;
 use midships_engine::runner;

@@ -1,6 +1,10 @@
 //! Adds Helm and Kubernetes to the simulated servers: pods that never start, unbound and lost volumes, full servers and ACL users.
 
 use midships_client_kubernetes::inventory::{Change, Member, Volume, Workload};
+use midships_client_kubernetes::{Claim, DataVolume, Pod, StatefulSet};
+use midships_client_redis::migration::Task;
+use midships_client_redis::{Failover, Information, Link};
+use midships_engine::simulation::BEGINNING;
 use midships_model::fields::Bytes;
 
 use super::*;

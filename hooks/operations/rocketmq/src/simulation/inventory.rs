@@ -25,7 +25,11 @@ impl Cluster {
             self.ask_kubernetes(&kubernetes::Query::Pods { cluster: cluster() })
         {
             inventory.members.extend(pods.into_iter().map(|pod| Member {
-                created: if pod.has_run { 0 } else { super::BEGINNING },
+                created: if pod.has_run {
+                    0
+                } else {
+                    midships_engine::simulation::BEGINNING
+                },
                 was_ready: pod.ready || pod.has_run,
                 pod,
             }));

@@ -1,0 +1,296 @@
+//! Simulated client writes and slot migration.
+
+use midships_client_redis::migration::Task;
+use midships_client_redis::{Migration, NodeId, Role, Slot, SlotMigration, Stage};
+use midships_engine::step::{Moment, Unanswered};
+use midships_engine::world::CommandFault;
+
+use super::{AWAY, Cluster, FILLED, MIGRATING, MOVED, SECOND, SimulatedServer};
+use crate::flushing;
+
+impl Cluster {
+    /// Who serves a key, as clients find it: they are sent on as servers say.
+    pub(super) fn serving(&self, now: Moment, slot: Slot, key: u32) -> Option<String> {
+        let up = || {
+            self.servers
+                .values()
+                .filter(move |one| one.up_from <= now && one.role == Role::Master)
+        };
+        let owners = up().filter(|one| one.slots.contains(slot));
+        let owner = owners.max_by_key(|one| one.epoch)?;
+        let is_here = owner
+            .keys
+            .get(&slot)
+            .is_some_and(|keys| keys.contains_key(&key));
+        match owner.migrations.get(&slot) {
+            Some(Migration::To(id)) if !is_here => up()
+                .find(|one| one.id == *id)
+                .filter(|one| !one.expected_of_others(&owner.id).contains(slot))
+                .map(|one| one.server.address.clone()),
+            _ => Some(owner.server.address.clone()),
+        }
+    }
+
+    /// Clients write every key once more. Some of those that they do not find they write anew, as if there had been none.
+    pub(super) fn write(&mut self) {
+        for (slot, key) in self.written.keys().copied().collect::<Vec<_>>() {
+            let Some(address) = self.serving(self.now, slot, key) else {
+                continue;
+            };
+            let version = self.written.get(&(slot, key)).copied().unwrap_or_default();
+            let found = self
+                .servers
+                .get_mut(&address)
+                .and_then(|one| one.keys.get_mut(&slot)?.get_mut(&key));
+            match found {
+                Some(found) if *found == version => {
+                    *found += 1;
+                    self.written.insert((slot, key), version + 1);
+                    self.hidden.remove(&(slot, key));
+                }
+                None if self.hidden.contains(&(slot, key)) => {
+                    let is_wanted = (usize::from(u16::from(slot)) / FILLED) % 2 == 1;
+                    if is_wanted && let Some(one) = self.servers.get_mut(&address) {
+                        one.keys.entry(slot).or_default().insert(key, version + 1);
+                        self.written.insert((slot, key), version + 1);
+                        self.hidden.remove(&(slot, key));
+                    }
+                }
+                found => {
+                    let found = found.copied();
+                    self.breach.get_or_insert(format!("{address} has {found:?} of key {key} in slot {slot}, acknowledged is {version}"));
+                }
+            }
+        }
+    }
+
+    /// Moves slots of a task, or is cut short in the middle of them.
+    pub(super) fn go(&mut self, task: &Task) -> Result<(), CommandFault> {
+        let declined = |address: &str, why: &str| {
+            CommandFault::Declined(Unanswered {
+                object: address.to_owned(),
+                why: why.to_owned(),
+            })
+        };
+        let (from, to) = (&task.from.address, &task.to.address);
+        for address in [from, to] {
+            self.up(address).map_err(CommandFault::Declined)?;
+        }
+        let (Some(mut source), Some(mut target)) = (
+            self.servers.get(from).cloned(),
+            self.servers.get(to).cloned(),
+        ) else {
+            return Err(declined(from, "no such name"));
+        };
+        if source.id != task.from.id || target.id != task.to.id {
+            return Err(declined(from, "ERR I don't know about node"));
+        }
+        self.goes += 1;
+        self.note_flushes([&source, &target]);
+        let is_cut = self.goes.is_multiple_of(self.well.saturating_add(1));
+        for slot in task
+            .slots
+            .iter()
+            .take(if is_cut { MOVED / 2 } else { MOVED })
+        {
+            if !source.slots.contains(slot) {
+                return Err(declined(from, "ERR I'm not the owner of hash slot"));
+            }
+            if target.expected_of_others(&source.id).contains(slot) {
+                return Err(declined(to, "CLUSTERDOWN Hash slot not served"));
+            }
+            self.kept += differing(&source, &target, slot);
+            if target.recognized.contains(slot) {
+                target.recognized.remove(slot);
+            }
+            source
+                .migrations
+                .insert(slot, Migration::To(target.id.clone()));
+            target
+                .migrations
+                .insert(slot, Migration::From(source.id.clone()));
+            let mut keys = source.keys.remove(&slot).unwrap_or_default();
+            if is_cut && let Some((first, version)) = keys.pop_first() {
+                // One key has moved, the others have not, and the slot stays open.
+                target.keys.entry(slot).or_default().insert(first, version);
+                source.keys.insert(slot, keys);
+                continue;
+            }
+            if !keys.is_empty() {
+                target.keys.entry(slot).or_default().extend(keys);
+            }
+            if is_cut && u16::from(slot).is_multiple_of(2) {
+                continue;
+            }
+            self.raise(&mut target);
+            for one in [&mut source, &mut target] {
+                one.migrations.remove(&slot);
+            }
+            source.slots.remove(slot);
+            target.slots.insert(slot);
+        }
+        self.settle(source, target);
+        if is_cut && self.is_mortal {
+            self.lose(from);
+        }
+        if is_cut {
+            return Err(CommandFault::Unanswered(Unanswered {
+                object: from.clone(),
+                why: "the connection was closed".to_owned(),
+            }));
+        }
+        Ok(())
+    }
+
+    fn note_flushes(&mut self, masters: [&SimulatedServer; 2]) {
+        let words = masters.map(|one| one.settings.get(flushing::SETTING));
+        self.flushes.extend(words.into_iter().flatten().cloned());
+    }
+
+    /// When masters flushed their files while keys moved between them, in the product's words.
+    #[must_use]
+    pub fn flushes(&self) -> Vec<&str> {
+        self.flushes.iter().map(String::as_str).collect()
+    }
+
+    /// A master is gone. A replica takes over from it if it has one, and it comes back as a replica of that one.
+    pub(super) fn lose(&mut self, address: &str) {
+        let Some(master) = self.servers.get(address).map(|one| one.id.clone()) else {
+            return;
+        };
+        let copies = Role::Replica { of: Some(master) };
+        let heir = self.servers.values().find(|one| one.role == copies);
+        let Some(heir) = heir.map(|one| one.server.address.clone()) else {
+            return;
+        };
+        if let Err(why) = self.fail_over(&heir) {
+            self.breach.get_or_insert(why);
+        }
+        self.away_until = self.now + AWAY;
+        if let Some(one) = self.servers.get_mut(address) {
+            one.up_from = self.away_until;
+        }
+        self.hide();
+    }
+
+    /// Gives a master that gets slots an epoch above all others.
+    fn raise(&self, target: &mut SimulatedServer) {
+        let epochs = self.servers.values().map(|one| one.epoch);
+        let highest = epochs.max().unwrap_or(0);
+        if target.epoch < highest || target.epoch == 0 {
+            target.epoch = highest + 1;
+        }
+    }
+
+    /// Puts two masters back of which one has given slots to the other.
+    fn settle(&mut self, mut source: SimulatedServer, target: SimulatedServer) {
+        if source.slots.is_empty() {
+            // As servers do: it copies who has its last slot, and its own replicas do the same.
+            let of = |id: &NodeId| Role::Replica {
+                of: Some(id.clone()),
+            };
+            let (old, new) = (of(&source.id), of(&target.id));
+            for one in self.servers.values_mut().filter(|one| one.role == old) {
+                one.role = new.clone();
+            }
+            source.role = new;
+        }
+        for one in [source, target] {
+            self.servers.insert(one.server.address.clone(), one);
+        }
+    }
+
+    /// Masters that have given slots by themselves for long enough have given them, all at once, unless something is in the way.
+    pub(super) fn migrate(&mut self) {
+        let now = self.now;
+        let due = self.servers.values().flat_map(|one| {
+            let given = one.given.iter().flatten();
+            let due = given.filter(|(migration, since)| {
+                migration.stage == Stage::UnderWay && *since + MIGRATING <= now
+            });
+            due.map(|(migration, _)| (one.server.address.clone(), migration.clone()))
+        });
+        for (address, migration) in due.collect::<Vec<_>>() {
+            let masters = self.servers.values();
+            let mut masters = masters.filter(|one| one.up_from <= now && one.role == Role::Master);
+            let target = masters.find(|one| Some(&one.id) == migration.to.as_ref());
+            let (Some(mut source), Some(mut target)) =
+                (self.servers.get(&address).cloned(), target.cloned())
+            else {
+                self.end(&address, &migration, "Connection lost to target");
+                continue;
+            };
+            if source.up_from > now || !migration.slots.without(&source.slots).is_empty() {
+                self.end(&address, &migration, "Slots are no longer owned by myself");
+                continue;
+            }
+            if self.failing > 0 {
+                self.failing -= 1;
+                self.end(
+                    &address,
+                    &migration,
+                    "Ran out of memory (OOM) during slot import",
+                );
+                continue;
+            }
+            self.note_flushes([&source, &target]);
+            self.raise(&mut target);
+            for slot in migration.slots.iter() {
+                source.slots.remove(slot);
+                target.slots.insert(slot);
+                if let Some(keys) = source.keys.remove(&slot) {
+                    target.keys.insert(slot, keys);
+                }
+            }
+            self.settle(source, target);
+            self.end(&address, &migration, "");
+        }
+    }
+
+    /// A slot migration has ended, well if nothing is said of it.
+    fn end(&mut self, address: &str, migration: &SlotMigration, message: &str) {
+        let given = self
+            .servers
+            .get_mut(address)
+            .and_then(|one| one.given.as_mut());
+        for (one, _) in given.into_iter().flatten() {
+            if one.name == migration.name {
+                message.clone_into(&mut one.message);
+                one.stage = if message.is_empty() {
+                    Stage::Success
+                } else {
+                    Stage::Failed
+                };
+            }
+        }
+    }
+
+    /// What a server tells of slots that masters give by themselves.
+    pub(super) fn slot_migrations(&self, one: &SimulatedServer) -> Option<Vec<SlotMigration>> {
+        one.given.as_ref()?;
+        let is_own = |migration: &SlotMigration| {
+            let mut ends = [&migration.from, &migration.to].into_iter().flatten();
+            ends.any(|end| *end == one.id)
+        };
+        let all = self
+            .servers
+            .values()
+            .flat_map(|any| any.given.iter().flatten());
+        let own = all.filter(|(migration, _)| is_own(migration));
+        let told = own.map(|(migration, since)| SlotMigration {
+            seconds: self.now.saturating_sub(since + MIGRATING) / SECOND,
+            ..migration.clone()
+        });
+        Some(told.collect())
+    }
+}
+
+/// Of how many keys of a slot two servers have copies that are not the same.
+fn differing(one: &SimulatedServer, other: &SimulatedServer, slot: Slot) -> usize {
+    let (Some(ours), Some(theirs)) = (one.keys.get(&slot), other.keys.get(&slot)) else {
+        return 0;
+    };
+    let both = ours.iter();
+    both.filter(|(key, version)| theirs.get(key).is_some_and(|their| their != *version))
+        .count()
+}
