@@ -56,12 +56,11 @@ pub fn tar(entries: &[Entry<'_>], modified: Timestamp) -> io::Result<Vec<u8>> {
 /// # Errors
 /// Never in memory; the signature is that of the writer.
 pub fn gzip(bytes: &[u8]) -> io::Result<Vec<u8>> {
-    // Only development builds are this large, and the best level takes half a minute for each.
-    let level = if bytes.len() > 50_000_000 {
-        Compression::fast()
-    } else {
-        Compression::best()
-    };
+    gzip_at(bytes, Compression::best())
+}
+
+/// Like [`gzip`], at the given level.
+pub(crate) fn gzip_at(bytes: &[u8], level: Compression) -> io::Result<Vec<u8>> {
     // 255 is "unknown" in RFC 1952; the compiling machine's system must not show in the bytes.
     let mut encoder = GzBuilder::new()
         .mtime(0)

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use flate2::Compression;
 use serde_json::{Value, json};
 use snafu::{OptionExt, ResultExt, Snafu, ensure};
 
@@ -252,6 +253,12 @@ impl Image {
         ]
         .map(|(key, value)| (format!("org.opencontainers.image.{key}"), value))
         .into();
+        // Only development builds exceed the limit, and the best level takes half a minute for each.
+        let level = if unpacked_bytes > program.largest() {
+            Compression::fast()
+        } else {
+            Compression::best()
+        };
         let artifact = Artifact::new(
             program.repository().to_owned(),
             version.replace('+', "_"),
@@ -261,7 +268,7 @@ impl Image {
             ),
             vec![Blob::new(
                 "application/vnd.oci.image.layer.v1.tar+gzip",
-                archive::gzip(&layer).context(ArchiveSnafu)?,
+                archive::gzip_at(&layer, level).context(ArchiveSnafu)?,
             )],
             &annotations,
         );
