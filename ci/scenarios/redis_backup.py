@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from .bed import CI, merged, output
+from .bed import CI, merged, output, program
 from .chart_release import ChartRelease
 from .object_store import ObjectStore, backup_command, listed_backups
 from .redis_release import CLUSTER, SENTINEL, STANDALONE, RedisRelease
@@ -104,6 +104,10 @@ def backup_jobs(trial: Trial) -> None:
         later = contents(second, fill=20)
         for release in (recover, second):
             release.succeed("upgrade")
+        moved = recover.refused("upgrade", {"source": {"prefix": "other"}})
+        trial.check("already restored from PVC backups" in moved, "a changed source was not refused")
+        status = output(trial.bed.net(program("midships-hook"), "status", "--release", second.full_name, "--namespace", namespace))
+        trial.check("restore_backup" in status, f"the status by full name lacks the restore: {status}")
         trial.equal(contents(second), later, "data after upgrades, which must not repeat a restore")
 
 

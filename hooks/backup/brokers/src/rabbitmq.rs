@@ -58,6 +58,18 @@ impl Rabbitmq {
     }
 }
 
+/// The server quotes a rejected shovel or federation URI, which can contain a password.
+fn without_uris(message: &str) -> String {
+    let words = message.split(' ').map(|word| {
+        if word.contains("://") && word.contains('@') {
+            "URI"
+        } else {
+            word
+        }
+    });
+    words.collect::<Vec<_>>().join(" ")
+}
+
 impl Metadata for Rabbitmq {
     fn export(&self) -> Result<Export> {
         let (_, definitions) = block_on(self.definitions())?;
@@ -82,7 +94,7 @@ impl Metadata for Rabbitmq {
             let failed = |error: Error| {
                 Problem::new(
                     address,
-                    error.to_string(),
+                    without_uris(&error.to_string()),
                     "fix the cause and upgrade again to restore the remaining definitions",
                 )
             };
@@ -264,5 +276,13 @@ mod tests {
                 field
             );
         }
+    }
+
+    #[test]
+    fn errors_do_not_quote_passwords() {
+        assert_eq!(
+            without_uris("\"amqp://a:secret@b\" is invalid"),
+            "URI is invalid"
+        );
     }
 }

@@ -212,6 +212,10 @@ impl Rocketmq {
             return Err(unavailable("brokers", &format!("{request} had no effect")));
         }
         for (namespace, values) in &snapshot.key_values_for(&restored) {
+            // The name servers of another site may be down.
+            if values.is_empty() {
+                continue;
+            }
             for server in &self.desired.name_servers {
                 let existing = self.key_values(server, namespace).await?;
                 for (key, value) in values

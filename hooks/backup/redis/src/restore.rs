@@ -110,13 +110,17 @@ impl Restore<'_> {
         let mut target = Target::observe(self.control, self.servers)?;
         let is_protected = self.overwrite == Overwrite::Never;
         if is_protected && resumed.is_none() {
-            target.require_empty(&[])?;
+            target.require_empty()?;
         }
         let inspection = Inspection::of(self.control, self.source, &target)?;
+        dry_run::functions(&target, &inspection.functions)?;
         // A plain file may have been replaced since the interrupted run.
         let resumed = resumed.filter(|position| position.files == inspection.digest);
         if is_protected && resumed.is_none() {
-            target.require_empty(&inspection.functions)?;
+            target.require_empty()?;
+        }
+        if is_protected {
+            target.require_same_libraries(&inspection.functions)?;
         }
         // Clients may have written since the interruption, and nothing permits overwriting that.
         target.keeps_keys = is_protected && resumed.is_some();
@@ -158,6 +162,7 @@ impl Restore<'_> {
             position.keys.fill(0);
             (self.save)(&position).and(Err(problem))
         })?;
+        target.persist()?;
         let tally = &inspection.tally;
         Ok(Restored {
             keys: tally.live,

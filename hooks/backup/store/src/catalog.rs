@@ -7,7 +7,7 @@ use midships_engine::step::Problem;
 
 use crate::Result;
 use crate::codec::damaged;
-use crate::manifest::{FILE, Manifest, time_of};
+use crate::manifest::{DURING_RESTORE, FILE, Manifest, time_of};
 use crate::store::Store;
 
 const MAX_MANIFEST: u64 = 4 << 20;
@@ -76,9 +76,20 @@ impl<'a> Catalog<'a> {
     /// Checks that `latest` is worth restoring. A release that lost its data keeps taking backups, which are empty.
     ///
     /// # Errors
-    /// When the newest backup is empty and an older one is not.
+    /// When the newest backup is empty and an older one is not, or when it may hold a half-restored release.
     pub fn check_latest(&self) -> Result<()> {
         let newest = self.find("latest")?;
+        if newest.trigger == DURING_RESTORE {
+            let why = format!(
+                "the newest backup, {}, was taken during an unfinished restore",
+                newest.id
+            );
+            return Err(Problem::new(
+                self.store,
+                why,
+                "name a backup ID instead of latest",
+            ));
+        }
         match self.backups().flatten().find(|it| it.items() != Some(0)) {
             Some(older) if older.id != newest.id => {
                 let why = format!(

@@ -15,6 +15,8 @@ use crate::codec::damaged;
 pub const FORMAT: u32 = 1;
 /// The manifest's name in a backup's directory.
 pub const FILE: &str = "manifest.json";
+/// The trigger of any backup that was taken while a restore into the release was unfinished.
+pub const DURING_RESTORE: &str = "during-restore";
 const ID_TIME: &str = "%Y%m%dT%H%M%SZ";
 
 /// A complete backup.
@@ -29,7 +31,7 @@ pub struct Manifest {
     pub created_at: String,
     /// Distinguishes releases that had the same name.
     pub installation: String,
-    /// `schedule`, `manual` or `upgrade`.
+    /// `schedule`, `manual`, `upgrade` or [`DURING_RESTORE`].
     pub trigger: String,
     /// Whether the objects are encrypted with age.
     pub encrypted: bool,

@@ -5,7 +5,7 @@ use midships_engine::task::Control;
 
 use crate::Result;
 use crate::catalog::Catalog;
-use crate::manifest::{FILE, Manifest, time_of};
+use crate::manifest::{DURING_RESTORE, FILE, Manifest, time_of};
 use crate::store::Store;
 
 /// A directory without a manifest is abandoned after twice the longest Job timeout.
@@ -25,8 +25,8 @@ pub struct Retention {
 impl Retention {
     /// Applies the policy after `newest` was written.
     ///
-    /// It never deletes `newest`, the newest backup that has any content, the backups of another installation, or a backup that it
-    /// cannot read. Unusable backups do not count towards `keep_last`.
+    /// It never deletes `newest`, the newest backup that has any content, the newest that is at least half as large as the largest,
+    /// the backups of another installation, or a backup that it cannot read. Unusable backups do not count towards `keep_last`.
     ///
     /// # Errors
     /// When the store fails, or `newest` cannot be read back.
@@ -35,24 +35,28 @@ impl Retention {
         catalog.find(&newest.id)?;
         let age = |id: &str| Some(time_of(&newest.id)?.duration_since(time_of(id)?));
         let window = SignedDuration::from_hours(24 * i64::from(self.keep_days));
-        let own = catalog
+        let own: Vec<_> = catalog
             .backups()
             .flatten()
-            .filter(|it| it.installation == newest.installation && it.id <= newest.id);
-        let mut has_content = false;
-        // Counted apart, so that a series of failing upgrades does not push out the scheduled backups.
-        let (mut regular, mut before_upgrade) = (0, 0);
-        for backup in own {
-            let rank = if backup.trigger == "upgrade" {
-                &mut before_upgrade
-            } else {
-                &mut regular
+            .filter(|it| it.installation == newest.installation && it.id <= newest.id)
+            .collect();
+        // A release that lost its data keeps taking backups, and they are rarely quite empty.
+        let largest = own.iter().filter_map(Manifest::items).max().unwrap_or(0);
+        let last_good = [1, largest.div_ceil(2)].map(|least| {
+            own.iter()
+                .position(|it| it.items().is_none_or(|items| items >= least))
+        });
+        // Counted apart, so that a series of failing upgrades or restores does not push out the scheduled backups.
+        let (mut regular, mut before_upgrade, mut during_restore) = (0, 0, 0);
+        for (index, backup) in own.iter().enumerate() {
+            let rank = match backup.trigger.as_str() {
+                "upgrade" => &mut before_upgrade,
+                DURING_RESTORE => &mut during_restore,
+                _ => &mut regular,
             };
             *rank += 1;
-            let is_last_with_content = !has_content && backup.items() != Some(0);
-            has_content |= is_last_with_content;
             let is_recent = *rank <= self.keep_last.max(1) || age(&backup.id) < Some(window);
-            if is_recent || is_last_with_content || self.pinned.contains(&backup.id) {
+            if is_recent || last_good.contains(&Some(index)) || self.pinned.contains(&backup.id) {
                 continue;
             }
             control.permit()?;

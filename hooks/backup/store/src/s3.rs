@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use object_store::aws::{AmazonS3, AmazonS3Builder};
 use object_store::client::{HttpClient, HttpConnector};
-use object_store::{ClientOptions, RetryConfig};
+use object_store::{BackoffConfig, ClientOptions, RetryConfig};
 use reqwest::{Certificate, Url};
 
 use crate::credentials::Credentials;
@@ -28,6 +28,8 @@ pub struct Bucket {
     pub credentials: Credentials,
     /// PEM certificates to trust in addition to the public CAs.
     pub authorities: Vec<u8>,
+    /// The URL of an HTTP proxy. Without one, `HTTPS_PROXY` and related variables apply.
+    pub proxy: Option<String>,
 }
 
 /// The regional endpoint of an AWS service.
@@ -69,8 +71,14 @@ impl Bucket {
         }
         let client = self.http_client()?;
         let retry = RetryConfig {
-            retry_timeout: Duration::from_secs(30),
-            ..RetryConfig::default()
+            max_retries: 8,
+            backoff: BackoffConfig {
+                init_backoff: Duration::from_millis(500),
+                max_backoff: Duration::from_secs(5),
+                base: 3.0,
+            },
+            // This counts from the start of a request, and a long download must still be resumed.
+            retry_timeout: Duration::from_hours(24),
         };
         Ok(AmazonS3Builder::new()
             .with_credentials(self.credentials.provider(&client))
@@ -92,7 +100,11 @@ impl Bucket {
         for root in webpki_root_certs::TLS_SERVER_ROOT_CERTS {
             roots.push(Certificate::from_der(root)?);
         }
-        reqwest::Client::builder()
+        let mut builder = reqwest::Client::builder();
+        if let Some(url) = &self.proxy {
+            builder = builder.proxy(reqwest::Proxy::all(url)?);
+        }
+        builder
             .tls_certs_only(roots)
             .redirect(reqwest::redirect::Policy::none())
             .connect_timeout(Duration::from_secs(10))

@@ -6,6 +6,7 @@ use indicatif::HumanBytes;
 use midships_backup::catalog::Catalog;
 use midships_backup::codec::{Compression, Encoding};
 use midships_backup::draft::Destination;
+use midships_backup::manifest::DURING_RESTORE;
 use midships_backup::metadata;
 use midships_backup::retention::Retention;
 use midships_engine::step::Problem;
@@ -139,7 +140,11 @@ impl Request {
                 store: settings.store()?,
                 encoding: Encoding::new(compression, &backup.common.encryption.recipients)?,
                 installation: settings.release.installation()?,
-                trigger,
+                trigger: if restore::is_interrupted(journal) {
+                    DURING_RESTORE
+                } else {
+                    trigger
+                },
             },
             write_pause_milliseconds: backup.write_pause_milliseconds,
             retention: Some(Retention {

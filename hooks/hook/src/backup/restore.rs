@@ -10,6 +10,7 @@ use midships_engine::journal::{Record, hash};
 use midships_engine::step::Problem;
 use midships_engine::task::{Control, Task};
 use midships_engine::world::Stored;
+use midships_model::backup::location::StoreType;
 use midships_model::{backup as values, redis_restore};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -40,6 +41,8 @@ struct Checkpoint {
     owner: String,
     /// A digest of what was requested. Credentials and endpoints are left out, so that changing them restores nothing again.
     request: String,
+    /// The bucket or PVC, and the prefix.
+    location: String,
     /// The ID that `latest` resolved to.
     backup: Option<String>,
     position: Option<Position>,
@@ -57,6 +60,12 @@ pub fn is_pending(settings: &Settings, journal: &Stored) -> Result<bool, Problem
         .iter()
         .any(|task| checkpoint(journal, task).result.is_some());
     Ok(settings.section::<values::Restore>("restore")?.enabled && !is_restored)
+}
+
+/// Whether a `redis-restore` release has begun to write and has not finished.
+pub fn is_interrupted(journal: &Stored) -> bool {
+    let state = checkpoint(journal, &ON_DEMAND);
+    state.position.is_some() && state.result.is_none()
 }
 
 /// The backups that interrupted restores need in order to resume.
@@ -97,6 +106,7 @@ fn at_install(settings: &Settings, access: &Access) -> Result<(), Failure> {
         }
         let fresh = Checkpoint {
             request: digest(release, &wanted),
+            location: location(&wanted.source),
             ..Checkpoint::default()
         };
         let result = Request::of_release(release, &wanted, Overwrite::Never, access)
@@ -134,6 +144,7 @@ fn on_demand(settings: &Settings, access: &Access) -> Result<(), Failure> {
     let fresh = Checkpoint {
         owner: own.installation()?,
         request: digest(&target, &wanted),
+        location: location(&wanted.source),
         ..Checkpoint::default()
     };
     // The target remembers only its last restore, so this release also records its own.
@@ -145,6 +156,12 @@ fn on_demand(settings: &Settings, access: &Access) -> Result<(), Failure> {
             // Reverting a commit must not overwrite the target again.
             let why = "this release restored it earlier, and then another one";
             return Err(Problem::new("backup", why, REPEAT).into());
+        }
+        if last.owner == fresh.owner && last.location != fresh.location {
+            // The storage may only have moved, which must not overwrite the target either.
+            let why = format!("this release already restored from {}", last.location);
+            let remedy = "uninstall this release; install it again to restore from the new source";
+            return Err(Problem::new("source", why, remedy).into());
         }
         note(&format!("this backup was already restored; {REPEAT}"));
         return Ok(());
@@ -169,6 +186,13 @@ fn digest(target: &Release, wanted: &values::Restore) -> String {
         ])
         .to_string(),
     )
+}
+
+fn location(source: &values::Location) -> String {
+    match source.kind {
+        StoreType::Pvc => format!("PVC {}/{}", source.claim_name, source.prefix),
+        StoreType::S3 => format!("s3://{}/{}", source.s3.bucket, source.prefix),
+    }
 }
 
 /// The directory of the source, relative to the prefix.
@@ -235,9 +259,12 @@ impl<'a> Request<'a> {
         let saved = control
             .checkpoint::<Checkpoint>()
             .filter(|it| it.owner == fresh.owner && it.request == fresh.request);
-        let mut state = saved.unwrap_or(fresh);
+        let mut state = saved.unwrap_or_else(|| fresh.clone());
         if let Some(result) = state.result {
             return Ok(result);
+        }
+        if state.location != fresh.location {
+            (state.location, state.backup) = (fresh.location, None);
         }
         let id = state.backup.as_deref().unwrap_or(self.backup);
         if id == "latest" && self.files.is_empty() {
@@ -276,7 +303,11 @@ impl<'a> Request<'a> {
             }
             Subject::Metadata(family) => {
                 let documents = metadata::read(control, &source)?;
-                control.save(&state)?;
+                // An import only adds, so a retry may use a newer `latest` in which a rejected definition is corrected.
+                control.save(&Checkpoint {
+                    backup: None,
+                    ..state.clone()
+                })?;
                 control.permit()?;
                 family.import(&documents)?
             }

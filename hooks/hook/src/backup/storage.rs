@@ -50,6 +50,7 @@ fn bucket(s3: &S3) -> Result<Bucket> {
         region: s3.region.clone(),
         is_virtual_host: s3.addressing == Addressing::VirtualHost,
         credentials,
+        proxy: Some(s3.proxy_url.clone()).filter(|url| !url.is_empty()),
         authorities: secret_key(&s3.ca_secret_name, AUTHORITY)?
             .unwrap_or_default()
             .into(),
@@ -93,6 +94,7 @@ pub fn local(place: &Place) -> Result<Store> {
             .unwrap_or_else(|| aws_endpoint("s3", &place.region)),
         region: place.region.clone(),
         is_virtual_host: place.virtual_host,
+        proxy: None,
         credentials: Credentials::from_lookup("environment", &|key| std::env::var(key).ok())?,
         authorities: place
             .store_ca

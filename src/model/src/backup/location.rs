@@ -106,6 +106,11 @@ pub struct S3 {
     #[schemars(extend("x-title-zh" = "CA Secret", "x-help-zh" = "除公共 CA 外，还信任该 Secret 中的 ca.crt。"))]
     #[schemars(extend("x-widget" = "secret", "x-level" = "advanced", "x-mutability" = "online"))]
     pub ca_secret_name: String,
+    /// URL of an HTTP proxy for S3 and STS requests, without credentials.
+    #[schemars(title = "Proxy URL", regex(pattern = ENDPOINT_PATTERN), length(max = 255))]
+    #[schemars(extend("x-title-zh" = "代理 URL", "x-help-zh" = "S3 和 STS 请求使用的 HTTP 代理地址，不含凭据。"))]
+    #[schemars(extend("x-level" = "expert", "x-mutability" = "online"))]
+    pub proxy_url: String,
 }
 
 impl Default for S3 {
@@ -121,6 +126,7 @@ impl Default for S3 {
             sts_endpoint: String::new(),
             audience: "sts.amazonaws.com".to_owned(),
             ca_secret_name: String::new(),
+            proxy_url: String::new(),
         }
     }
 }

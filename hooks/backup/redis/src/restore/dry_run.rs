@@ -1,6 +1,6 @@
 //! Lets the target validate values without storing them: `RESTORE` parses its payload before it notices an expiry in the past.
 
-use std::io::Write;
+use std::io::{self, Write};
 
 use midships_backup::Result;
 use midships_backup::codec::damaged;
@@ -13,6 +13,48 @@ use super::target::Target;
 use crate::connection::{Connection, put_command};
 
 const BATCH: usize = 128 << 10;
+const FUNCTION: u8 = 0xf5;
+const LENGTH_64: u8 = 0x81;
+const END_OF_FILE: u8 = 0xff;
+
+/// Compiles function libraries without storing them. `FUNCTION RESTORE` compiles each entry, and discards all of them when it
+/// reaches one that is not a function.
+pub(super) fn functions(target: &Target, libraries: &[Vec<u8>]) -> Result<()> {
+    const OBJECT: &str = "function libraries";
+    if libraries.is_empty() {
+        return Ok(());
+    }
+    let entry =
+        |code: &Vec<u8>| [&[LENGTH_64][..], &(code.len() as u64).to_be_bytes(), code].concat();
+    let mut entries = libraries
+        .iter()
+        .map(entry)
+        .collect::<Vec<_>>()
+        .join(&FUNCTION);
+    entries.push(END_OF_FILE);
+    let payload =
+        frame(target.format, FUNCTION, &entries).map_err(|error| damaged(OBJECT, error))?;
+    let mut connection = target.connect(0)?;
+    match connection.try_call(&[&b"FUNCTION"[..], b"RESTORE", &payload])? {
+        // A full server cannot compile, but may be about to be emptied.
+        Err(error) if error != "ERR given type is not a function" && !error.starts_with("OOM") => {
+            Err(Problem::new(
+                OBJECT,
+                format!("the target rejects a library: {error}"),
+                "restore into the version that wrote the backup, or correct the library and back up again",
+            ))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn frame(format: Format, kind: u8, value: &[u8]) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    let mut payload = Payload::new(&mut bytes, kind)?;
+    payload.write_all(value)?;
+    payload.finish(format)?;
+    Ok(bytes)
+}
 
 pub(super) struct DryRun<'a> {
     control: &'a Control,
@@ -42,13 +84,7 @@ impl<'a> DryRun<'a> {
 
     /// Queues a serialized value.
     pub fn add(&mut self, format: Format, kind: u8, value: &[u8]) -> Result<()> {
-        let mut bytes = Vec::new();
-        let framed = Payload::new(&mut bytes, kind).and_then(|mut payload| {
-            payload
-                .write_all(value)
-                .and_then(|()| payload.finish(format))
-        });
-        framed.map_err(|error| damaged(self.file, error))?;
+        let bytes = frame(format, kind, value).map_err(|error| damaged(self.file, error))?;
         put_command(
             &mut self.batch,
             &[

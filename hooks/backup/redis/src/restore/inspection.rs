@@ -17,7 +17,7 @@ use midships_rdb::{Format, Item, Key, MAX_STRING, Payload, Reader, Value};
 
 use super::dry_run::DryRun;
 use super::tally::Tally;
-use super::target::Target;
+use super::target::{Target, library_name};
 use crate::backup::{check_count, unreadable, verify};
 use crate::threads::{self, STREAMS, locked};
 
@@ -119,11 +119,23 @@ impl Inspection {
             .collect();
         Ok(Self {
             files,
-            functions: shared.functions.iter().cloned().collect(),
+            functions: one_version_each(control, &shared.functions),
             tally: shared.tally.clone(),
             digest: hash(&checksums.join(" ")),
         })
     }
+}
+
+/// Shards can differ if a library was being deployed during the backup.
+fn one_version_each(control: &Control, functions: &BTreeSet<Vec<u8>>) -> Vec<Vec<u8>> {
+    let mut by_name = BTreeMap::new();
+    for code in functions {
+        let name = library_name(code);
+        if by_name.insert(name.clone(), code.clone()).is_some() {
+            control.log(&format!("WARNING: the shards have different versions of function library {name}; load the right one after the restore"));
+        }
+    }
+    by_name.into_values().collect()
 }
 
 /// Keeps the start of a value, which is all of it unless it is large.

@@ -114,8 +114,8 @@ impl<'a> Target<'a> {
         })
     }
 
-    /// Refuses keys, and function libraries that one of `functions` would change.
-    pub fn require_empty(&self, functions: &[Vec<u8>]) -> Result<()> {
+    /// Refuses a target that has keys.
+    pub fn require_empty(&self) -> Result<()> {
         self.each(&mut |master, connection| {
             let keys: u64 = key_counts(&connection.info()?).values().sum();
             if keys > 0 {
@@ -125,6 +125,13 @@ impl<'a> Target<'a> {
                     OVERWRITE,
                 ));
             }
+            Ok(())
+        })
+    }
+
+    /// Refuses function libraries that one of `functions` would change.
+    pub fn require_same_libraries(&self, functions: &[Vec<u8>]) -> Result<()> {
+        self.each(&mut |master, connection| {
             for code in fields(
                 connection,
                 &["FUNCTION", "LIST", "WITHCODE"],
@@ -264,6 +271,39 @@ impl<'a> Target<'a> {
         Ok(total)
     }
 
+    /// Saves a snapshot on masters that have no AOF. Their next save point may be an hour away, and a restore is never repeated.
+    pub fn persist(&self) -> Result<()> {
+        self.each(&mut |master, connection| {
+            let save_points = fields(connection, &["CONFIG", "GET", "save"], "save")?.concat();
+            if master.number("aof_enabled") > 0 || save_points.is_empty() {
+                return Ok(());
+            }
+            self.control
+                .begin(&format!("saving a snapshot on {}", master.address), 0);
+            let await_save = |connection: &mut Connection| {
+                let mut is_idle =
+                    || Ok(connection.info()?.value("rdb_bgsave_in_progress") == Some(0_u8));
+                threads::poll(
+                    self.control,
+                    Instant::now() + Duration::from_mins(30),
+                    &mut is_idle,
+                )
+            };
+            // A save that is already running may predate the last keys.
+            let is_saved = await_save(connection)?
+                && connection.try_call(&["BGSAVE"])?.is_ok()
+                && await_save(connection)?
+                && connection.info()?.text("rdb_last_bgsave_status") == Some("ok");
+            if !is_saved {
+                self.control.log(&format!(
+                    "WARNING: {} has not saved the restored keys; check its log and run BGSAVE",
+                    master.address
+                ));
+            }
+            Ok(())
+        })
+    }
+
     fn await_replicas(&self, shard: &Shard) -> Result<()> {
         let deadline = Instant::now() + self.servers.patience;
         for replica in &shard.replicas {
@@ -320,7 +360,7 @@ fn fields(connection: &mut Connection, command: &[&str], field: &str) -> Result<
         .collect())
 }
 
-fn library_name(code: &[u8]) -> String {
+pub(super) fn library_name(code: &[u8]) -> String {
     let code = String::from_utf8_lossy(code);
     code.split_whitespace()
         .find_map(|word| word.strip_prefix("name="))

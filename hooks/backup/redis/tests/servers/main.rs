@@ -180,6 +180,11 @@ fn refusals_leave_the_target_unchanged_even_when_it_may_be_flushed() {
         (b"*2\r\n$6\r\nSELECT", "", "not an RDB"),
         (&crafted(b"\x07\x01k\x81testtype\0"), "", "lacks the module"),
         (&crafted(b"\0\x01k\x01a\0\x01k\x01b"), "", "duplicate key"),
+        (
+            &crafted(b"\xf5\x0e#!lua name=a\n("),
+            "",
+            "rejects a library",
+        ),
         (&good, "databases 4", "database 9"),
         (
             &good,
@@ -336,4 +341,18 @@ fn each_file_restores_to_what_the_server_loads_from_it() {
         }
     }
     assert!(different.is_empty(), "{different:?}");
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn a_target_without_an_aof_saves_the_restored_keys() {
+    let (origin, target, copy) = (filled(""), Server::start("save 3600 1"), Server::start(""));
+    restore(&backup_of(&origin), &target, Never).unwrap();
+    restore(
+        &plain(&target.directory.path().join("dump.rdb")),
+        &copy,
+        Never,
+    )
+    .unwrap();
+    assert_eq!(copy.state(), origin.state());
 }

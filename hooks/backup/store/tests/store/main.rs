@@ -236,3 +236,29 @@ fn retention_deletes_only_what_newer_good_backups_replace() {
     assert_eq!(remaining(0, 0), [1, 2, 3, 6, 11, 12, 13]);
     assert!(directory.path().join("unrelated").exists());
 }
+
+#[test]
+fn backups_of_damaged_data_do_not_replace_the_last_good_one() {
+    for (trigger, content) in [("manual", &b"x"[..]), ("during-restore", b"xxxx")] {
+        let directory = tempfile::tempdir().unwrap();
+        let own = destination(directory.path());
+        let good = directory.path().join("20200101T000000Z-000000");
+        fs::rename(directory.path().join(create(&own, b"xxxxx").id), &good).unwrap();
+        let newest = create(
+            &Destination {
+                trigger,
+                ..own.clone()
+            },
+            content,
+        );
+        let retention = Retention {
+            keep_last: 1,
+            keep_days: 0,
+            pinned: Vec::new(),
+        };
+        in_task(|control| retention.apply(control, &own.store, &newest)).unwrap();
+        assert!(good.exists(), "{trigger}");
+        let latest = Catalog::read(&own.store).unwrap().check_latest();
+        assert_eq!(latest.is_ok(), trigger == "manual");
+    }
+}

@@ -49,7 +49,7 @@ fn mock(responses: &'static [(u16, &str)]) -> (String, JoinHandle<Vec<String>>) 
     )
 }
 
-fn store(endpoint: String, credentials: Credentials) -> Store {
+fn store(endpoint: String, credentials: Credentials, proxy: Option<String>) -> Store {
     let (name, region) = ("backups".to_owned(), "test".to_owned());
     Store::s3(&Bucket {
         name,
@@ -58,6 +58,7 @@ fn store(endpoint: String, credentials: Credentials) -> Store {
         is_virtual_host: false,
         credentials,
         authorities: Vec::new(),
+        proxy,
     })
     .unwrap()
 }
@@ -88,6 +89,7 @@ fn requests_are_signed_with_the_keys_and_errors_do_not_quote_them() {
     let store = store(
         endpoint,
         Credentials::from_lookup("Secret", &|_| Some("GIVEN\n".to_owned())).unwrap(),
+        None,
     );
     let why = Catalog::read(&store).unwrap_err().why;
     assert!(why.ends_with("AccessDenied: no"), "{why}");
@@ -104,7 +106,7 @@ fn a_token_is_exchanged_once_and_a_refusal_has_no_fallback() {
         token_file: token.path().to_owned(),
         endpoint: endpoint.clone(),
     };
-    let store = store(endpoint, Credentials::WebIdentity(role));
+    let store = store(endpoint, Credentials::WebIdentity(role), None);
     assert!(
         Catalog::read(&store)
             .unwrap_err()
@@ -121,4 +123,13 @@ fn a_token_is_exchanged_once_and_a_refusal_has_no_fallback() {
         requests[3].contains("Credential=TEMPORARY/")
             && requests[3].contains("x-amz-security-token: session")
     );
+}
+
+#[test]
+fn requests_go_through_the_proxy() {
+    let (proxy, requests) = mock(&[EMPTY]);
+    let keys = Credentials::from_lookup("Secret", &|_| Some("x".to_owned())).unwrap();
+    Catalog::read(&store(format!("{proxy}/s3"), keys, Some(proxy.clone()))).unwrap();
+    // Only a request to a proxy has an absolute URL.
+    assert!(requests.join().unwrap()[0].starts_with(&format!("GET {proxy}/s3/backups")));
 }
