@@ -197,11 +197,33 @@ fn a_standby_never_replaces_unknown_data_and_a_restart_keeps_the_role() {
     assert_eq!(upstream(&[primary]), "east 6379");
     assert_eq!(upstream(&[primary, data]), "127.0.0.1 1");
     assert_eq!(
-        upstream(&[primary, data, ("midships-standby", "")]),
+        upstream(&[primary, data, ("midships-standby", "east 6379\n")]),
         "east 6379"
+    );
+    assert_eq!(
+        upstream(&[primary, data, ("midships-standby", "north 6379\n")]),
+        "127.0.0.1 1"
     );
     // The hook has changed the role, but the mounted ConfigMap is out of date.
     assert_eq!(upstream(&[primary, ("running.conf", "port 6379\n")]), "");
     let demoted = "replicaof west 6379\nreplica-announce-ip \"127.0.0.1\"\n";
     assert_eq!(upstream(&[("running.conf", demoted)]), "west 6379");
+}
+
+#[test]
+fn a_standby_keeps_its_old_files_only_if_a_sync_removes_most_keys() {
+    let script = include_str!("../src/templates/redis/scripts/standby.sh");
+    let kept = |keyspace: &str| {
+        let program = format!(
+            "save_data 'master_link_status:down\ndb0:keys=6,expires=0\ndb1:keys=4,expires=0'
+            echo new >synced && mv synced dump.rdb
+            save_data 'master_link_status:up\n{keyspace}'
+            save_data 'master_link_status:up\ndb0:keys=99,expires=0'
+            cat midships-before-sync*/dump.rdb || true"
+        );
+        in_pod(script, &[("dump.rdb", "old")], &program)
+    };
+    assert_eq!(kept(""), "old");
+    assert_eq!(kept("db0:keys=4,expires=0"), "old");
+    assert_eq!(kept("db0:keys=5,expires=0"), "");
 }

@@ -2,11 +2,12 @@
 
 use std::sync::{Arc, Mutex};
 
+use midships_client_redis::Information;
 use midships_client_redis::role::{ANNOUNCED_IP, MIN_REPLICAS};
 use midships_engine::harness::{Scenario, exercise_sampled};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld, locked};
+use midships_engine::simulation::{BEGINNING, Ground, SimulatedWorld, locked};
 use midships_model::redis::replication::Role::{self, Primary, Standby};
 
 use super::*;
@@ -23,6 +24,7 @@ struct Member {
     is_fenced: bool,
     history: &'static str,
     offset: u64,
+    max_memory: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -49,6 +51,7 @@ impl Sites {
             is_fenced: false,
             history: "first",
             offset: 100,
+            max_memory: 0,
         };
         let first = local(0);
         let mut members = BTreeMap::from([(REMOTE.to_owned(), member(Some(&first), true))]);
@@ -116,8 +119,8 @@ impl Sites {
         let min_replicas = if one.is_fenced { 999_999 } else { 0 };
         Some(format!(
             "run_id:{address}\nrole:{role}\nmaster_replid:{}\nmaster_repl_offset:{}\ndb0:keys=5\n\
-             {ANNOUNCED_IP}:{announced}\n{MIN_REPLICAS}:{min_replicas}",
-            one.history, one.offset
+             {ANNOUNCED_IP}:{announced}\n{MIN_REPLICAS}:{min_replicas}\nused_memory:2000000\nmaxmemory:{}",
+            one.history, one.offset, one.max_memory
         ))
     }
 }
@@ -326,4 +329,12 @@ fn writes_resume_when_the_standby_does_not_catch_up() {
     let (outcome, end) = sites.run(wanted(Standby, false), Run::After);
     assert!(outcome.to_string().contains("bytes behind"), "{outcome}");
     assert_eq!(end.writable(), [local(0)]);
+}
+
+#[test]
+fn a_switchover_to_a_standby_that_would_evict_keys_is_refused() {
+    let sites = |bytes| Sites::new(Primary).with(REMOTE, |one| one.max_memory = bytes);
+    sites(1_999_999).assert_refuses(&wanted(Standby, false), "maxmemory");
+    let (outcome, end) = sites(2_000_000).run(wanted(Standby, false), Run::After);
+    assert!(end.writable().is_empty(), "{outcome}");
 }

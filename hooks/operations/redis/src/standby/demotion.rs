@@ -75,6 +75,9 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
                 "restore its replication link, then retry",
             ));
         }
+        if is_switchover {
+            check_capacity(site, peer, last)?;
+        }
         let commands = changing.iter().map(|(server, _)| fence(server)).collect();
         return Ok(Verdict::Act {
             commands,
@@ -194,6 +197,29 @@ fn check_peer(site: &Site, peer: Status<'_>, members: &[Member<'_>]) -> Result<(
         ));
     }
     Ok(())
+}
+
+/// A replica ignores `maxmemory`, so a smaller standby would evict keys or reject writes only after its promotion.
+fn check_capacity(site: &Site, peer: Status<'_>, master: Status<'_>) -> Result<(), Problem> {
+    let limit = |server: Status<'_>| match fitting::number(server.0, "maxmemory") {
+        0 => u64::MAX,
+        bytes => bytes,
+    };
+    let needed = fitting::used(master.0).min(limit(master));
+    if needed <= limit(peer) {
+        return Ok(());
+    }
+    let why = format!(
+        "the data needs {} MiB, but maxmemory of {} is {} MiB",
+        needed.div_ceil(MEBIBYTE),
+        site.primary(),
+        limit(peer) / MEBIBYTE
+    );
+    Err(problem(
+        "replication.role",
+        why,
+        "raise server.resources.limits.memory or memory.percent of the standby, then retry",
+    ))
 }
 
 /// Refuses to replace data that the new primary does not have.
