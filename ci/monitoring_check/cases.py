@@ -73,6 +73,8 @@ def with_common(pod: str, own: Topology) -> Topology:
         ("BackupNeverSucceeded", {LAST_BACKUP: None}),
         ("OperationFailed", failed_job("after", 0)),
         ("OperationFailed", failed_job("backup-2", 0)),
+        ("OperationFailed", failed_job("backup-now", 0)),
+        ("OperationFailed", failed_job("drill-x7k2p", 0)),
     ]
     first_day: State = {LAST_BACKUP: None, BACKUP_CREATED: 0, **dict.fromkeys(failed_job("backup-1", 0))}
     return Topology(own.chart, own.product, own.values | BACKUP, own.healthy | healthy, own.faults + faults, own.harmless | first_day)
@@ -81,6 +83,11 @@ def with_common(pod: str, own: Topology) -> Topology:
 def role(pods: str, name: str, value: int | None = 1, policy: str = "noeviction") -> State:
     """The role of Redis servers."""
     return on(pods, "redis_instance_info", value, f'role="{name}",maxmemory_policy="{policy}"')
+
+
+def replica(masters: str, host: int, value: int | None = 1, port: int = 6379) -> State:
+    """A replica as its master reports it."""
+    return on(masters, "redis_connected_slave_offset_bytes", value, f'slave_ip="192.0.2.{host}",slave_port="{port}"')
 
 
 def redis_servers(masters: str, replicas: str, replicas_per_master: int) -> State:
@@ -94,6 +101,7 @@ def redis_servers(masters: str, replicas: str, replicas_per_master: int) -> Stat
         | role(masters, "master")
         | role(replicas, "slave")
         | each(masters, redis_connected_slaves=replicas_per_master)
+        | {series: 1 for host in range(replicas_per_master) for series in replica(masters, host)}
         | each(replicas, redis_connected_slaves=0, redis_master_link_up=1)
     )
 
@@ -133,7 +141,8 @@ def sentinel() -> Topology:
         ("NoMaster", role("server-0", "master", None)),
         ("MultipleMasters", role("server-1", "slave", None) | role("server-1", "master")),
         ("ReplicationBroken", each("server-1", redis_master_link_up=0)),
-        ("ReplicasMissing", each("server-0", redis_connected_slaves=1)),
+        ("ReplicasMissing", replica("server-0", 0, None) | replica("server-0", 1, None)),
+        ("ReplicasMissing", replica("server-0", 0, None) | replica("server-0", 2, port=1)),
         ("ReplicationLag", on("server-0", lag, 11, 'slave_state="online",slave_port="6379"')),
         ("SentinelsMissing", each("sentinel-1", redis_up=0)),
         ("SentinelQuorumLost", each(SENTINELS, redis_sentinel_master_ckquorum_status=0)),

@@ -117,13 +117,15 @@ const ALERTS: &[Alert] = &[
         summary: "A replica is disconnected",
         description: "{{ $labels.pod }} has no replication link to its master.",
     },
+    // A standby announces port 1, and is no candidate for a failover.
     Alert {
         name: "ReplicasMissing",
         severity: Warning,
         duration: "10m",
         requires: "replicas",
         trigger: When(
-            r#"max by (pod) (redis_connected_slaves{@servers@}) < @replicaCount@
+            r#"(count by (pod) (count by (pod, slave_ip, slave_port) (redis_connected_slave_offset_bytes{@servers@,slave_port!~"0|1"}))
+            or 0 * max by (pod) (redis_connected_slaves{@servers@})) < @replicaCount@
             and on (pod) redis_instance_info{@servers@,role="master"}"#,
         ),
         summary: "A master has too few replicas",
