@@ -90,4 +90,6 @@ fn upstream_settings_omit_unset_fields() {
     assert!(!upstream.settings().contains_key("expires"));
     upstream.expires_seconds = 2;
     assert_eq!(upstream.settings()["expires"], 2000);
+    upstream.message_ttl_seconds = 3;
+    assert_eq!(upstream.settings()["message-ttl"], 3000);
 }

@@ -507,19 +507,28 @@ pub struct FederationUpstream {
     #[schemars(title = "Buffer expiry", range(min = 0, max = 31_536_000))]
     #[schemars(extend("x-unit" = "s", "x-title-zh" = "缓冲过期时间", "x-help-zh" = "断开连接多久后上游删除为本集群缓冲的消息（expires）。0 表示一直保留。"))]
     pub expires_seconds: u32,
+    /// Time after which the upstream drops a message that it could not forward (`message-ttl`). With 0, a blocked link can fill its disk.
+    #[serde(default)]
+    #[schemars(title = "Buffered message TTL", range(min = 0, max = 31_536_000))]
+    #[schemars(extend("x-unit" = "s", "x-title-zh" = "缓冲消息 TTL", "x-help-zh" = "消息多久未能转发即被上游丢弃（message-ttl）。为 0 时，链路阻塞可能写满上游磁盘。"))]
+    pub message_ttl_seconds: u32,
 }
 
 impl FederationUpstream {
     /// The value of the `federation-upstream` runtime parameter, without its `uri`.
     #[must_use]
     pub fn settings(&self) -> Passed {
-        let settings: [(&str, serde_json::Value); 7] = [
+        let settings: [(&str, serde_json::Value); 8] = [
             ("exchange", self.exchange.as_str().into()),
             ("queue", self.queue.as_str().into()),
             ("ack-mode", self.ack_mode.name().into()),
             ("max-hops", self.max_hops.into()),
             ("prefetch-count", self.prefetch_count.into()),
             ("expires", (u64::from(self.expires_seconds) * 1000).into()),
+            (
+                "message-ttl",
+                (u64::from(self.message_ttl_seconds) * 1000).into(),
+            ),
             // The buffer must survive the loss of an upstream node.
             ("queue-type", QueueType::Quorum.name().into()),
         ];

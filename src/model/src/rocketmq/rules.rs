@@ -1625,16 +1625,8 @@ brokers.replicasPerGroup|{{ int $brokers.replicasPerGroup }}
         alerts::slow_scrapes(&values.alerts, &values.metrics.service_monitor)
     }),
     alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
-    crate::zones::majority_survives(
-        &["controllers.count"],
-        &[
-            accepted(r#"{"zones":{"enabled":true,"count":2}}"#),
-            refused(
-                r#"{"zones":{"enabled":true,"count":2},"controllers":{"enabled":true}}"#,
-                &["controllers.count"],
-            ),
-        ],
-    ),
+    super::zone_rules::MAJORITY_SURVIVES,
+    super::zone_rules::COPIES_SURVIVE,
     super::backup::NEEDS_BROKERS,
     backup_rules::ranges_ascend(|subject| {
         backup_rules::descending_ranges(&subject.values.backup.schedule, None)
