@@ -175,6 +175,7 @@ function Edited({ release, chart, version, files }) {
         <Typography variant="h6" component="h2">{word("changes")}</Typography>
         <Wrong problem={problem} />
         {answer && <Effect answer={answer} />}
+        {release.values.extraManifests && <Alert severity="warning" sx={{ mt: 3 }}>{word("secretsOmitted")}</Alert>}
         <Typography sx={{ mt: 3 }}>{word("command")}</Typography>
         <Paper variant="outlined" component="pre" tabIndex={0} sx={{ p: 1.5, fontSize: 12, whiteSpace: "pre-wrap" }}>{command}</Paper>
         <Button onClick={() => navigator.clipboard.writeText(command)}>{word("copy")}</Button>

@@ -139,6 +139,10 @@ const words = {
   takeBack: ["Roll back", "回滚"],
   takeBackHelp: ["Undoes the completed steps in reverse order.", "按相反顺序撤销已完成的步骤。"],
   // Settings
+  secretsOmitted: [
+    "These values omit any Secret in extraManifests. Add it back before you upgrade, or Helm deletes it.",
+    "这些 values 不包含 extraManifests 中的 Secret。请在升级前补回，否则 Helm 会将其删除。",
+  ],
   releaseChanged: ["The release changed", "Release 已变更"],
   editsKept: ["The form now shows its new values. Any edits of yours are kept.", "表单已更新为新的配置，并保留了您的修改。"],
   conflicts: ["Your edits would overwrite the new values of:", "您的修改将覆盖以下字段的新值："],
@@ -202,6 +206,7 @@ const words = {
   trigger: ["Trigger", "触发方式"],
   "trigger.schedule": ["schedule", "定时"],
   "trigger.manual": ["manual", "手动"],
+  "trigger.during-restore": ["during a restore", "恢复期间"],
   "trigger.upgrade": ["upgrade", "升级前"],
   version: ["Version", "版本"],
   items: ["Items", "条目数"],

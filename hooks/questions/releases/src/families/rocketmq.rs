@@ -57,7 +57,7 @@ pub(crate) fn connect(access: &Access) -> Result<(RocketmqPods, of_rocketmq::Sco
         .addresses("name-server", NAME_SERVER_PORT)
         .map_err(|refusal| {
             Refusal::conflict(format!(
-                "{refusal}; if it uses the name servers of another release, query that release"
+                "{refusal}; if it uses the name servers of another release, query that release or run `midships-hook rocketmq` with --name-servers"
             ))
         })?;
     let credentials = match text(&access.desired.values, ACL_SECRET) {
