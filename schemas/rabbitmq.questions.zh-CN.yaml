@@ -740,6 +740,13 @@ questions:
     min_length: 1
     max_length: 255
     show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: backup.destination.s3.proxyUrl
+    label: "目标存储：S3：代理 URL"
+    description: "S3 和 STS 请求使用的 HTTP 代理地址，不含凭据。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 专家"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: restore.enabled
     label: "安装时恢复"
     description: "安装后恢复一次备份。之后的升级和 GitOps 同步不会重复执行。更改随升级生效，不重启任何 Pod。"
@@ -876,6 +883,13 @@ questions:
     min_length: 1
     max_length: 255
     show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
+  - variable: restore.source.s3.proxyUrl
+    label: "来源：S3：代理 URL"
+    description: "S3 和 STS 请求使用的 HTTP 代理地址，不含凭据。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复 – 专家"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: agent.resources.requests.cpu
     label: "资源：请求：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"

@@ -163,6 +163,13 @@ questions:
     min_length: 1
     max_length: 255
     show_if: "source.type=S3&&source.s3.authentication=WebIdentity"
+  - variable: source.s3.proxyUrl
+    label: "S3：代理 URL"
+    description: "S3 和 STS 请求使用的 HTTP 代理地址，不含凭据。更改随升级生效，不重启任何 Pod。"
+    group: "来源 – 专家"
+    type: "string"
+    max_length: 255
+    show_if: "source.type=S3"
   - variable: authentication.secretName
     label: "密码 Secret"
     description: "目标的 authentication.secretName。目标的密码为自动生成或没有密码时留空。更改随升级生效，不重启任何 Pod。"

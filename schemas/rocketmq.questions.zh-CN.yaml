@@ -1532,6 +1532,13 @@ questions:
     min_length: 1
     max_length: 255
     show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: backup.destination.s3.proxyUrl
+    label: "目标存储：S3：代理 URL"
+    description: "S3 和 STS 请求使用的 HTTP 代理地址，不含凭据。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 专家"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: restore.enabled
     label: "安装时恢复"
     description: "安装后恢复一次备份。之后的升级和 GitOps 同步不会重复执行。更改随升级生效，不重启任何 Pod。"
@@ -1668,6 +1675,13 @@ questions:
     min_length: 1
     max_length: 255
     show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
+  - variable: restore.source.s3.proxyUrl
+    label: "来源：S3：代理 URL"
+    description: "S3 和 STS 请求使用的 HTTP 代理地址，不含凭据。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复 – 专家"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: hook.image.tag
     label: "镜像：标签"
     description: "镜像标签，可在其后附加摘要。启用 TLS 时，更改会触发 Broker 和 Proxy 的滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。"

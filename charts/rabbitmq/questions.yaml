@@ -740,6 +740,13 @@ questions:
     min_length: 1
     max_length: 255
     show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: backup.destination.s3.proxyUrl
+    label: "Destination: S3: Proxy URL"
+    description: "URL of an HTTP proxy for S3 and STS requests, without credentials. Changes apply without a restart."
+    group: "Metadata backup – Expert"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: restore.enabled
     label: "Restore at install"
     description: "Restore a backup once, after the install. Later upgrades and Argo CD or Flux syncs do not repeat it. Changes apply without a restart."
@@ -876,6 +883,13 @@ questions:
     min_length: 1
     max_length: 255
     show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
+  - variable: restore.source.s3.proxyUrl
+    label: "Source: S3: Proxy URL"
+    description: "URL of an HTTP proxy for S3 and STS requests, without credentials. Changes apply without a restart."
+    group: "Metadata restore – Expert"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: agent.resources.requests.cpu
     label: "Resources: Requests: CPU request"
     description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."

@@ -907,6 +907,13 @@ questions:
     min_length: 1
     max_length: 255
     show_if: "backup.enabled=true&&backup.destination.type=S3&&backup.destination.s3.authentication=WebIdentity"
+  - variable: backup.destination.s3.proxyUrl
+    label: "Destination: S3: Proxy URL"
+    description: "URL of an HTTP proxy for S3 and STS requests, without credentials. Changes apply without a restart."
+    group: "Backup – Expert"
+    type: "string"
+    max_length: 255
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: restore.enabled
     label: "Restore at install"
     description: "Restore a backup once, after the install. Later upgrades and Argo CD or Flux syncs do not repeat it. Changes apply without a restart."
@@ -1043,6 +1050,13 @@ questions:
     min_length: 1
     max_length: 255
     show_if: "restore.enabled=true&&restore.source.type=S3&&restore.source.s3.authentication=WebIdentity"
+  - variable: restore.source.s3.proxyUrl
+    label: "Source: S3: Proxy URL"
+    description: "URL of an HTTP proxy for S3 and STS requests, without credentials. Changes apply without a restart."
+    group: "Restore – Expert"
+    type: "string"
+    max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: hook.image.tag
     label: "Image: Tag"
     description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changes apply without a restart."

@@ -163,6 +163,13 @@ questions:
     min_length: 1
     max_length: 255
     show_if: "source.type=S3&&source.s3.authentication=WebIdentity"
+  - variable: source.s3.proxyUrl
+    label: "S3: Proxy URL"
+    description: "URL of an HTTP proxy for S3 and STS requests, without credentials. Changes apply without a restart."
+    group: "Source – Expert"
+    type: "string"
+    max_length: 255
+    show_if: "source.type=S3"
   - variable: authentication.secretName
     label: "Password Secret"
     description: "The target's `authentication.secretName`. Leave empty if its password is generated or it has none. Changes apply without a restart."

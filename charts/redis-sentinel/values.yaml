@@ -646,6 +646,9 @@ backup:
       # Secret whose `ca.crt` is trusted in addition to the public CAs. Allowed: a name in lower-case letters,
       # digits, dashes and dots, or empty.
       caSecretName: ""
+      # URL of an HTTP proxy for S3 and STS requests, without credentials. Allowed: a URL such as
+      # https://s3.example:9000, or empty.
+      proxyUrl: ""
     # Name of an existing PVC in the release's namespace. The chart never deletes it. Allowed: a name in
     # lower-case letters, digits, dashes and dots, or empty.
     claimName: ""
@@ -718,6 +721,9 @@ restore:
       # Secret whose `ca.crt` is trusted in addition to the public CAs. Allowed: a name in lower-case letters,
       # digits, dashes and dots, or empty.
       caSecretName: ""
+      # URL of an HTTP proxy for S3 and STS requests, without credentials. Allowed: a URL such as
+      # https://s3.example:9000, or empty.
+      proxyUrl: ""
     # Name of an existing PVC in the release's namespace. The chart never deletes it. Allowed: a name in
     # lower-case letters, digits, dashes and dots, or empty.
     claimName: ""

@@ -107,6 +107,8 @@ spec:
       {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
       {{- end }}
       {{- include "nfs-storage.override" (list $podSecurity $.Values.podSecurityContext $.Values.provisioner.pod.securityContext) }}
+      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
+      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
       securityContext:
         {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
         {{- toYaml $podSecurity | nindent 8 }}

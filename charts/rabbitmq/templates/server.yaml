@@ -74,6 +74,8 @@
       {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
       {{- end }}
       {{- include "rabbitmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.server.pod.securityContext) }}
+      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
+      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
       securityContext:
         {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
         {{- toYaml $podSecurity | nindent 8 }}

@@ -50,7 +50,7 @@ hook.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-restore.rule.restore-names-fit" -}}
+{{- define "redis-restore.rule.names-fit" -}}
 {{- $name := include "redis-restore.fullName" . }}
 {{- if gt (len $name) 59 }}
 Release.Name|{{ $name }} with {{ len $name }} characters
@@ -156,10 +156,14 @@ Release.Name|{{ $name }} with {{ len $name }} characters
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis-restore.rule.restore-names-fit" .) }}
+{{- range $line := splitList "\n" (include "redis-restore.rule.names-fit" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a full name of at most 59 characters; choose a shorter release name" }}
+{{- if or $.Values.nameOverride $.Values.fullnameOverride }}
+{{- $parts = dict "_0" (ternary "nameOverride" "fullnameOverride" (empty $.Values.fullnameOverride)) "_1" $parts._1 }}
+{{- $advice = print "; allowed: " "a full name of at most 59 characters" "; choose a shorter name" }}
+{{- end }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

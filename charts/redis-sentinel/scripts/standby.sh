@@ -1,8 +1,10 @@
 # shellcheck shell=sh
 # Starts and probes the server of a standby release. The hook Jobs change its role. Sourced after server.sh.
 
-# Exists while the volume holds a copy of the primary's data, which a sync may replace.
+# Names the primary whose data the volume holds. Only a sync from that address may replace the data.
 standby_marker=/data/midships-standby
+# Hard links to the data files from before the replication link was lost.
+saved_data=/data/midships-before-sync
 
 # Whether the server is a standby. The hook Jobs save each role change with CONFIG REWRITE.
 is_standby() {
@@ -17,7 +19,8 @@ standby_upstream() {
       sed -n 's/^replicaof //p' "$configuration"
     fi
   elif [ -s /config/server/primary ]; then
-    if [ ! -e "$standby_marker" ] && { [ -s /data/dump.rdb ] || [ -s /data/appendonly.aof ] || [ -d /data/appendonlydir ]; }; then
+    if [ "$(cat "$standby_marker" 2>/dev/null)" != "$(cat /config/server/primary)" ] &&
+      { [ -s /data/dump.rdb ] || [ -s /data/appendonly.aof ] || [ -d /data/appendonlydir ]; }; then
       echo 'this volume has data that may not be on the primary; the next helm upgrade decides whether to replace it' >&2
       echo '127.0.0.1 1'
     else
@@ -34,14 +37,41 @@ standby_lines() {
   fi
 }
 
+# Redis cannot refuse a full sync from a primary that returns empty. The old files are kept if a sync removes most keys. Takes INFO's output.
+save_data() {
+  key_count=$(($(echo "$1" | sed -n 's/^db[0-9]*:keys=\([0-9]*\),.*/\1 +/p') 0))
+  case "$1" in
+    *master_link_status:down*)
+      if [ "$key_count" -gt 0 ] && [ ! -d "$saved_data" ] && mkdir "$saved_data"; then
+        cp -al /data/dump.rdb /data/appendonly* "$saved_data" 2>/dev/null || true
+        echo "$key_count" >"$saved_data/keys"
+      fi
+      ;;
+    *master_link_status:up*)
+      if [ ! -s "$saved_data/keys" ]; then
+        return
+      elif [ $((2 * key_count)) -ge "$(cat "$saved_data/keys")" ]; then
+        rm -rf "$saved_data"
+      else
+        mv "$saved_data" "$saved_data-$(date -u +%Y%m%dT%H%M%SZ)"
+      fi
+      ;;
+  esac
+}
+
 # A standby is ready once it has synced. It stays ready when the primary is lost.
 probe_standby() {
   if grep -q -x 'replicaof 127.0.0.1 1' "$configuration"; then
     echo 'this standby has data of its own and does not replicate; run helm upgrade' >&2
     return 1
   fi
-  touch "$standby_marker" || true
-  if ! ask info | grep -q -E '^(master_link_status:up|master_repl_offset:[1-9]|db[0-9]+:keys=)'; then
+  standby_of="$(standby_upstream)"
+  if [ "$(cat "$standby_marker" 2>/dev/null)" != "$standby_of" ]; then
+    echo "$standby_of" >"$standby_marker" || true
+  fi
+  standby_info="$(ask info)" || return 1
+  save_data "$standby_info" || true
+  if ! echo "$standby_info" | grep -q -E '^(master_link_status:up|master_repl_offset:[1-9]|db[0-9]+:keys=)'; then
     echo 'this standby has not synced with its primary yet' >&2
     return 1
   fi

@@ -53,6 +53,8 @@
       {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
       {{- end }}
       {{- include "redis-sentinel.override" (list $podSecurity $.Values.podSecurityContext $.Values.server.pod.securityContext) }}
+      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
+      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
       securityContext:
         {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
         {{- toYaml $podSecurity | nindent 8 }}
@@ -372,7 +374,7 @@
         # The previous password is there while clients may still show it.
         - name: password
           projected:
-            defaultMode: 0440
+            defaultMode: {{ $secretMode }}
             sources:
               - secret:
                   name: {{ . | quote }}
@@ -390,7 +392,7 @@
         # Optional, so that one missing Secret does not stop the server for all users.
         - name: midships-users
           projected:
-            defaultMode: 0440
+            defaultMode: {{ $secretMode }}
             sources:
               {{- range . }}
               - secret:
@@ -407,7 +409,7 @@
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: 0440
+            defaultMode: {{ $secretMode }}
             items:
               - key: ca.crt
                 path: ca.crt

@@ -263,6 +263,8 @@ spec:
       {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
       {{- end }}
       {{- include "redis.override" (list $podSecurity $.Values.podSecurityContext $.Values.haproxy.pod.securityContext) }}
+      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
+      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
       securityContext:
         {{- if ne (toJson $podSecurity) (toJson $podDefaults) }}
         {{- toYaml $podSecurity | nindent 8 }}
@@ -382,7 +384,7 @@ spec:
         # The previous password is there while clients may still show it.
         - name: password
           projected:
-            defaultMode: 0440
+            defaultMode: {{ $secretMode }}
             sources:
               - secret:
                   name: {{ . | quote }}
@@ -407,7 +409,7 @@ spec:
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: 0440
+            defaultMode: {{ $secretMode }}
             items:
               - key: ca.crt
                 path: ca.crt

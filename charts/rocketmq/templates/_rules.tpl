@@ -1762,6 +1762,17 @@ controllers.count|{{ $held }} of {{ $size }} members in one of {{ $zones }} zone
 {{- end }}
 {{- end }}
 
+{{- define "rocketmq.rule.copies-survive-zone-loss" -}}
+{{- if (.Values.zones).enabled }}
+{{- if and (eq .Values.nameServers.source "Own") (eq (int .Values.nameServers.count) 1) }}
+nameServers.count|1
+{{- end }}
+{{- if and .Values.brokers.enabled (eq (int .Values.brokers.replicasPerGroup) 0) }}
+brokers.replicasPerGroup|0
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "rocketmq.rule.backup-needs-brokers.backup" -}}
 {{- if and .Values.backup.enabled (not .Values.brokers.enabled) }}
 backup.enabled|true without brokers
@@ -3227,6 +3238,13 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: fewer than half of the voting members in any one zone; use at least 3 zones with 3, or 5 or more, members; two data centers cannot fail over automatically (see docs/disaster-recovery.md)" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.copies-survive-zone-loss" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: at least 2 name servers, and 1 replica per broker group, with zones.enabled; raise the count, or set zones.enabled to false" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

@@ -167,6 +167,8 @@ spec:
       {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
       {{- end }}
       {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.console.pod.securityContext) }}
+      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
+      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
       {{- /* The image installs RocketMQ in a home directory that only this group can enter. */}}
       {{- if not (or (eq 3000 (int $podSecurity.runAsGroup) (int $podSecurity.fsGroup)) (hasKey $podSecurity "supplementalGroups")) }}
       {{- $_ := set $podSecurity "supplementalGroups" (list 3000) }}
@@ -303,7 +305,7 @@ spec:
         - name: users
           secret:
             secretName: {{ .Values.console.usersSecretName | quote }}
-            defaultMode: 0440
+            defaultMode: {{ $secretMode }}
             items:
               - key: users.properties
                 path: users.properties
@@ -316,7 +318,7 @@ spec:
         - name: credentials
           secret:
             secretName: {{ . | quote }}
-            defaultMode: 0440
+            defaultMode: {{ $secretMode }}
             items:
               - key: accessKey
                 path: rocketmq/config/accessKey
@@ -327,7 +329,7 @@ spec:
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: 0440
+            defaultMode: {{ $secretMode }}
             items:
               - key: ca.crt
                 path: ca.crt

@@ -46,8 +46,10 @@ spec:
       ports:
         - port: 15008
         - port: 4143
-    # Istio ambient mode rewrites the source of kubelet probes to this address.
+    # Istio ambient mode rewrites the source of kubelet probes to these addresses.
     - from:
         - ipBlock:
             cidr: 169.254.7.127/32
+        - ipBlock:
+            cidr: fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128
 {{- end }}

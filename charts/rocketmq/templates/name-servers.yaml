@@ -72,6 +72,8 @@
       {{- $podSecurity = omit $podSecurity "runAsUser" "runAsGroup" "fsGroup" }}
       {{- end }}
       {{- include "rocketmq.override" (list $podSecurity $.Values.podSecurityContext $.Values.nameServers.pod.securityContext) }}
+      {{- /* Without an fsGroup, mounted Secrets belong to root. OpenShift assigns one. */}}
+      {{- $secretMode := ternary "0440" "0444" (or $.midships.openShift (hasKey $podSecurity "fsGroup")) }}
       {{- /* The image installs RocketMQ in a home directory that only this group can enter. */}}
       {{- if not (or (eq 3000 (int $podSecurity.runAsGroup) (int $podSecurity.fsGroup)) (hasKey $podSecurity "supplementalGroups")) }}
       {{- $_ := set $podSecurity "supplementalGroups" (list 3000) }}
@@ -252,7 +254,7 @@
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: 0440
+            defaultMode: {{ $secretMode }}
             items:
               - key: ca.crt
                 path: ca.crt

@@ -18,12 +18,16 @@ pub async fn find(namespace: Option<&str>, release: &str) -> Result<(Client, Vec
 
 /// The full names of a release's clusters, sorted. A release of this project's charts has one once
 /// Helm has applied it, any other has none. `RELEASE/FULLNAME` selects one subchart of an umbrella release.
+/// A full name alone also works if no release has that name.
 ///
 /// # Errors
 /// When the API server does not answer.
 pub async fn of_release(client: &Client, release: &str) -> Result<Vec<String>, Error> {
     let (release, selected) = release.split_once('/').unwrap_or((release, ""));
-    let maps = client.config_maps_of_release(release).await?;
+    let mut maps = client.config_maps_of_release(release).await?;
+    if maps.is_empty() {
+        maps = client.config_maps_of_cluster(release).await?;
+    }
     Ok(maps
         .iter()
         .filter_map(|map| map.name.strip_suffix(JOURNAL))

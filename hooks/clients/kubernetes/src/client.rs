@@ -441,6 +441,16 @@ impl Client {
         maps.await
     }
 
+    /// Like [`Self::config_maps_of_release`], by the cluster's full name.
+    ///
+    /// # Errors
+    /// When the API server does not respond.
+    pub async fn config_maps_of_cluster(&self, cluster: &str) -> Result<Vec<ConfigMap>> {
+        let object = format!("ConfigMaps of {cluster}");
+        self.labelled::<core::ConfigMap, _>(object, CLUSTER_LABEL, cluster)
+            .await
+    }
+
     /// Whether a Job exists and has neither completed nor failed for good. For people's commands.
     ///
     /// # Errors

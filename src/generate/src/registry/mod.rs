@@ -111,7 +111,7 @@ pub(crate) const SHARED: &[Source] = &[
         include_str!("../templates/shared/platform"),
     ),
     (
-        "templates/names/register.yaml",
+        "templates/names/0/0/0/0/register.yaml",
         include_str!("../templates/shared/register.yaml"),
     ),
     (

@@ -171,6 +171,43 @@ fn aliases_need_distinct_names_and_cannot_be_renamed() {
         error.contains("cannot rename orders-queue to jobs"),
         "{error}"
     );
+
+    let app = parent.join("charts/app");
+    fs::create_dir_all(app.join("charts")).unwrap();
+    fs::write(
+        app.join("Chart.yaml"),
+        "{apiVersion: v2, name: app, version: 1.0.0}",
+    )
+    .unwrap();
+    fs::rename(
+        checkout_with_cluster().path().join("charts/redis"),
+        app.join("charts/redis"),
+    )
+    .unwrap();
+    let nested = json!({"queue": {"enabled": false}, "app": {"redis": {"nameOverride": "nested"}}});
+    assert_eq!(stateful_sets(&deploy(&one, nested).unwrap()).len(), 2);
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn secrets_stay_readable_without_an_fs_group() {
+    let root = checkout();
+    for model in models() {
+        let mut values = all_workloads(model);
+        values["podSecurityContext"] = json!({"fsGroup": null});
+        let rendered = made(
+            model.chart,
+            &helms()[0],
+            root.path(),
+            &values.to_string(),
+            &[],
+        );
+        assert!(
+            !rendered.contains(" fsGroup:") && !rendered.contains("defaultMode: 0440"),
+            "{}",
+            model.chart
+        );
+    }
 }
 
 #[test]

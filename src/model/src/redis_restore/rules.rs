@@ -61,7 +61,7 @@ pub const RULES: &[Rule<Values>] = &[
         ],
     ),
     Rule {
-        id: "restore-names-fit",
+        id: "names-fit",
         allowed: "a full name of at most 59 characters",
         hint: "choose a shorter release name",
         check: |subject| {

@@ -1,5 +1,5 @@
 {{/* A mesh delivers connections on its own port: 15008 for Istio ambient mode, 4143 for Linkerd's opaque transport. */}}
-<% from "shared/macros" import clients, metadata %>
+<% from "shared/macros" import clients, mesh_probes, metadata %>
 <% if hasClients %>
 {{- if and .Values.networkPolicy.enabled .midships.serviceMesh }}
 {{- $name := include "<< chart >>.fullName" . }}
@@ -24,9 +24,6 @@ spec:
       ports:
         - port: 15008
         - port: 4143
-    # Istio ambient mode rewrites the source of kubelet probes to this address.
-    - from:
-        - ipBlock:
-            cidr: 169.254.7.127/32
+<< mesh_probes() >>
 {{- end }}
 <% endif %>

@@ -1,2 +1,2 @@
-{{/* Helm renders deeper paths first, so sibling subcharts register their names before any of them checks for a rename. */}}
+{{/* Helm renders deeper paths first, so subcharts up to two levels apart register their names before any checks for a rename. */}}
 {{- include "<< chart >>.registerName" . }}

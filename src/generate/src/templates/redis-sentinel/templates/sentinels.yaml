@@ -139,7 +139,7 @@
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: 0440
+            defaultMode: {{ $secretMode }}
 << tls_keys(12) >>
         {{- end }}
         {{- if eq .Values.sentinels.storage.mode "HostPath" }}

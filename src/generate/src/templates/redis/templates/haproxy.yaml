@@ -261,7 +261,7 @@ spec:
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: 0440
+            defaultMode: {{ $secretMode }}
             items:
               - key: << tls.authorities >>
                 path: << tls.authorities >>

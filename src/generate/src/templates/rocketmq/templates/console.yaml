@@ -167,7 +167,7 @@ spec:
         - name: users
           secret:
             secretName: {{ .Values.console.usersSecretName | quote }}
-            defaultMode: 0440
+            defaultMode: {{ $secretMode }}
             items:
               - key: << console.users >>
                 path: << console.users >>
@@ -180,7 +180,7 @@ spec:
         - name: credentials
           secret:
             secretName: {{ . | quote }}
-            defaultMode: 0440
+            defaultMode: {{ $secretMode }}
             items:
               - key: << accessKey >>
                 path: rocketmq/config/accessKey
@@ -191,7 +191,7 @@ spec:
         - name: certificates
           secret:
             secretName: {{ . | quote }}
-            defaultMode: 0440
+            defaultMode: {{ $secretMode }}
 << tls_keys(12, false) >>
         {{- end }}
         {{- with .Values.console.pod.volumes }}

@@ -1,6 +1,6 @@
 {{/* Who may connect: clients to the ports for clients, other releases to name servers, the release's own pods to all, and nobody
      to the pods of the hook program. */}}
-<% from "shared/macros" import clients, metadata %>
+<% from "shared/macros" import mesh_probes, clients, metadata %>
 <# Brokers with ports of nodes listen at a port each, which only the name of the port finds. #>
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
@@ -147,4 +147,8 @@ spec:
           - hook
   policyTypes:
     - Ingress
+  {{- if .midships.serviceMesh }}
+  ingress:
+<< mesh_probes() >>
+  {{- end }}
 {{- end }}

@@ -1,0 +1,3 @@
+{{- include "nfs-storage.prepare" . -}}
+{{/* Helm renders deeper paths first, so subcharts up to two levels apart register their names before any checks for a rename. */}}
+{{- include "nfs-storage.registerName" . }}

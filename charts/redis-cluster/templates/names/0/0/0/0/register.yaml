@@ -1,0 +1,3 @@
+{{- include "redis-cluster.prepare" . -}}
+{{/* Helm renders deeper paths first, so subcharts up to two levels apart register their names before any checks for a rename. */}}
+{{- include "redis-cluster.registerName" . }}

@@ -1,3 +1,0 @@
-{{- include "rocketmq-topic-transfer.prepare" . -}}
-{{/* Helm renders deeper paths first, so sibling subcharts register their names before any of them checks for a rename. */}}
-{{- include "rocketmq-topic-transfer.registerName" . }}

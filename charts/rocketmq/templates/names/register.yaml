@@ -1,3 +1,0 @@
-{{- include "rocketmq.prepare" . -}}
-{{/* Helm renders deeper paths first, so sibling subcharts register their names before any of them checks for a rename. */}}
-{{- include "rocketmq.registerName" . }}
