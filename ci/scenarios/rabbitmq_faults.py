@@ -80,6 +80,8 @@ def lost_majority(trial: Trial, version: str) -> None:
         upgrade_waiting(release)
         trial.note("recovered from pod 1")
         release.api("users/midships", "DELETE")
+        trial.check("internal user" in release.refused("upgrade", {"replicas": 1}), "the refusal does not name the deleted user")
+        release.succeed("upgrade")
         release.succeed("upgrade", {"replicas": 1})
         check_replicas(release)
         load.verify()

@@ -14,6 +14,8 @@ pub enum Cli {
     AddStreamReplica(String, String, String),
     /// Removes a stream replica: virtual host, stream and node.
     RemoveStreamReplica(String, String, String),
+    /// Turns a stream's stopped leader into a replica, so that removing lost replicas starts an election: virtual host and stream.
+    DemoteStreamLeader(String, String),
     /// Prints the replicas of a stream as JSON: virtual host and stream.
     StreamStatus(String, String),
     /// Imports [`ACCESS_FILE`].
@@ -39,6 +41,13 @@ impl Cli {
         const FORCE_LOCAL: &str = "[catch rabbit_quorum_queue:force_shrink_member_to_current_member(V, N) \
              || Q <- rabbit_amqqueue:list_local_quorum_queues(), \
              {resource, V, queue, N} <- [amqqueue:get_name(Q)]].";
+        // `member_deleted` touches no files. The placeholder keeps the coordinator from dropping a stream that has no other member.
+        const DEMOTE: &str = "{ok, Q} = rabbit_amqqueue:lookup(rabbit_misc:r(_1, queue, _2)), \
+             #{name := S} = amqqueue:get_type_state(Q), \
+             {ok, M} = rabbit_stream_coordinator:members(S), P = placeholder@localhost, \
+             [{ok, ok, _} = rabbit_stream_coordinator:process_command({C, S, #{node => N}}) \
+             || {W, {undefined, writer}} <- maps:to_list(M), \
+             {C, N} <- [{add_replica, P}, {member_deleted, W}, {add_replica, W}, {delete_replica, P}]].";
         let words = |head: &[&str], names: &[&str]| {
             [head, &["--"], names]
                 .concat()
@@ -67,6 +76,7 @@ impl Cli {
             Self::RemoveStreamReplica(vhost, stream, node) => {
                 streams("delete_replica", vhost, &[stream, node])
             }
+            Self::DemoteStreamLeader(vhost, stream) => control("eval", &[DEMOTE, vhost, stream]),
             Self::StreamStatus(vhost, stream) => streams("stream_status", vhost, &[stream]),
             Self::RestoreAccess => control("import_definitions", &[ACCESS_FILE]),
             Self::ForceMetadata => control("eval", &[FORCE_GROUP, "rabbitmq_metadata"]),

@@ -43,6 +43,13 @@ fn remove_without_majority(context: &Context<'_>) -> Plan {
             || (witnesses.is_empty() && !is_unused && !cluster.is_blank(&node))
     };
     if context.run == Run::Before && surplus(context).into_iter().any(may_be_member) {
+        if !cluster.matching(|report| report.is_locked_out).is_empty() {
+            return refuse(
+                "replicas",
+                "a scale-in cannot be checked, because the chart's internal user was deleted or changed",
+                "upgrade with the current `replicas` to restore the user, then scale in",
+            );
+        }
         return refuse(
             "replicas",
             "nodes cannot be removed while no majority of the cluster is running",

@@ -45,7 +45,17 @@ fn purge(entry: Broker<'_>, is_lost: impl Fn(&String) -> bool) -> Assessment {
     // A stream without a leader keeps listing a removed replica, so all its lost replicas are removed in one command.
     let removals = surviving.into_iter().map(|queue| {
         let lost = queue.members.iter().filter(|node| is_lost(node));
-        lost.map(|node| removal(queue, node)).collect::<Vec<_>>()
+        let demotion =
+            (queue.kind == QueueType::Stream && lost_quorum(queue, &is_lost)).then(|| {
+                Write::Cli(Cli::DemoteStreamLeader(
+                    queue.vhost.clone(),
+                    queue.name.clone(),
+                ))
+            });
+        demotion
+            .into_iter()
+            .chain(lost.map(|node| removal(queue, node)))
+            .collect::<Vec<_>>()
     });
     let commands: Vec<_> = removals
         .chain(deletions)

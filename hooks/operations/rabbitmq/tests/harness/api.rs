@@ -190,7 +190,7 @@ impl Simulator {
         let has_quorum = 2 * self.voters(&queue).len() > queue.replicas.len();
         if queue.replicas.remove(&ordinal).is_some() {
             ensure(
-                !queue.replicas.is_empty() && (has_quorum || queue.kind == QueueType::Stream),
+                !queue.replicas.is_empty() && (has_quorum || self.demoted.contains(name)),
                 "no quorum",
             )?;
             self.forbid(
@@ -245,6 +245,7 @@ impl Simulator {
             }
             Cli::AddStreamReplica(_, name, node) => self.add_replica(name, node)?,
             Cli::RemoveStreamReplica(_, name, node) => self.remove_replica(name, node)?,
+            Cli::DemoteStreamLeader(_, name) => drop(self.demoted.insert(name.clone())),
             Cli::RestoreAccess => self.is_locked_out = false,
             Cli::ForceMetadata if !self.disabled_flags.contains("khepri_db") => {
                 self.members = [ordinal].into();

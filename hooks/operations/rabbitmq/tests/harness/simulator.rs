@@ -77,6 +77,8 @@ pub struct Simulator {
     /// The second at which the engine's clock began.
     pub epoch: u64,
     pub serial: u64,
+    /// The streams that can lose replicas without a quorum, because their leader was demoted.
+    pub demoted: BTreeSet<String>,
     /// The values of the StatefulSet, if it exists.
     pub set: Option<Values>,
     /// The data of the ConfigMap that Helm applied last.
