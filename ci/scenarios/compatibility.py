@@ -8,7 +8,7 @@ import shutil
 import tempfile
 from pathlib import Path
 
-from .bed import CACHE, ROOT, output, program
+from .bed import CACHE, ROOT, command_result, output, program
 from .chart_release import ChartRelease, Helm
 from .kubernetes import lives
 from .load import TOPIC, Load
@@ -16,7 +16,7 @@ from .redis_load import Filling
 from .redis_release import CLUSTER, SENTINEL, STANDALONE, RedisRelease
 from .release import Release
 from .rocketmq_variants import replace
-from .trial import Trial, scenario
+from .trial import Trial, scenario, until
 
 RELEASED = "b7b359a"
 
@@ -75,6 +75,9 @@ def check_redis(release: RedisRelease, checkout: Path) -> None:
     upgrade(release)
     filling.check()
     replace(release.trial, release, release.pod_names()[-1])
+    # kube-proxy routes to a pod only some time after it is ready.
+    connect = release.bed.net("bash", "-c", ': <"/dev/tcp/$0"', release.target().servers[0].replace(":", "/"))
+    until("the Service accepts connections", lambda: command_result([*connect]).returncode == 0, 30, every=1)
     filling.check()
     result = Helm.rollback(release, 1).finish()
     release.trial.equal(result.returncode, 0, f"exit code of the rollback to the released chart ({result.stderr[-2000:]})")

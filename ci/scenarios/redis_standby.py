@@ -142,6 +142,8 @@ def standby(trial: Trial) -> None:
             switch_over(east, west, writer)
             recreate_a_server(east)
             fail_over(west, east, writer)
+            if chart == STANDALONE:
+                lose_volume(east, west)
 
 
 def switch_over(old: Site, new: Site, writer: Writer) -> None:
@@ -185,3 +187,13 @@ def fail_over(old: Site, new: Site, writer: Writer) -> None:
     for pod in old.pod_names():
         trial.equal([old.cli(pod, "GET", key).strip() for key in ("replicated", "diverged")], ["yes", ""], f"keys of {pod} after rejoining")
         trial.equal(old.cli(pod, "LLEN", redis_site_writer.KEY), kept, f"writes on {pod} after rejoining")
+
+
+def lose_volume(primary: Site, other: Site) -> None:
+    """The primary returns empty at the same address. The standby syncs, but keeps its previous files."""
+    [pod] = primary.pod_names()
+    primary.bed.api.delete("persistentvolumeclaims", primary.namespace, f"data-{pod}")
+    primary.bed.api.delete("pods", primary.namespace, pod)
+    until("the standby is empty", lambda: other.cli(pod, "DBSIZE").strip() == "0", 180, every=3)
+    search = "grep -rl replicated /data/midships-before-sync-* || true"
+    until("the standby has kept its previous files", lambda: "appendonly" in other.run(pod, search), 60, every=3)
