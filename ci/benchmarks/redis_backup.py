@@ -116,7 +116,8 @@ class Bench:
         """The seconds of: our backup, the baseline backup, our restore, the baseline restore."""
         with self.refilled(keys):
             pipe = self.per_shard('"$0" -p $1 --pipe <$1.resp')
-        upload = f"{shlex.join(seaweedfs.CURL)} --upload-file $1.gz {self.endpoint}/{seaweedfs.BUCKET}/$1.gz"
+        # SeaweedFS can fail its first parallel uploads. curl reports each retry, and the median leaves that run out.
+        upload = f"{shlex.join(seaweedfs.CURL)} --retry 2 --upload-file $1.gz {self.endpoint}/{seaweedfs.BUCKET}/$1.gz"
         baseline = self.per_shard(f'"$0" -p $1 --rdb - 2>/dev/null | gzip >$1.gz; {upload}')
         backup = self.midships("create")
         with self.refilled(keys):

@@ -39,7 +39,10 @@ standby_lines() {
 
 # Redis cannot refuse a full sync from a primary that returns empty. The old files are kept if a sync removes most keys. Takes INFO's output.
 save_data() {
-  key_count=$(($(echo "$1" | sed -n 's/^db[0-9]*:keys=\([0-9]*\),.*/\1 +/p') 0))
+  key_count=0
+  for database_keys in $(echo "$1" | sed -n 's/^db[0-9]*:keys=\([0-9]*\),.*/\1/p'); do
+    key_count=$((key_count + database_keys))
+  done
   case "$1" in
     *master_link_status:down*)
       if [ "$key_count" -gt 0 ] && [ ! -d "$saved_data" ] && mkdir "$saved_data"; then
