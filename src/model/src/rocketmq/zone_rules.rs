@@ -32,14 +32,14 @@ pub(super) const COPIES_SURVIVE: Rule<Values> = Rule {
         let has_no_replica = brokers.enabled && brokers.replicas_per_group == 0;
         let violations = [
             one_if(
-                zones.enabled && has_one_name_server,
-                "nameServers.count",
-                "1",
-            ),
-            one_if(
                 zones.enabled && has_no_replica,
                 "brokers.replicasPerGroup",
                 "0",
+            ),
+            one_if(
+                zones.enabled && has_one_name_server,
+                "nameServers.count",
+                "1",
             ),
         ];
         because(violations.concat(), &["zones.enabled"])
@@ -57,7 +57,7 @@ brokers.replicasPerGroup|0
         accepted(r#"{"zones":{"enabled":true}}"#),
         refused(
             r#"{"zones":{"enabled":true},"nameServers":{"count":1},"brokers":{"replicasPerGroup":0}}"#,
-            &["nameServers.count", "brokers.replicasPerGroup"],
+            &["brokers.replicasPerGroup", "nameServers.count"],
         ),
     ],
 };
