@@ -1312,9 +1312,17 @@ fn judge_random_values(model: &Model) {
     let mut numbers = trees::Numbers(2);
     let refused = validate(chart, "{}", Some(&release)).unwrap();
     let mut accepted = 0;
-    for _ in 0..TREES {
+    for drawn in 0..3 * TREES {
+        // A chart with many rules accepts few random values, so further valid ones are drawn until there are enough.
+        let is_extra = drawn >= TREES;
+        if is_extra && accepted >= TREES / 20 {
+            break;
+        }
         let values = trees::given(&description, &refused, &mut numbers).to_string();
         let findings = validate(chart, &values, Some(&release)).unwrap();
+        if is_extra && !findings.is_empty() {
+            continue;
+        }
         accepted += usize::from(findings.is_empty());
         for program in helms() {
             let arguments = ["template", "orders"];
