@@ -99,6 +99,7 @@ def parts():
         Prebuilt(f"kubernetes-helm={PREBUILT['helm3']}", helm3, "helm"),
         Prebuilt(f"kubernetes-helm={PREBUILT['helm4']}", helm4, "helm"),
         Prebuilt(f"kubernetes={KUBERNETES}", kubernetes()),
+        go_part("policy", "the NetworkPolicy controller", "about 2 minutes", ["network-policy"], ["."], ""),
     ]
 
 

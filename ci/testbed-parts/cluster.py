@@ -183,6 +183,9 @@ def create_network(bed_nodes):
         lines += [f"ip route add {node.pod_range} via {node.address}" for node in bed_nodes if node.network != network]
         if own_range:
             lines.append(f"iptables -t nat -A POSTROUTING -s {own_range} ! -d 10.244.0.0/16 -j MASQUERADE")
+            # `ci/testbed net` is not a pod, so it gets kube-router's mark for admitted packets. Load balancer traffic has the
+            # same source address, but was forwarded once and stays subject to NetworkPolicies.
+            lines.append(f"iptables -t mangle -A PREROUTING -s {CONTROL_ADDRESS} -m ttl --ttl-eq 64 -j MARK --or-mark 0x10000")
         run(["nsenter", f"--net=/run/netns/{network}", "sh", "-ec", "\n".join(lines)])
     create_client(switch, bed_nodes)
 

@@ -23,7 +23,7 @@ PLACES = {
     "etc-cni": "/etc/cni/net.d",
     "etc-containerd": "/etc/containerd",
 }
-DAEMONS = ["containerd", "kubelet", "proxy"]
+DAEMONS = ["containerd", "kubelet", "proxy", "policy"]
 
 
 class Node:
@@ -88,6 +88,7 @@ class Node:
         identity = [f"--hostname-override={self.name}", f"--node-ip={self.address}"]
         self.spawn("kubelet", [program("kubelet"), f"--config={self.state}/kubelet.json", f"--kubeconfig={conf}", *identity])
         self.spawn("proxy", [program("kube-proxy"), f"--config={self.state}/proxy.json"])
+        self.spawn("policy", [program("network-policy"), PKI / "admin.conf", self.name])
 
     def spawn(self, name, command):
         """Starts one of the node's daemons."""
