@@ -1,16 +1,34 @@
 //! A few cases of each scenario, for builds that are too slow to play them all.
 
+use std::process::Command;
+use std::sync::LazyLock;
+
 use super::{Counts, Expected, Failure, Harness, Scenario, is_amid_a_wait};
+use crate::journal::hash;
 use crate::simulation::{Obstacle, Simulation, Touch};
 use crate::step::{Operation, Step};
 
 /// How many writes of the undisturbed run meet a fault.
 const WRITES: usize = 4;
 
+/// The environment variable that replays a sample.
+const VARIABLE: &str = "MIDSHIPS_SAMPLE";
+
+/// Defaults to the current commit, so that each commit tests other cases.
+static SEED: LazyLock<String> = LazyLock::new(|| {
+    std::env::var(VARIABLE).unwrap_or_else(|_| {
+        let commit = Command::new("git")
+            .args(["rev-parse", "--short=12", "HEAD"])
+            .output();
+        let commit = commit.map(|output| output.stdout).unwrap_or_default();
+        String::from_utf8_lossy(&commit).trim().to_owned()
+    })
+});
+
 /// Runs [`exercise`](super::exercise) in an optimized build, or when the environment selects cases.
 ///
 /// An unoptimized build instead plays the undisturbed run, one fault at each of a few writes, one declined step and one
-/// interleaving. The scenario's name selects them, so a run is repeatable and scenarios cover different faults.
+/// interleaving. The scenario's name and `MIDSHIPS_SAMPLE`, by default the Git commit, select them.
 ///
 /// # Errors
 /// The first case that ended incorrectly.
@@ -25,14 +43,37 @@ where
         harness.exercise()?;
         return Ok(harness.counts);
     }
-    let seed: usize = harness.scenario.name.bytes().map(usize::from).sum();
+    let digest = hash(&format!("{} {}", *SEED, harness.scenario.name));
+    play(
+        harness,
+        u16::from_str_radix(&digest[..4], 16).unwrap_or_default(),
+    )
+    .map_err(|mut failure| {
+        failure
+            .reports
+            .push(format!("replay this sample with {VARIABLE}='{}'", *SEED));
+        failure
+    })
+}
+
+fn play<S, O>(mut harness: Harness<'_, S, O>, seed: u16) -> Result<Counts, Failure>
+where
+    S: Simulation + Send,
+    O: Operation + Sync,
+    O::Step: Step<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+{
+    // In the full run, the even schedules are those without an obstacle.
+    let schedule = u64::from(seed)
+        .checked_rem(harness.scenario.schedules)
+        .map(|number| number & !1);
+    let seed = usize::from(seed);
     let trace = harness.undisturbed()?;
     let writes: Vec<usize> = (0..trace.len())
         .filter(|at| trace[*at].touch.is_write() && !is_amid_a_wait(&trace, *at))
         .collect();
     let stride = writes.len().div_ceil(WRITES).max(1);
     for at in writes.into_iter().skip(seed % stride).step_by(stride) {
-        harness.single_fault = Some(seed + at);
+        harness.single_fault = Some(seed / stride + at);
         harness.disturb("", &[], at, &trace[at], Expected::Done)?;
     }
     let commands: Vec<_> = trace
@@ -45,8 +86,8 @@ where
         let obstacles = vec![(spot, Obstacle::Declined { after: 0 })];
         harness.obstruct(step, name, obstacles, &mut Vec::new())?;
     }
-    if harness.scenario.schedules > 0 {
-        harness.interleave(0, None)?;
+    if let Some(schedule) = schedule {
+        harness.interleave(schedule, None)?;
     }
     Ok(harness.counts)
 }
