@@ -63,6 +63,7 @@ pub fn check(arguments: &arguments::Check) -> Exit {
             return Exit::Usage;
         }
     };
+    crate::admission::wait(&crate::rocketmq::addresses(&desired));
     let access = &arguments.access;
     let read = signing::read(access.credentials.as_deref()).and_then(|credentials| {
         let tls = access.tls.as_deref();

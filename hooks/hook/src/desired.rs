@@ -189,6 +189,11 @@ impl File {
         })
     }
 
+    /// Replaces the pod template digests.
+    pub fn set_templates(&mut self, templates: Value) {
+        self.document["templates"] = templates;
+    }
+
     /// The chart name, or an empty string.
     pub fn chart(&self) -> &str {
         self.document["chart"].as_str().unwrap_or_default()

@@ -1,5 +1,6 @@
 //! What exists of a release when a run starts, and the checks that depend on it. The same for every family.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use midships_client_kubernetes::{Answer, Client, Error, Query};
@@ -32,6 +33,8 @@ pub struct Applied {
     pub revision: Option<u64>,
     /// Whether both the journal and the lease exist.
     pub has_store: bool,
+    /// The data of the applied hook ConfigMap.
+    pub data: BTreeMap<String, String>,
     has_workloads: bool,
     secret: Option<SecretReference>,
 }
@@ -61,6 +64,7 @@ impl Applied {
             secret: desired.and_then(|desired| {
                 families::secret(desired["chart"].as_str()?, desired.get("values")?)
             }),
+            data: last,
         })
     }
 }

@@ -1,9 +1,11 @@
 //! The binary midships-hook: runs, plans and explains operations.
 
+mod admission;
 mod arguments;
 mod backup;
 mod backup_subject;
 mod certificates;
+mod chart_update;
 mod check;
 mod clock;
 mod clusters;

@@ -10,7 +10,7 @@ use crate::family::Family;
 use crate::world::RealWorld;
 
 /// The environment variable with which the chart tells a Job's program the name of its pod.
-const IDENTITY: &str = "MIDSHIPS_IDENTITY";
+pub const IDENTITY: &str = "MIDSHIPS_IDENTITY";
 
 /// A problem with what to do about it, on one line.
 pub fn told(problem: &Problem) -> String {

@@ -69,6 +69,9 @@ pub struct Context<'a> {
 
 /// The validated desired state of a release.
 pub trait Release {
+    /// The `host:port` of each server that the Jobs connect to.
+    fn addresses(&self) -> Vec<String>;
+
     /// Runs the family's checks before a first install, when no server exists yet.
     fn check_new(&self, _access: &Access) -> Result<(), Problem> {
         Ok(())

@@ -14,6 +14,12 @@ use crate::arguments;
 use crate::desired::Wanted;
 use crate::family::{self, CallFault as _, Family, Work};
 
+/// The addresses of a release's brokers and name servers.
+pub fn addresses(desired: &Desired) -> Vec<String> {
+    let brokers = desired.brokers.iter().map(|broker| &broker.address);
+    brokers.chain(&desired.name_servers).cloned().collect()
+}
+
 /// The way to brokers and name servers.
 #[derive(Debug)]
 pub struct Rocketmq {

@@ -2,7 +2,9 @@
 
 use midships_client_kubernetes::{Client, Reason, Store};
 
+use crate::admission;
 use crate::arguments::{self, Phase};
+use crate::chart_update;
 use crate::clock::Clock;
 use crate::desired::File;
 use crate::exit::Exit;
@@ -50,15 +52,20 @@ impl Run<'_> {
             desired,
             access,
         } = self.arguments;
-        let file = File::read(desired)?;
-        let release = families::release(&file)?;
+        let mut file = File::read(desired)?;
+        let mut release = families::release(&file)?;
         runtime()
             .map_err(Failure::Crash)?
             .block_on(self.inspect(&file))?;
+        admission::wait(&release.addresses());
         if self.installation.as_ref().is_some_and(Installation::is_new) {
             release.check_new(access)?;
             self.log("Done: the release is not installed yet");
             return Ok(());
+        }
+        if let Some(templates) = self.kept_templates() {
+            file.set_templates(templates);
+            release = families::release(&file)?;
         }
         self.check_zones(Phase::Before)?;
         let session = release.connect(&Context {
@@ -78,6 +85,17 @@ impl Run<'_> {
             lacks_store: applied.is_some_and(|applied| !applied.has_store),
         })?;
         self.check_zones(Phase::After)
+    }
+
+    fn kept_templates(&self) -> Option<serde_json::Value> {
+        let installation = self.installation.as_ref()?;
+        let manifest =
+            std::fs::read_to_string(self.arguments.desired.with_file_name("manifest.json")).ok();
+        chart_update::kept_templates(
+            &installation.applied.as_ref()?.data,
+            &installation.desired.values,
+            manifest.as_ref(),
+        )
     }
 
     /// Checks the zones of the pods, if this run is of the given phase. A rollback is never refused, and a schedule cannot move pods.
@@ -105,6 +123,9 @@ impl Run<'_> {
         let now = self.clock.now();
         let client = Client::connect(Some(&desired.namespace)).await?;
         let installation = Installation::read(&client, desired, file.revision, *phase, now).await?;
+        if *phase == Phase::After {
+            chart_update::keep_pods(&client, &installation.desired.full_name, self.clock).await?;
+        }
         let store = Store::new(client, &installation.desired.full_name);
         let checked = access
             .credentials

@@ -15,6 +15,7 @@ mod kubeconfig;
 pub mod objects;
 pub mod pinning;
 pub mod release;
+mod revisions;
 pub mod store;
 
 pub use client::{Client, TIMEOUT};

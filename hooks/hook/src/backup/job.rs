@@ -241,9 +241,9 @@ impl Release {
                 "use the value of the label midships/cluster of its pods, such as orders-redis",
             )
         })?;
-        families::release(&applied.file)
-            .map_err(mismatch)?
-            .backup_subject(access)
+        let release = families::release(&applied.file).map_err(mismatch)?;
+        crate::admission::wait(&release.addresses());
+        release.backup_subject(access)
     }
 
     /// Runs a task under the release's lease. A task that yields starts again after the upgrade.

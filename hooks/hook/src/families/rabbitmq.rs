@@ -90,6 +90,13 @@ struct RabbitmqRelease {
 }
 
 impl Release for RabbitmqRelease {
+    fn addresses(&self) -> Vec<String> {
+        let names = Desired::new(&self.file, None, String::new()).names;
+        (0..self.file.values.replicas)
+            .map(|ordinal| names.address(ordinal, rabbitmq::AGENT_PORT))
+            .collect()
+    }
+
     fn check_new(&self, access: &Access) -> Result<(), Problem> {
         credentials::check_new(&self.file, credentials::directory(access))?;
         let tls = access

@@ -72,6 +72,14 @@ fn secret(values: &Value) -> Option<SecretReference> {
 }
 
 impl Release for Desired {
+    fn addresses(&self) -> Vec<String> {
+        let sentinels = self.watch().into_iter().flat_map(|watch| &watch.sentinels);
+        self.servers()
+            .chain(sentinels)
+            .map(|server| server.address.clone())
+            .collect()
+    }
+
     fn backup_subject(&self, access: &arguments::Access) -> Result<Subject, Problem> {
         // The Job's mounts follow other values than the running servers do: those of an upgrade, or of redis-restore.
         let uses_tls = self.port == redis::TLS_PORT;

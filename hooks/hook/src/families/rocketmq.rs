@@ -79,6 +79,16 @@ fn secret(values: &Value) -> Option<SecretReference> {
 }
 
 impl Release for Wanted {
+    fn addresses(&self) -> Vec<String> {
+        match self {
+            Self::Rocketmq { file, .. } => {
+                crate::rocketmq::addresses(&midships_operations_rocketmq::Desired::of(file, None))
+            }
+            // A transfer discovers its brokers, and waits for those that do not respond.
+            Self::TopicTransfer(_) => Vec::new(),
+        }
+    }
+
     fn check_new(&self, access: &Access) -> Result<(), Problem> {
         if let Self::Rocketmq { file, .. } = self {
             let mount = access.credentials.as_deref();

@@ -50,6 +50,10 @@ fn check(arguments: &Arguments) -> Result<(), Box<dyn std::error::Error>> {
         names,
         replicas: values.replicas,
     };
+    let addresses: Vec<_> = (0..check.replicas)
+        .map(|ordinal| check.address(ordinal))
+        .collect();
+    crate::admission::wait(&addresses);
     let runtime = runtime()?;
     let problems = runtime.block_on(futures::future::join_all(
         (0..check.replicas).map(|ordinal| check.problem(ordinal)),
