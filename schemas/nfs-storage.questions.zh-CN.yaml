@@ -198,6 +198,16 @@ questions:
     description: "是否创建网络策略。启用后任何 Pod 都不能连接供应程序，它也不监听端口。卷由节点挂载，不受网络策略限制。更改随升级生效，不重启任何 Pod。"
     group: "网络策略 – 高级"
     type: "boolean"
+  - variable: networkPolicy.egress.enabled
+    label: "出站规则：启用出站规则"
+    description: "仅允许访问 DNS、midships Release 的 Pod 以及下列目标。更改随升级生效，不重启任何 Pod。"
+    group: "网络策略 – 专家"
+    type: "boolean"
+  - variable: networkPolicy.egress.apiServerCidrs
+    label: "出站规则：API 服务器 CIDR"
+    description: "Kubernetes API 服务器的 CIDR。留空时，使用 API 的 Pod（如 Job）可访问任意地址。更改随升级生效，不重启任何 Pod。"
+    group: "网络策略 – 专家"
+    type: "array[string]"
   - variable: serviceAccount.annotations
     label: "注解"
     description: "ServiceAccount 的注解，例如用于工作负载身份。更改随升级生效，不重启任何 Pod。"

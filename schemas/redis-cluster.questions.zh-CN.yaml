@@ -423,6 +423,16 @@ questions:
     description: "是否创建网络策略。启用后只有集群内的 Pod 可以连接，服务器之间通信的端口只对本 Release 的服务器开放；服务器对外开放时除外。更改随升级生效，不重启任何 Pod。"
     group: "网络策略 – 高级"
     type: "boolean"
+  - variable: networkPolicy.egress.enabled
+    label: "出站规则：启用出站规则"
+    description: "仅允许访问 DNS、midships Release 的 Pod 以及下列目标。更改随升级生效，不重启任何 Pod。"
+    group: "网络策略 – 专家"
+    type: "boolean"
+  - variable: networkPolicy.egress.apiServerCidrs
+    label: "出站规则：API 服务器 CIDR"
+    description: "Kubernetes API 服务器的 CIDR。留空时，使用 API 的 Pod（如 Job）可访问任意地址。更改随升级生效，不重启任何 Pod。"
+    group: "网络策略 – 专家"
+    type: "array[string]"
   - variable: outside.loadBalancers
     label: "启用负载均衡器"
     description: "每台服务器是否拥有负载均衡器的地址。此时客户端按名称被引导到服务器，集群外须由您的 DNS 将这些名称解析到这些地址。自 7.0 起。更改随升级生效，不重启任何 Pod。"

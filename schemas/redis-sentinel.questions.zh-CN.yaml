@@ -576,6 +576,16 @@ questions:
     description: "是否创建网络策略。启用后只有集群内的 Pod 可以连接服务器、Sentinel 和 HAProxy，对外开放时除外。更改随升级生效，不重启任何 Pod。"
     group: "网络策略 – 高级"
     type: "boolean"
+  - variable: networkPolicy.egress.enabled
+    label: "出站规则：启用出站规则"
+    description: "仅允许访问 DNS、midships Release 的 Pod 以及下列目标。更改随升级生效，不重启任何 Pod。"
+    group: "网络策略 – 专家"
+    type: "boolean"
+  - variable: networkPolicy.egress.apiServerCidrs
+    label: "出站规则：API 服务器 CIDR"
+    description: "Kubernetes API 服务器的 CIDR。留空时，使用 API 的 Pod（如 Job）可访问任意地址。更改随升级生效，不重启任何 Pod。"
+    group: "网络策略 – 专家"
+    type: "array[string]"
   - variable: outside.type
     label: "Service 类型"
     description: "从何处可以访问每个 Pod。Sentinel 向所有客户端告知相同的名称（6.2 之前为地址）：集群外须由您的 DNS 将其解析到负载均衡器，或由客户端映射到节点端口。两者都做不到的客户端可使用 haproxy。更改随升级生效，不重启任何 Pod。"

@@ -380,6 +380,16 @@ questions:
     description: "是否创建网络策略。启用后只有集群内的 Pod 可以连接，服务器对外开放时除外。更改随升级生效，不重启任何 Pod。"
     group: "网络策略 – 高级"
     type: "boolean"
+  - variable: networkPolicy.egress.enabled
+    label: "出站规则：启用出站规则"
+    description: "仅允许访问 DNS、midships Release 的 Pod 以及下列目标。更改随升级生效，不重启任何 Pod。"
+    group: "网络策略 – 专家"
+    type: "boolean"
+  - variable: networkPolicy.egress.apiServerCidrs
+    label: "出站规则：API 服务器 CIDR"
+    description: "Kubernetes API 服务器的 CIDR。留空时，使用 API 的 Pod（如 Job）可访问任意地址。更改随升级生效，不重启任何 Pod。"
+    group: "网络策略 – 专家"
+    type: "array[string]"
   - variable: outside.type
     label: "Service 类型"
     description: "NodePort 和 LoadBalancer 会为外部客户端另建一个 Service。更改随升级生效，不重启任何 Pod。"

@@ -198,6 +198,16 @@ questions:
     description: "Deny all inbound traffic to the provisioner, which needs none. Mounts are unaffected, because nodes perform them. Changes apply without a restart."
     group: "Network policy – Advanced"
     type: "boolean"
+  - variable: networkPolicy.egress.enabled
+    label: "Egress: Enable egress rules"
+    description: "Limit egress to DNS, the pods of midships releases and the destinations below. Changes apply without a restart."
+    group: "Network policy – Expert"
+    type: "boolean"
+  - variable: networkPolicy.egress.apiServerCidrs
+    label: "Egress: API server CIDRs"
+    description: "CIDRs of the Kubernetes API server. If empty, the pods that use the API, such as Jobs, may connect anywhere. Changes apply without a restart."
+    group: "Network policy – Expert"
+    type: "array[string]"
   - variable: serviceAccount.annotations
     label: "Annotations"
     description: "Annotations of the `ServiceAccount`, for example for workload identity. Changes apply without a restart."

@@ -124,6 +124,15 @@ networkPolicy:
   # Deny all inbound traffic to the provisioner, which needs none. Mounts are unaffected, because nodes
   # perform them. Allowed: true, false.
   enabled: true
+  # Egress rules, for namespaces that deny egress by default.
+  egress:
+    # Limit egress to DNS, the pods of midships releases and the destinations below. Allowed: true, false.
+    enabled: false
+    # CIDRs of the Kubernetes API server. If empty, the pods that use the API, such as Jobs, may connect
+    # anywhere.
+    apiServerCidrs: []
+    # Additional egress rules for all pods, in Kubernetes format, such as for backup storage or another site.
+    extraRules: []
 
 # Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart
 # twice. Allowed: lower-case letters, digits and dashes, or empty.

@@ -423,6 +423,16 @@ questions:
     description: "Allow client connections only from pods in the cluster, and cluster bus connections only from this release. External access lifts the restriction on the ports that it exposes. Changes apply without a restart."
     group: "Network policy – Advanced"
     type: "boolean"
+  - variable: networkPolicy.egress.enabled
+    label: "Egress: Enable egress rules"
+    description: "Limit egress to DNS, the pods of midships releases and the destinations below. Changes apply without a restart."
+    group: "Network policy – Expert"
+    type: "boolean"
+  - variable: networkPolicy.egress.apiServerCidrs
+    label: "Egress: API server CIDRs"
+    description: "CIDRs of the Kubernetes API server. If empty, the pods that use the API, such as Jobs, may connect anywhere. Changes apply without a restart."
+    group: "Network policy – Expert"
+    type: "array[string]"
   - variable: outside.loadBalancers
     label: "Enable load balancers"
     description: "Create a `LoadBalancer` Service per server (version 7.0 or later). Redirects then use host names, which your external DNS must resolve to the load balancers. Changes apply without a restart."

@@ -292,3 +292,13 @@ questions:
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: networkPolicy.egress.enabled
+    label: "Egress: Enable egress rules"
+    description: "Limit egress to DNS, the pods of midships releases and the destinations below. Changes apply without a restart."
+    group: "Network policy – Expert"
+    type: "boolean"
+  - variable: networkPolicy.egress.apiServerCidrs
+    label: "Egress: API server CIDRs"
+    description: "CIDRs of the Kubernetes API server. If empty, the pods that use the API, such as Jobs, may connect anywhere. Changes apply without a restart."
+    group: "Network policy – Expert"
+    type: "array[string]"

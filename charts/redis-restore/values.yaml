@@ -101,7 +101,7 @@ hook:
     repository: midships/hook
     # Image tag, optionally followed by a digest (`TAG@sha256:…`). Allowed: a tag with an optional @sha256:
     # digest.
-    tag: "0.1.0"
+    tag: "0.2.0"
     # When the kubelet pulls the image (`imagePullPolicy`). Allowed: Always, IfNotPresent, Never.
     pullPolicy: IfNotPresent
   # CPU and memory of each hook Job.
@@ -181,3 +181,15 @@ platform:
   # upgrades without a restart. `Auto` detects such releases, except under Argo CD. Allowed: Auto, Enabled,
   # Disabled.
   legacyDefaults: Auto
+
+# Network policies of the Jobs.
+networkPolicy:
+  # Egress rules, for namespaces that deny egress by default.
+  egress:
+    # Limit egress to DNS, the pods of midships releases and the destinations below. Allowed: true, false.
+    enabled: false
+    # CIDRs of the Kubernetes API server. If empty, the pods that use the API, such as Jobs, may connect
+    # anywhere.
+    apiServerCidrs: []
+    # Additional egress rules for all pods, in Kubernetes format, such as for backup storage or another site.
+    extraRules: []

@@ -576,6 +576,16 @@ questions:
     description: "Allow connections only from pods in the cluster, except to Services with external access. Changes apply without a restart."
     group: "Network policy – Advanced"
     type: "boolean"
+  - variable: networkPolicy.egress.enabled
+    label: "Egress: Enable egress rules"
+    description: "Limit egress to DNS, the pods of midships releases and the destinations below. Changes apply without a restart."
+    group: "Network policy – Expert"
+    type: "boolean"
+  - variable: networkPolicy.egress.apiServerCidrs
+    label: "Egress: API server CIDRs"
+    description: "CIDRs of the Kubernetes API server. If empty, the pods that use the API, such as Jobs, may connect anywhere. Changes apply without a restart."
+    group: "Network policy – Expert"
+    type: "array[string]"
   - variable: outside.type
     label: "Service type"
     description: "Type of the per-pod Services. Sentinel returns in-cluster host names (IPs before 6.2), so external DNS or the client must map them to these Services; otherwise use `haproxy`. Changes apply without a restart."

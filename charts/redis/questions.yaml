@@ -380,6 +380,16 @@ questions:
     description: "Allow connections only from pods in the cluster, except to Services with external access. Changes apply without a restart."
     group: "Network policy – Advanced"
     type: "boolean"
+  - variable: networkPolicy.egress.enabled
+    label: "Egress: Enable egress rules"
+    description: "Limit egress to DNS, the pods of midships releases and the destinations below. Changes apply without a restart."
+    group: "Network policy – Expert"
+    type: "boolean"
+  - variable: networkPolicy.egress.apiServerCidrs
+    label: "Egress: API server CIDRs"
+    description: "CIDRs of the Kubernetes API server. If empty, the pods that use the API, such as Jobs, may connect anywhere. Changes apply without a restart."
+    group: "Network policy – Expert"
+    type: "array[string]"
   - variable: outside.type
     label: "Service type"
     description: "`NodePort` and `LoadBalancer` create a separate Service for external clients. Changes apply without a restart."

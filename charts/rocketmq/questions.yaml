@@ -44,6 +44,16 @@ questions:
     description: "Allow connections only from pods in the cluster, except to servers with external access. Only pods of this release can reach the replication port. Changes apply without a restart."
     group: "Network policy – Advanced"
     type: "boolean"
+  - variable: networkPolicy.egress.enabled
+    label: "Egress: Enable egress rules"
+    description: "Limit egress to DNS, the pods of midships releases and the destinations below. Changes apply without a restart."
+    group: "Network policy – Expert"
+    type: "boolean"
+  - variable: networkPolicy.egress.apiServerCidrs
+    label: "Egress: API server CIDRs"
+    description: "CIDRs of the Kubernetes API server. If empty, the pods that use the API, such as Jobs, may connect anywhere. Changes apply without a restart."
+    group: "Network policy – Expert"
+    type: "array[string]"
   - variable: nameServers.source
     label: "Name server source"
     description: "Deploy name servers, or use existing ones (`namesrvAddr`). Cannot be changed after installation."

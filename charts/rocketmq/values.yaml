@@ -21,8 +21,18 @@ networkPolicy:
   # Allow connections only from pods in the cluster, except to servers with external access. Only pods of this
   # release can reach the replication port. Allowed: true, false.
   enabled: true
-  # Pods that may connect, selected by namespace and pod labels. Leave empty to allow all pods in the cluster.
+  # Clients that may connect, selected by namespace and pod labels or by CIDR. Leave empty to allow all pods
+  # in the cluster.
   clients: []
+  # Egress rules, for namespaces that deny egress by default.
+  egress:
+    # Limit egress to DNS, the pods of midships releases and the destinations below. Allowed: true, false.
+    enabled: false
+    # CIDRs of the Kubernetes API server. If empty, the pods that use the API, such as Jobs, may connect
+    # anywhere.
+    apiServerCidrs: []
+    # Additional egress rules for all pods, in Kubernetes format, such as for backup storage or another site.
+    extraRules: []
 
 # Name servers provide topic routes to clients.
 nameServers:
@@ -903,7 +913,7 @@ hook:
     repository: midships/hook
     # Image tag, optionally followed by a digest (`TAG@sha256:…`). Allowed: a tag with an optional @sha256:
     # digest.
-    tag: "0.1.0"
+    tag: "0.2.0"
     # When the kubelet pulls the image (`imagePullPolicy`). Allowed: Always, IfNotPresent, Never.
     pullPolicy: IfNotPresent
   # CPU and memory of each hook Job.

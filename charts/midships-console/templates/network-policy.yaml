@@ -20,9 +20,15 @@ spec:
   policyTypes:
     - Ingress
   ingress:
-    {{- if eq .Values.service.type "ClusterIP" }}
+    {{- $isOpen := and (or .Values.ingress.enabled .Values.route.enabled) (not .Values.networkPolicy.clients) }}
+    {{- if and (eq .Values.service.type "ClusterIP") (not $isOpen) }}
     - from:
         {{- range .Values.networkPolicy.clients }}
+        {{- with .cidr }}
+        - ipBlock:
+            cidr: {{ quote . }}
+        {{- end }}
+        {{- if or .pods .namespaces }}
         - podSelector:
             {{- if .pods }}
             matchLabels:
@@ -34,6 +40,7 @@ spec:
             matchLabels:
               {{- toYaml . | nindent 14 }}
           {{- end }}
+        {{- end }}
         {{- else }}
         - namespaceSelector: {}
         {{- end }}

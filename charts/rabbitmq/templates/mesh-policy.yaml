@@ -26,6 +26,11 @@ spec:
   ingress:
     - from:
         {{- range .Values.networkPolicy.clients }}
+        {{- with .cidr }}
+        - ipBlock:
+            cidr: {{ quote . }}
+        {{- end }}
+        {{- if or .pods .namespaces }}
         - podSelector:
             {{- if .pods }}
             matchLabels:
@@ -37,6 +42,7 @@ spec:
             matchLabels:
               {{- toYaml . | nindent 14 }}
           {{- end }}
+        {{- end }}
         {{- else }}
         - namespaceSelector: {}
         {{- end }}

@@ -34,6 +34,11 @@ spec:
         - port: 15680
     - from:
         {{- range .Values.networkPolicy.clients }}
+        {{- with .cidr }}
+        - ipBlock:
+            cidr: {{ quote . }}
+        {{- end }}
+        {{- if or .pods .namespaces }}
         - podSelector:
             {{- if .pods }}
             matchLabels:
@@ -45,6 +50,7 @@ spec:
             matchLabels:
               {{- toYaml . | nindent 14 }}
           {{- end }}
+        {{- end }}
         {{- else }}
         - namespaceSelector: {}
         {{- end }}
@@ -52,21 +58,14 @@ spec:
         {{- range include "rabbitmq.clientPorts" . | fromYaml }}
         - port: {{ . }}
         {{- end }}
-    {{- if .Values.tls.enforced }}
-    # Of the allowed clients, only the console keeps the plaintext management port.
+    {{- if or .Values.tls.enforced .Values.networkPolicy.clients }}
     - from:
-        {{- range default (list (dict)) .Values.networkPolicy.clients }}
         - podSelector:
             matchLabels:
-              {{- default (dict) .pods | toYaml | nindent 14 }}
-            matchExpressions:
-              - {key: app.kubernetes.io/name, operator: In, values: [midships-console]}
-          {{- if or .namespaces (not .pods) }}
-          namespaceSelector:
-            matchLabels:
-              {{- default (dict) .namespaces | toYaml | nindent 14 }}
+              app.kubernetes.io/name: midships-console
+          {{- if true }}
+          namespaceSelector: {}
           {{- end }}
-        {{- end }}
       ports:
         - port: 15672
     {{- end }}

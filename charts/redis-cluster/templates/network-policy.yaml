@@ -29,6 +29,11 @@ spec:
         - port: 6380
     - from:
         {{- range .Values.networkPolicy.clients }}
+        {{- with .cidr }}
+        - ipBlock:
+            cidr: {{ quote . }}
+        {{- end }}
+        {{- if or .pods .namespaces }}
         - podSelector:
             {{- if .pods }}
             matchLabels:
@@ -40,14 +45,17 @@ spec:
             matchLabels:
               {{- toYaml . | nindent 14 }}
           {{- end }}
+        {{- end }}
         {{- else }}
         - namespaceSelector: {}
         {{- end }}
-        {{- if and .Values.networkPolicy.clients (include "redis-cluster.passwordSecret" .) }}
-        - namespaceSelector: {}
-          podSelector:
+        {{- if .Values.networkPolicy.clients }}
+        - podSelector:
             matchLabels:
               app.kubernetes.io/name: midships-console
+          {{- if include "redis-cluster.passwordSecret" . }}
+          namespaceSelector: {}
+          {{- end }}
         {{- end }}
       ports:
         - port: 6379

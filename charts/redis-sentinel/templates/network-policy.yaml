@@ -29,6 +29,11 @@ spec:
         - port: 6380
     - from:
         {{- range .Values.networkPolicy.clients }}
+        {{- with .cidr }}
+        - ipBlock:
+            cidr: {{ quote . }}
+        {{- end }}
+        {{- if or .pods .namespaces }}
         - podSelector:
             {{- if .pods }}
             matchLabels:
@@ -40,14 +45,17 @@ spec:
             matchLabels:
               {{- toYaml . | nindent 14 }}
           {{- end }}
+        {{- end }}
         {{- else }}
         - namespaceSelector: {}
         {{- end }}
-        {{- if and .Values.networkPolicy.clients (include "redis-sentinel.passwordSecret" .) }}
-        - namespaceSelector: {}
-          podSelector:
+        {{- if .Values.networkPolicy.clients }}
+        - podSelector:
             matchLabels:
               app.kubernetes.io/name: midships-console
+          {{- if include "redis-sentinel.passwordSecret" . }}
+          namespaceSelector: {}
+          {{- end }}
         {{- end }}
       ports:
         - port: 6379
@@ -81,6 +89,11 @@ spec:
         - port: 26380
     - from:
         {{- range .Values.networkPolicy.clients }}
+        {{- with .cidr }}
+        - ipBlock:
+            cidr: {{ quote . }}
+        {{- end }}
+        {{- if or .pods .namespaces }}
         - podSelector:
             {{- if .pods }}
             matchLabels:
@@ -92,14 +105,17 @@ spec:
             matchLabels:
               {{- toYaml . | nindent 14 }}
           {{- end }}
+        {{- end }}
         {{- else }}
         - namespaceSelector: {}
         {{- end }}
-        {{- if and .Values.networkPolicy.clients (include "redis-sentinel.passwordSecret" .) }}
-        - namespaceSelector: {}
-          podSelector:
+        {{- if .Values.networkPolicy.clients }}
+        - podSelector:
             matchLabels:
               app.kubernetes.io/name: midships-console
+          {{- if include "redis-sentinel.passwordSecret" . }}
+          namespaceSelector: {}
+          {{- end }}
         {{- end }}
       ports:
         - port: 26379
@@ -128,6 +144,11 @@ spec:
     {{- if eq .Values.haproxy.service.type "ClusterIP" }}
     - from:
         {{- range .Values.networkPolicy.clients }}
+        {{- with .cidr }}
+        - ipBlock:
+            cidr: {{ quote . }}
+        {{- end }}
+        {{- if or .pods .namespaces }}
         - podSelector:
             {{- if .pods }}
             matchLabels:
@@ -139,6 +160,7 @@ spec:
             matchLabels:
               {{- toYaml . | nindent 14 }}
           {{- end }}
+        {{- end }}
         {{- else }}
         - namespaceSelector: {}
         {{- end }}

@@ -1641,7 +1641,7 @@ console.pod.volumeMounts[{{ $index }}]|{{ $mount.mountPath }}
 
 {{- define "rocketmq.rule.network-clients-select" -}}
 {{- range $index, $client := .Values.networkPolicy.clients }}
-{{- if and (empty $client.namespaces) (empty $client.pods) }}
+{{- if and (empty $client.namespaces) (empty $client.pods) (empty $client.cidr) }}
 networkPolicy.clients[{{ $index }}]|no labels
 {{- end }}
 {{- end }}
@@ -3139,7 +3139,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- range $line := splitList "\n" (include "rocketmq.rule.network-clients-select" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: namespace labels, pod labels or both; add labels under namespaces or pods, or remove the entry; an empty networkPolicy.clients allows all pods in the cluster" }}
+{{- $advice := "; allowed: namespace labels, pod labels or a CIDR; add labels under namespaces or pods, set cidr, or remove the entry; an empty networkPolicy.clients allows all pods in the cluster" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

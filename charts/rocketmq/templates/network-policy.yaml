@@ -71,6 +71,11 @@ spec:
         - port: {{ ternary "broker" 10911 $.Values.outside.nodePorts }}
     - from:
         {{- range .Values.networkPolicy.clients }}
+        {{- with .cidr }}
+        - ipBlock:
+            cidr: {{ quote . }}
+        {{- end }}
+        {{- if or .pods .namespaces }}
         - podSelector:
             {{- if .pods }}
             matchLabels:
@@ -82,6 +87,7 @@ spec:
             matchLabels:
               {{- toYaml . | nindent 14 }}
           {{- end }}
+        {{- end }}
         {{- else }}
         - namespaceSelector: {}
         {{- end }}

@@ -3,7 +3,9 @@
 
 use midships_model::condition::Condition;
 use midships_model::description::{Description, Field};
-use midships_model::fields::network::{HOST_OR_EMPTY_PATTERN, KEY_OR_EMPTY_PATTERN};
+use midships_model::fields::network::{
+    CIDR_OR_EMPTY_PATTERN, HOST_OR_EMPTY_PATTERN, KEY_OR_EMPTY_PATTERN,
+};
 use midships_model::fields::quantity;
 use midships_model::fields::self_healing::SCHEDULE_PATTERN;
 use midships_model::fields::{
@@ -246,6 +248,7 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         backup::location::PATH_PATTERN => "a relative path such as backups/daily",
         IMAGE_REGISTRY_PATTERN => "a registry such as registry.example:5000/mirror, or empty",
         KEY_OR_EMPTY_PATTERN => "a name with an optional DNS prefix and slash, or empty",
+        CIDR_OR_EMPTY_PATTERN => "a CIDR such as 10.0.0.0/16 or 192.0.2.7/32, or empty",
         HOST_OR_EMPTY_PATTERN => "a host name or IP address, or empty",
         nfs_storage::SERVER_PATTERN => "a host name or IP address without scheme, port or path",
         midships_console::PREFIX_PATTERN => "a URL path such as `/console`, or empty",

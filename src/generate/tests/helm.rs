@@ -9,6 +9,7 @@ mod catalogue;
 mod examples;
 mod existing_releases;
 mod hook_jobs;
+mod network_policies;
 mod ordinary_values;
 mod platforms;
 mod rabbitmq_chart;

@@ -119,6 +119,10 @@ pub(crate) const SHARED: &[Source] = &[
         include_str!("../templates/shared/extra-manifests.yaml"),
     ),
     (
+        "templates/egress-policy.yaml",
+        include_str!("../templates/shared/egress-policy.yaml"),
+    ),
+    (
         "templates/mesh-policy.yaml",
         include_str!("../templates/shared/mesh-policy.yaml"),
     ),

@@ -222,23 +222,6 @@ fn an_offline_render_keeps_the_image_name_of_volatile_data() {
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
-fn the_console_passes_a_restricted_policy_only_with_a_password() {
-    let root = checkout();
-    for (source, policies) in [("Generated", 2), ("None", 0)] {
-        let values = json!({"networkPolicy": {"clients": [{"pods": {"a": "b"}}]}, "authentication": {"source": source}});
-        let rendered = made(
-            "redis-sentinel",
-            &helms()[0],
-            root.path(),
-            &values.to_string(),
-            &[],
-        );
-        assert_eq!(rendered.matches("name: midships-console").count(), policies);
-    }
-}
-
-#[test]
-#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn brokers_find_name_servers_with_an_overridden_name() {
     let values = "nameServers: {source: Release, release: {name: orders/shared}}";
     let rendered = made("rocketmq", &helms()[0], checkout().path(), values, &[]);

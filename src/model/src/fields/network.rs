@@ -14,6 +14,8 @@ pub const KEY_OR_EMPTY_PATTERN: &str =
 pub const HOST_OR_EMPTY_PATTERN: &str = "^([A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?)?$";
 /// A range of addresses: an address and how many of its bits count.
 pub const RANGE_PATTERN: &str = "^[0-9a-fA-F.:]+/[0-9]{1,3}$";
+/// An IPv4 or IPv6 CIDR, or nothing.
+pub const CIDR_OR_EMPTY_PATTERN: &str = r"^(((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])\.){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])/(3[0-2]|[12]?[0-9])|([0-9a-fA-F]{0,4}:){2,7}[0-9a-fA-F]{0,4}/(12[0-8]|(1[01]|[1-9])?[0-9]))?$";
 /// The first port of nodes that Services may have, unless a cluster has others.
 pub const FIRST_NODE_PORT: u16 = 30000;
 /// The last one.
@@ -47,6 +49,11 @@ pub struct NetworkClient {
     #[schemars(schema_with = "labels_schema")]
     #[schemars(title = "Pod selector", extend("x-title-zh" = "Pod 选择器", "x-help-zh" = "客户端 Pod 的标签（podSelector）。留空则匹配所选命名空间中的所有 Pod。"))]
     pub pods: BTreeMap<String, String>,
+    /// Range of client IP addresses (`ipBlock`), such as `10.0.0.0/16`, for clients that are not pods.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schemars(title = "CIDR", regex(pattern = CIDR_OR_EMPTY_PATTERN))]
+    #[schemars(extend("default" = "", "x-title-zh" = "CIDR", "x-help-zh" = "客户端 IP 地址范围（ipBlock），如 10.0.0.0/16，用于 Pod 之外的客户端。"))]
+    pub cidr: String,
 }
 
 /// Who may connect to the servers.
@@ -58,8 +65,8 @@ pub struct NetworkPolicy {
     #[schemars(title = "Enable network policies")]
     #[schemars(extend("x-title-zh" = "启用网络策略", "x-help-zh" = "是否创建网络策略。启用后只有集群内的 Pod 可以连接（对外开放的服务器除外），复制端口仅限本 Release 的 Pod。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub enabled: bool,
-    /// Pods that may connect, selected by namespace and pod labels. Leave empty to allow all pods in the cluster.
+    /// Clients that may connect, selected by namespace and pod labels or by CIDR. Leave empty to allow all pods in the cluster.
     #[schemars(title = "Allowed clients")]
-    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "允许的客户端", "x-help-zh" = "可以连接的 Pod，按命名空间标签和 Pod 标签选择。留空表示集群内所有 Pod。", "x-level" = "advanced", "x-mutability" = "online"))]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "允许的客户端", "x-help-zh" = "可以连接的客户端，按命名空间标签、Pod 标签或 CIDR 选择。留空表示集群内所有 Pod。", "x-level" = "advanced", "x-mutability" = "online"))]
     pub clients: Vec<NetworkClient>,
 }

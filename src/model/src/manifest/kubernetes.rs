@@ -85,3 +85,7 @@ pub(super) fn manifests_schema(_: &mut SchemaGenerator) -> Schema {
         }
     })
 }
+
+pub(super) fn egress_rules_schema(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({ "type": "array", "items": closed_mapping(&[("array", "to ports")]) })
+}

@@ -3,6 +3,7 @@
 //! They are added to each chart's description and marked `x-manifest`. The values structs and `desired.json` omit them, so they change
 //! neither plan fingerprints nor the input of an older hook image.
 
+mod egress;
 mod fields;
 mod kubernetes;
 
@@ -11,6 +12,7 @@ use schemars::generate::SchemaSettings;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
+use self::egress::{OperationPolicy, Policy};
 use self::fields::{OtherResources, PodAdditions, Root, Security};
 use crate::fields::quantity::BYTES_OR_ZERO_PATTERN;
 
@@ -44,7 +46,11 @@ impl Extension {
     /// The extensions of the group with this name, which is empty for the root.
     fn of_group(name: &str, group: &Map<String, Value>) -> Vec<Self> {
         let mut extensions = match name {
-            "" => vec![Self::of::<Root>("imagePullSecrets")],
+            "" => vec![
+                Self::of::<Root>("imagePullSecrets"),
+                Self::of::<OperationPolicy>("target"),
+            ],
+            "networkPolicy" => vec![Self::of::<Policy>("enabled")],
             "hook" => vec![Self::of::<Security>("tolerations")],
             "pod" => vec![
                 Self::of::<Security>("tolerations"),

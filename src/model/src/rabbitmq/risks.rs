@@ -7,6 +7,7 @@ use crate::risk::Assessment;
 use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
 
 pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
+    assessment.mark_online(&["hook.image.repository", "hook.image.tag"]);
     version(old, new, assessment);
     restarts(old, new, assessment);
     membership(old, new, assessment);

@@ -48,10 +48,15 @@ fn risks_depend_on_the_other_values() {
     for (base, change, expected) in [
         (json!({}), json!({"replicas": 5}), &[][..]),
         (json!({}), json!({"replicas": 1}), &[Precondition]),
+        (
+            ephemeral.clone(),
+            json!({"hook": {"image": {"tag": "2"}}}),
+            &[],
+        ),
         (discards, json!({"replicas": 1}), &[DataLoss]),
         (
             ephemeral,
-            json!({"hook": {"image": {"tag": "2"}}}),
+            json!({"hook": {"image": {"pullPolicy": "Always"}}}),
             &[DataLoss, Downtime],
         ),
         (

@@ -596,7 +596,9 @@ pub const fn network_clients_select<V: Servers>() -> Rule<V> {
         |subject| clients_without_labels(subject.values.groups().network_policy),
         const {
             &[
-                accepted(r#"{"networkPolicy":{"clients":[{"pods":{"app":"shop"}}]}}"#),
+                accepted(
+                    r#"{"networkPolicy":{"clients":[{"pods":{"app":"shop"}},{"cidr":"10.0.0.0/8"}]}}"#,
+                ),
                 refused(
                     r#"{"networkPolicy":{"clients":[{"pods":{"app":"shop"}},{}]}}"#,
                     &["networkPolicy.clients[1]"],

@@ -11,6 +11,8 @@ pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
     // Only with TLS or load balancer addresses do server pods have an init container from the hook image.
     if new.tls.secret_name.is_empty() && new.outside.advertise != Advertise::LoadBalancer {
         assessment.mark_online(&["hook"]);
+    } else if !new.proxy.enabled {
+        assessment.mark_online(&["hook.image.repository", "hook.image.tag"]);
     }
     image(
         "nameServers.image.tag",

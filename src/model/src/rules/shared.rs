@@ -198,11 +198,11 @@ tls.secretName|no Secret
 pub const fn network_clients_select<V>(check: Check<V>, examples: &'static [Example]) -> Rule<V> {
     Rule {
         id: "network-clients-select",
-        allowed: "namespace labels, pod labels or both",
-        hint: "add labels under namespaces or pods, or remove the entry; an empty networkPolicy.clients allows all pods in the cluster",
+        allowed: "namespace labels, pod labels or a CIDR",
+        hint: "add labels under namespaces or pods, set cidr, or remove the entry; an empty networkPolicy.clients allows all pods in the cluster",
         check,
         template: r"{{- range $index, $client := .Values.networkPolicy.clients }}
-{{- if and (empty $client.namespaces) (empty $client.pods) }}
+{{- if and (empty $client.namespaces) (empty $client.pods) (empty $client.cidr) }}
 networkPolicy.clients[{{ $index }}]|no labels
 {{- end }}
 {{- end }}",
@@ -216,7 +216,9 @@ networkPolicy.clients[{{ $index }}]|no labels
 pub fn clients_without_labels(policy: &NetworkPolicy) -> Vec<Violation> {
     let clients = policy.clients.iter().enumerate();
     clients
-        .filter(|(_, client)| client.namespaces.is_empty() && client.pods.is_empty())
+        .filter(|(_, client)| {
+            client.namespaces.is_empty() && client.pods.is_empty() && client.cidr.is_empty()
+        })
         .map(|(index, _)| Violation::new(format!("networkPolicy.clients[{index}]"), "no labels"))
         .collect()
 }

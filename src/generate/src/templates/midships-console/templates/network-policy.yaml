@@ -12,7 +12,9 @@ spec:
   policyTypes:
     - Ingress
   ingress:
-    {{- if eq .Values.service.type "ClusterIP" }}
+<# A cloud load balancer behind an Ingress or a Gateway connects straight to the pod. #>
+    {{- $isOpen := and (or .Values.ingress.enabled .Values.route.enabled) (not .Values.networkPolicy.clients) }}
+    {{- if and (eq .Values.service.type "ClusterIP") (not $isOpen) }}
 << clients() >>
       ports:
         - port: http

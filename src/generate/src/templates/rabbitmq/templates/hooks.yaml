@@ -1,6 +1,6 @@
 {{/* The hook Jobs that run operations before and after an install, upgrade or rollback, with their RBAC objects. */}}
 <% from "shared/macros" import hook_job %>
-<% from "shared/hooks" import bound, common_rules, object, on_demand, removals %>
+<% from "shared/hooks" import bound, common_rules, object, on_demand, relabeling_rules, removals %>
 <# Every pod that a release can have. The values alone do not name the pods that a scale-in removes. #>
 <% macro pods(prefix="") %>
       {{- range until << maxReplicas >> }}
@@ -33,6 +33,7 @@ rules:
     resourceNames:
 << pods() >>
     verbs: [create]
+<< relabeling_rules(pods()) >>
 <% endif %>
   # For the CLI commands that have no HTTP equivalent. A WebSocket exec needs get, and from Kubernetes 1.35 also create.
   - apiGroups: [""]

@@ -1,5 +1,5 @@
 {{/* Ingress rules for the server pods and the hook Jobs. */}}
-<% from "shared/macros" import clients, metadata %>
+<% from "shared/macros" import clients, console_peer, metadata %>
 <% macro ports(template) %>
         {{- range include "rabbitmq.<< template >>" . | fromYaml }}
         - port: {{ . }}
@@ -32,21 +32,9 @@ spec:
 << clients() >>
       ports:
 << ports("clientPorts") >>
-    {{- if .Values.tls.enforced }}
-    # Of the allowed clients, only the console keeps the plaintext management port.
+    {{- if or .Values.tls.enforced .Values.networkPolicy.clients }}
     - from:
-        {{- range default (list (dict)) .Values.networkPolicy.clients }}
-        - podSelector:
-            matchLabels:
-              {{- default (dict) .pods | toYaml | nindent 14 }}
-            matchExpressions:
-              - {key: app.kubernetes.io/name, operator: In, values: [midships-console]}
-          {{- if or .namespaces (not .pods) }}
-          namespaceSelector:
-            matchLabels:
-              {{- default (dict) .namespaces | toYaml | nindent 14 }}
-          {{- end }}
-        {{- end }}
+<< console_peer() >>
       ports:
         - port: << managementPort >>
     {{- end }}

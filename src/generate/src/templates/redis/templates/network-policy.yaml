@@ -1,5 +1,5 @@
 {{/* Who may connect: clients and the release's own pods to servers, and nobody to the pods of the hook program. */}}
-<% from "shared/macros" import clients, metadata %>
+<% from "shared/macros" import clients, console_peer, metadata %>
 <% macro ports_of_haproxy() %>
         - port: << port >>
 <% if isSentinel %>
@@ -8,13 +8,10 @@
 <% endif %>
         - port: << tlsPort >>
 <%- endmacro %>
-<# More peers after `clients()`. Any pod can claim this label, so it is admitted only where a password is required. #>
+<# More peers after `clients()`. #>
 <% macro consoles() %>
-        {{- if and .Values.networkPolicy.clients (include "<< chart >>.passwordSecret" .) }}
-        - namespaceSelector: {}
-          podSelector:
-            matchLabels:
-              app.kubernetes.io/name: midships-console
+        {{- if .Values.networkPolicy.clients }}
+<< console_peer('include "' ~ chart ~ '.passwordSecret" .') >>
         {{- end }}
 <%- endmacro %>
 <% set full_name = '{{ include "' ~ chart ~ '.fullName" $ }}' %>

@@ -1,5 +1,5 @@
 <% from "shared/macros" import hook_job %>
-<% from "shared/hooks" import bound, common_rules, object, on_demand, pinning_rules, removals %>
+<% from "shared/hooks" import bound, common_rules, object, on_demand, pinning_rules, relabeling_rules, removals %>
 <# Every broker that a release may have, not only those of its values, which no longer name what leaves; with text around. #>
 <% macro brokers(before, after) %>
       {{- range $group := until << mostGroups >> }}
@@ -124,6 +124,9 @@ rules:
     resourceNames:
 << brokers("", "") >>
     verbs: [delete]
+  {{- if or $.Values.tls.secretName (eq (toString $.Values.outside.advertise) "LoadBalancer") }}
+<< relabeling_rules(brokers("", "-0")) >>
+  {{- end }}
   {{- end }}
 <% endif %>
   {{- if and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "HostPath") }}

@@ -1,0 +1,71 @@
+{{/* Egress rules for namespaces that deny egress by default. */}}
+<% from "shared/macros" import metadata %>
+<% from "shared/hooks" import object %>
+<% set has_jobs = chart not in ["midships-console", "nfs-storage"] %>
+<% macro selector() %>
+  policyTypes:
+    - Egress
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: << chart >>
+      midships/cluster: {{ << ".Values.target" if chart == "redis-restore" else "$name" >> | quote }}
+<%- endmacro %>
+<% macro rules() %>
+  egress:
+    # A node-local DNS cache is not a pod, so DNS is allowed to any address.
+    - ports:
+        - {port: 53, protocol: UDP}
+        - {port: 53, protocol: TCP}
+        {{- if .midships.openShift }}
+        - {port: 5353, protocol: UDP}
+        - {port: 5353, protocol: TCP}
+        {{- end }}
+    - to:
+        - namespaceSelector: {}
+          podSelector:
+            matchExpressions:
+              - {key: midships/cluster, operator: Exists}
+    {{- with .Values.networkPolicy.egress.extraRules }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+<%- endmacro %>
+<% macro api_server() %>
+    {{- range .Values.networkPolicy.egress.apiServerCidrs }}
+    - to:
+        - ipBlock:
+            cidr: {{ quote . }}
+    {{- else }}
+    - {}
+    {{- end }}
+<%- endmacro %>
+{{- if .Values.networkPolicy.egress.enabled }}
+{{- $name := include "<< chart >>.fullName" . }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+<< metadata("{{ $name }}-egress") >>
+spec:
+<< selector() >>
+<< rules() >>
+<% if not has_jobs %>
+<< api_server() >>
+<% else %>
+<% if chart == "rocketmq" %>
+    {{- if eq (toString .Values.outside.advertise) "LoadBalancer" }}
+    # Brokers read their address from their Service.
+<< api_server() >>
+    {{- end }}
+<% endif %>
+<# The first Jobs run before Helm applies the release, so a copy of their policy is itself a hook. #>
+<% for name, events in [("egress-jobs", ""), ("egress-before", "pre-install,pre-upgrade,pre-rollback")] %>
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+<< object(name, events, -100, policy="before-hook-creation,hook-succeeded") >>
+spec:
+<< selector() >>
+      midships/component: hook
+<< rules() >>
+<< api_server() >>
+<% endfor %>
+<% endif %>
+{{- end }}
