@@ -8,41 +8,47 @@ import shutil
 import tempfile
 from pathlib import Path
 
+from release_check.releases import RELEASES
+
 from .bed import CACHE, ROOT, command_result, output, program
 from .chart_release import ChartRelease, Helm
 from .kubernetes import lives
 from .load import TOPIC, Load
+from .rabbitmq_release import RabbitMQ, declared
 from .redis_load import Filling
 from .redis_release import CLUSTER, SENTINEL, STANDALONE, RedisRelease
 from .release import Release
-from .rocketmq_variants import replace
 from .trial import Trial, scenario, until
 
-RELEASED = "b7b359a"
+RESTART = {"pod": {"annotations": {"restarted": "once"}}}
 
 
 @scenario("upgrade-from-released", needs_power=True, product="rocketmq")
 def upgrade_from_released(trial: Trial) -> None:
-    """The four cluster charts are installed from the released commit, filled, upgraded with the same values and read back."""
-    checkout = released_checkout(trial)
-    with tempfile.TemporaryDirectory(prefix="midships-released-") as directory:
-        image = Path(directory, "hook.tar")
-        output([program("midships"), "image", "--allow-large-images", "--binary", checkout / "midships-hook", "--out", image])
-        trial.bed.testbed("push", image, f"{RELEASED}/hook:0.1.0")
-    for chart in (STANDALONE, SENTINEL, CLUSTER):
-        with trial.bed.namespace(f"accept-released-{chart}") as namespace:
-            check_redis(RedisRelease(trial, namespace, "Redis 7.0", chart_name=chart), checkout)
-    with trial.bed.namespace("accept-released-rocketmq") as namespace:
-        check_rocketmq(Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replicasPerGroup": 0}}), checkout)
+    """The cluster charts of each released commit are installed, filled, upgraded with the same values, restarted and read back."""
+    for released in reversed(RELEASES):
+        checkout = released_checkout(trial, released.commit)
+        with tempfile.TemporaryDirectory(prefix="midships-released-") as directory:
+            image = Path(directory, "hook.tar")
+            output([program("midships"), "image", "--allow-large-images", "--binary", checkout / "midships-hook", "--out", image])
+            trial.bed.testbed("push", image, f"{released.commit}/hook:{released.version}")
+        if (checkout / "charts/rabbitmq").exists():
+            with trial.bed.namespace("accept-released-rabbitmq") as namespace:
+                check_rabbitmq(RabbitMQ(trial, namespace, values=declared(["orders"])), checkout)
+        with trial.bed.namespace("accept-released-rocketmq") as namespace:
+            check_rocketmq(Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replicasPerGroup": 0}}), checkout)
+        for chart in (STANDALONE, SENTINEL, CLUSTER):
+            with trial.bed.namespace(f"accept-released-{chart}") as namespace:
+                check_redis(RedisRelease(trial, namespace, "Redis 7.0", chart_name=chart), checkout)
 
 
-def released_checkout(trial: Trial) -> Path:
-    """The sources of the released commit with its hook binary, built once."""
-    checkout = CACHE / "released" / RELEASED
+def released_checkout(trial: Trial, commit: str) -> Path:
+    """The sources of a released commit with its hook binary, built once."""
+    checkout = CACHE / "released" / commit
     if not (checkout / "midships-hook").exists():
-        trial.note(f"building the hook of {RELEASED}, once")
+        trial.note(f"building the hook of {commit}, once")
         checkout.mkdir(parents=True, exist_ok=True)
-        output(["git", "archive", "--output", checkout / "sources.tar", RELEASED], cwd=ROOT)
+        output(["git", "archive", "--output", checkout / "sources.tar", commit], cwd=ROOT)
         output(["tar", "-xf", "sources.tar"], cwd=checkout)
         # With the current Cargo settings and the features of the whole workspace, most dependencies are already compiled.
         shutil.copytree(ROOT / ".cargo", checkout / ".cargo", dirs_exist_ok=True)
@@ -56,8 +62,8 @@ def released_checkout(trial: Trial) -> Path:
 
 def install_released(release: ChartRelease, checkout: Path) -> None:
     """Installs the released chart with the released hook image."""
-    release.values.pop("hook", None)  # the scenario defaults set hook.outputLogs, which the released charts do not have
-    hook = f"--set=hook.image.repository={release.bed.registry}/{RELEASED}/hook"
+    release.values.pop("hook", None)  # the scenario defaults set hook.outputLogs, which the first release does not have
+    hook = f"--set=hook.image.repository={release.bed.registry}/{checkout.name}/hook"
     release.install(chart=[str(checkout / "charts" / release.chart_name), hook])
 
 
@@ -69,19 +75,29 @@ def upgrade(release: ChartRelease) -> None:
 
 
 def check_redis(release: RedisRelease, checkout: Path) -> None:
-    """The keys survive the upgrade, a server restart with the new scripts, and a rollback."""
+    """The keys survive the upgrade, a rollback, a second upgrade and a rolling restart."""
     install_released(release, checkout)
     filling = Filling(release.trial, release.target(), 5, (100, 16_384))
     upgrade(release)
     filling.check()
-    replace(release.trial, release, release.pod_names()[-1])
+    result = Helm.rollback(release, 1).finish()
+    release.trial.equal(result.returncode, 0, f"exit code of the rollback to the released chart ({result.stderr[-2000:]})")
+    filling.check()
+    release.renew("annotation", {"server": RESTART}, "server")
     # kube-proxy routes to a pod only some time after it is ready.
     connect = release.bed.net("bash", "-c", ': <"/dev/tcp/$0"', release.target().servers[0].replace(":", "/"))
     until("the Service accepts connections", lambda: command_result([*connect]).returncode == 0, 30, every=1)
     filling.check()
-    result = Helm.rollback(release, 1).finish()
-    release.trial.equal(result.returncode, 0, f"exit code of the rollback to the released chart ({result.stderr[-2000:]})")
-    filling.check()
+
+
+def check_rabbitmq(release: RabbitMQ, checkout: Path) -> None:
+    """No confirmed message is lost in the upgrade, or in a rolling restart that mixes old and new agents."""
+    install_released(release, checkout)
+    load = release.load(["orders"])
+    upgrade(release)
+    release.upgrade({"server": RESTART}, restarts=True)
+    release.check_one_cluster()
+    load.verify()
 
 
 def check_rocketmq(release: Release, checkout: Path) -> None:
@@ -90,8 +106,9 @@ def check_rocketmq(release: Release, checkout: Path) -> None:
     load = Load(release, watched=1)
     upgrade(release)
     acknowledged = load.finish()["acknowledged"]
-    [broker] = release.broker_lives()
-    replace(release.trial, release, broker)
+    [(broker, life)] = release.broker_lives().items()
+    release.succeed("upgrade", {"brokers": RESTART})
+    release.trial.check(release.broker_lives()[broker] != life, "the hook did not restart the broker")
     script = f". /scripts/java.sh; run_tool printMsg -t {TOPIC} -d false"
     printed = output([*release.bed.kubectl, "exec", "-n", release.namespace, broker, "-c", "broker", "--", "sh", "-c", script])
     release.trial.equal(len(set(re.findall(r"MSGID: (\w+)", printed))), acknowledged, "messages read back from the broker")

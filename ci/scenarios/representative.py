@@ -46,7 +46,7 @@ SAMPLES: dict[str, list[object]] = {
     "commonAnnotations": [{}, {"note": "of orders"}],
     "imageRegistry": ["", "registry.example:5000"],
     "imagePullSecrets": [[], ["pull"]],
-    "networkPolicy.clients": [[], [{"pods": {"app": "shop"}}, {"namespaces": {"team": "orders"}}]],
+    "networkPolicy.clients": [[], [{"pods": {"app": "shop"}}, {"namespaces": {"team": "orders"}}, {"cidr": "192.0.2.0/24"}]],
     "platform": [{}, {"serviceMesh": "Enabled", "uniqueObjects": "Disabled", "legacyDefaults": "Enabled"}],
     "pod.hostNetwork": [False],  # The restricted Pod Security Standard forbids it.
     "pod.labels": [{}, {"app": "shop"}],

@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from .chart_release import Helm, journal_entries, planned_steps
+from .chart_release import ChartRelease, Helm, journal_entries, planned_steps
 from .release import Release
 
 SLICE_SECONDS = 0.002
@@ -92,7 +92,7 @@ def hook_processes(release: Release) -> list[PodProcess]:
     return pod_processes(release, "job-name", PROGRAM)
 
 
-def pod_processes(release: Release, selector: str, program: str) -> list[PodProcess]:
+def pod_processes(release: ChartRelease, selector: str, program: str) -> list[PodProcess]:
     """The programs of one name that run in pods of a release's namespace."""
     pods = {}
     for pod in release.bed.api.list("pods", release.namespace, selector):

@@ -1,19 +1,22 @@
-//! Journals and `desired.json` files written by the released version open without losing anything.
+//! Journals, `desired.json` files and backups written by the released versions open without losing anything.
 //!
-//! The fixtures in `released/` were recorded at commit b7b359a. Never regenerate them.
+//! The fixtures in `released/` were recorded at commit b7b359a, and those in `released/2b5d7e4` at that commit. Never regenerate them.
 #![cfg(test)]
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
+use midships_backup::manifest::Manifest;
 use midships_engine::journal::Journal;
 use midships_engine::step::Step;
 use midships_engine::world::Stored;
 use midships_model::desired::Desired;
 use midships_model::{
-    midships_console, nfs_storage, redis, redis_cluster, redis_sentinel, rocketmq,
-    rocketmq_topic_transfer,
+    midships_console, nfs_storage, rabbitmq, redis, redis_cluster, redis_restore, redis_sentinel,
+    rocketmq, rocketmq_topic_transfer,
 };
+use midships_operations_rabbitmq::steps::RabbitmqStep;
 use midships_operations_redis::steps::RedisStep;
 use midships_operations_rocketmq::steps::RocketmqStep;
 use serde::Serialize;
@@ -22,7 +25,10 @@ use serde_json::Value;
 
 fn fixtures(directory: &str) -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
-    let entries = fs::read_dir(root.join(directory)).unwrap();
+    let entries = ["", "2b5d7e4"]
+        .iter()
+        .flat_map(|release| fs::read_dir(root.join(release).join(directory)))
+        .flatten();
     let paths: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
     assert!(!paths.is_empty(), "no fixtures in {directory}");
     paths
@@ -90,6 +96,49 @@ fn released_rocketmq_journals_open() {
     assert_journals_open::<RocketmqStep>("journals/rocketmq");
 }
 
+#[test]
+fn released_rabbitmq_journals_open() {
+    assert_journals_open::<RabbitmqStep>("journals/rabbitmq");
+}
+
+#[test]
+fn released_task_checkpoints_survive() {
+    let data = read(Path::new("tests/released/2b5d7e4/journals/tasks.json"));
+    let stored = Stored {
+        version: "1".to_owned(),
+        data,
+    };
+    assert_eq!(Journal::verify(&stored).unwrap().stored().data, stored.data);
+}
+
+/// `verify` decrypts and decompresses each file, and parses it if it is an RDB.
+#[test]
+fn released_backups_are_verified() {
+    for store in fixtures("backups").iter().filter(|path| path.is_dir()) {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_midships-hook"));
+        command.args(["backup", "verify", "--store"]).arg(store);
+        let output = command
+            .arg("--identity")
+            .arg(store.with_file_name("test-identity.txt"))
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{}: {output:?}", store.display());
+        let path = fs::read_dir(store)
+            .unwrap()
+            .next()
+            .unwrap()
+            .unwrap()
+            .path()
+            .join("manifest.json");
+        let manifest = Manifest::parse(&fs::read(&path).unwrap(), "manifest").unwrap();
+        assert_preserved(
+            &read(&path),
+            &serde_json::json!(manifest),
+            &path.display().to_string(),
+        );
+    }
+}
+
 fn opened_values<V: Serialize>(path: &Path) -> Value
 where
     Desired<V>: DeserializeOwned,
@@ -105,6 +154,8 @@ fn released_desired_states_open() {
         let opened = match stored["chart"].as_str().unwrap() {
             "midships-console" => opened_values::<midships_console::Values>(&path),
             "nfs-storage" => opened_values::<nfs_storage::Values>(&path),
+            "rabbitmq" => opened_values::<rabbitmq::Values>(&path),
+            "redis-restore" => opened_values::<redis_restore::Values>(&path),
             "redis" => opened_values::<redis::Values>(&path),
             "redis-cluster" => opened_values::<redis_cluster::Values>(&path),
             "redis-sentinel" => opened_values::<redis_sentinel::Values>(&path),

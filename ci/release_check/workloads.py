@@ -1,0 +1,67 @@
+"""Compares the parts of workloads whose change restarts pods or is rejected by Kubernetes."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from fnmatch import fnmatchcase
+from typing import Any
+
+FROZEN = ("selector", "serviceName", "podManagementPolicy", "template", "volumeClaimTemplates")
+
+
+@dataclass
+class Change:
+    """A deliberate change. `fixtures` and `paths` are glob patterns, and `note` is a phrase of its upgrade note."""
+
+    fixtures: list[str]
+    paths: list[str]
+    reason: str
+    note: str
+    is_used: bool = False
+
+    def covers(self, fixture: str, path: str) -> bool:
+        """Whether this entry explains a difference."""
+        matches = any(fnmatchcase(fixture, glob) for glob in self.fixtures) and any(fnmatchcase(path, glob) for glob in self.paths)
+        self.is_used |= matches
+        return matches
+
+    def problems(self, changelog: str) -> Iterator[str]:
+        """What is wrong with the entry, once all fixtures have been compared."""
+        if not self.is_used:
+            yield f"workload_change {self.paths} matches no difference; remove it"
+        if not (self.reason and self.note and self.note in " ".join(changelog.split())):
+            yield f"workload_change {self.paths} needs a reason, and an upgrade note in CHANGELOG.md that contains {self.note!r}"
+
+
+def frozen(objects: list[dict[str, Any]]) -> dict[str, Any]:
+    """The frozen parts of each workload. The hook predicts restarts from the digest, so it is one of them."""
+    return {
+        f"{item['kind']}/{item['metadata']['name']}": {
+            "digest": (item["metadata"].get("annotations") or {}).get("midships/template"),
+            **{key: item["spec"][key] for key in FROZEN if key in item["spec"]},
+        }
+        for item in objects
+        if item["kind"] in ("StatefulSet", "Deployment")
+    }
+
+
+def by_name(items: object) -> dict[str, object] | None:
+    """A list of uniquely named items, such as containers, as a mapping."""
+    if not isinstance(items, list):
+        return None
+    named: dict[str, object] = {item["name"]: item for item in items if isinstance(item, dict) and "name" in item}
+    return named if len(named) == len(items) else None
+
+
+def differences(old: object, new: object, path: str = "") -> Iterator[tuple[str, object, object]]:
+    """Each path at which two values differ, with both values."""
+    if old == new:
+        return
+    if isinstance(old, dict) and isinstance(new, dict):
+        for key in {**old, **new}:
+            yield from differences(old.get(key), new.get(key), f"{path}/{key}")
+    elif (before := by_name(old)) and (after := by_name(new)):
+        if [name for name in before if name in after] != [name for name in after if name in before]:
+            yield f"{path}/(order)", list(before), list(after)
+        yield from differences(before, after, path)
+    else:
+        yield path, old, new
