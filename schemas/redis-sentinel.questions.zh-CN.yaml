@@ -1062,7 +1062,7 @@ questions:
     if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
   - variable: replication.discardLocalData
     label: "丢弃本地数据"
-    description: "允许备站点覆盖主站点上没有的数据，例如强制提升后原主站点重新加入时。更改随升级生效，不重启任何 Pod。"
+    description: "允许备站点覆盖主站点上没有的数据，例如强制提升后原主站点重新加入时。仅确认一次同步。更改随升级生效，不重启任何 Pod。"
     group: "跨站点复制 – 专家"
     type: "boolean"
     if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"

@@ -1062,7 +1062,7 @@ questions:
     if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
   - variable: replication.discardLocalData
     label: "Discard local data"
-    description: "Let a standby replace data that its primary does not have, as when the old primary rejoins after a forced promotion. Changes apply without a restart."
+    description: "Let a standby replace data that its primary does not have, as when the old primary rejoins after a forced promotion. It confirms one sync. Changes apply without a restart."
     group: "Cross-site replication – Expert"
     type: "boolean"
     if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"

@@ -602,7 +602,7 @@ replication:
   # unreplicated writes may be lost. Allowed: true, false.
   forcePromotion: false
   # Let a standby replace data that its primary does not have, as when the old primary rejoins after a forced
-  # promotion. Allowed: true, false.
+  # promotion. It confirms one sync. Allowed: true, false.
   discardLocalData: false
 
 # Scheduled repairs that need no Helm command.

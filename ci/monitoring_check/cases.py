@@ -157,7 +157,11 @@ def standby() -> Topology:
     healthy = redis_servers("", "server-0 server-1 server-2", 0) | each(SENTINELS, redis_up=1)
     replication = {"role": "Standby", "primaryHost": "primary.example"}
     values = {"replication": replication, "authentication": {"source": "Secret", "secretName": "a"}}
-    return Topology("redis-sentinel", "Redis", values, healthy, [("ReplicationBroken", each("server-0", redis_master_link_up=0))], {})
+    faults = [
+        ("ReplicationBroken", each("server-0", redis_master_link_up=0)),
+        ("StandbyDisconnected", each("server-0 server-1 server-2", redis_master_link_up=0)),
+    ]
+    return Topology("redis-sentinel", "Redis", values, healthy, faults, {})
 
 
 def cluster() -> Topology:

@@ -17,6 +17,7 @@ from .kubernetes import lives, ready
 from .redis_haproxy import passed_on
 from .redis_release import SENTINEL, SIGN_IN, STANDALONE
 from .redis_sentinel import Set
+from .redis_standby_loss import MODES, lose_primary, survive
 from .rocketmq_outside import node_address
 from .trial import Trial, scenario, until
 
@@ -128,7 +129,13 @@ class Writer:
 
 @scenario("redis-standby", needs_power=True)
 def standby(trial: Trial) -> None:
-    """Sentinel 8.8 and standalone 7.0: a switchover under writes loses nothing; forced promotion and rejoining need a confirmation."""
+    """Sentinel 8.8 and standalone 7.0: a switchover under writes loses nothing; forced promotion and rejoining need a confirmation.
+
+    In each persistence mode, the standby keeps its data when the primary returns empty.
+    """
+    for mode, version, source in MODES:
+        with trial.bed.namespace("accept-redis-lost-primary") as namespace:
+            survive(trial, namespace, mode, version, source)
     for chart, version in ((SENTINEL, "Redis 8.8"), (STANDALONE, "Redis 7.0")):
         with trial.bed.namespace(f"accept-{chart}-east") as first, trial.bed.namespace(f"accept-{chart}-west") as second:
             east = Site(trial, first, version, chart_name=chart, port=NODE_PORTS[0])
@@ -143,7 +150,8 @@ def standby(trial: Trial) -> None:
             recreate_a_server(east)
             fail_over(west, east, writer)
             if chart == STANDALONE:
-                lose_volume(east, west)
+                # discardLocalData is still true from the failover.
+                lose_primary(east, west)
 
 
 def switch_over(old: Site, new: Site, writer: Writer) -> None:
@@ -187,13 +195,3 @@ def fail_over(old: Site, new: Site, writer: Writer) -> None:
     for pod in old.pod_names():
         trial.equal([old.cli(pod, "GET", key).strip() for key in ("replicated", "diverged")], ["yes", ""], f"keys of {pod} after rejoining")
         trial.equal(old.cli(pod, "LLEN", redis_site_writer.KEY), kept, f"writes on {pod} after rejoining")
-
-
-def lose_volume(primary: Site, other: Site) -> None:
-    """The primary returns empty at the same address. The standby syncs, but keeps its previous files."""
-    [pod] = primary.pod_names()
-    primary.bed.api.delete("persistentvolumeclaims", primary.namespace, f"data-{pod}")
-    primary.bed.api.delete("pods", primary.namespace, pod)
-    until("the standby is empty", lambda: other.cli(pod, "DBSIZE").strip() == "0", 180, every=3)
-    search = "grep -rl replicated /data/midships-before-sync-* || true"
-    until("the standby has kept its previous files", lambda: "appendonly" in other.run(pod, search), 60, every=3)

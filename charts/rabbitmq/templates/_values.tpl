@@ -5,6 +5,8 @@
 {{- if not .midships }}
 {{- $fields := .Files.Get "fields.json" | mustFromJson }}
 {{- $_ := set . "midships" (dict "absent" (list) "warnings" (list)) }}
+{{- /* `--reuse-values` keeps the defaults of an older chart, including its hook image. */}}
+{{- $_ := set .midships "hasOldValues" (and .Values.networkPolicy (not (hasKey .Values.networkPolicy "egress"))) }}
 {{- include "rabbitmq.normalize" (dict "value" .Values "shape" $fields.shape "path" "" "state" .midships) }}
 {{- include "rabbitmq.detectPlatform" . }}
 {{- range $fields.globals }}

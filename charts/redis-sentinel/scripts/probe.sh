@@ -33,7 +33,7 @@ case "$answer" in
       probe_standby
       exit
     elif [ -e "$standby_marker" ] && ! is_standby; then
-      rm -rf "$standby_marker" "$saved_data"
+      rm -f "$standby_marker"
     fi
     if [ "$1" = ready ]; then
       state="$(ask info replication)"

@@ -156,6 +156,9 @@ data:
   {{- if eq (include "redis-sentinel.siteRole" .) "Standby" }}
   primary: {{ printf "%s %d" (toString .Values.replication.primaryHost) (.Values.replication.primaryPort | default 6379 | int) | quote }}
   {{- end }}
+  {{- if include "redis-sentinel.hasAgent" . }}
+  agent: "true"
+  {{- end }}
   # What Sentinels read, but for what they remember and their password.
   sentinel.conf: |
     port {{ ternary 0 26379 .Values.tls.enforced }}

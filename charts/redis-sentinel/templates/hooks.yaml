@@ -279,6 +279,12 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]
+  {{- if eq (include "redis-sentinel.siteRole" $) "Standby" }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-standby"]
+    verbs: [get]
+  {{- end }}
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
@@ -588,6 +594,12 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]
+  {{- if eq (include "redis-sentinel.siteRole" $) "Standby" }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-standby"]
+    verbs: [get]
+  {{- end }}
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:

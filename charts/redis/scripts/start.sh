@@ -50,6 +50,9 @@ if [ -e "$password" ]; then
   # The Secret may change while the server runs; the server's password does not.
   (umask 077 && printf '%s' "$secret" >"$used_password")
 fi
+if [ -n "$upstream" ] && [ -e /config/server/agent ]; then
+  sync_lock_lines >>"$configuration"
+fi
 user_lines >>"$configuration"
 module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configuration"
 

@@ -129,3 +129,6 @@ data:
   {{- if eq (include "redis.siteRole" .) "Standby" }}
   primary: {{ printf "%s %d" (toString .Values.replication.primaryHost) (.Values.replication.primaryPort | default 6379 | int) | quote }}
   {{- end }}
+  {{- if include "redis.hasAgent" . }}
+  agent: "true"
+  {{- end }}

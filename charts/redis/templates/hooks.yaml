@@ -273,6 +273,12 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]
+  {{- if eq (include "redis.siteRole" $) "Standby" }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-standby"]
+    verbs: [get]
+  {{- end }}
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:
@@ -559,6 +565,12 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]
+  {{- if eq (include "redis.siteRole" $) "Standby" }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-standby"]
+    verbs: [get]
+  {{- end }}
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:

@@ -1,7 +1,8 @@
 {{- include "redis.prepare" . -}}
 {{/* Alert rules, their webhook receiver and the Grafana dashboard. */}}
 {{- define "redis.alertParameters" -}}
-features: {}
+features:
+  standby: {{ eq (include "redis.siteRole" .) "Standby" }}
 sizes:
   serverCount: 1
   podCount: 1

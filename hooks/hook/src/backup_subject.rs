@@ -4,11 +4,9 @@ use std::time::Duration;
 
 use midships_backup::metadata::Metadata;
 use midships_backup_redis::Servers;
-use midships_client_redis::Client;
 use midships_engine::step::Problem;
 
 use crate::arguments::Access;
-use crate::{certificates, signing};
 
 /// The servers that are backed up or restored.
 pub enum Subject {
@@ -25,11 +23,7 @@ impl Subject {
         access: &Access,
         patience: Duration,
     ) -> Result<Self, Problem> {
-        let client = Client {
-            credentials: signing::of_redis(access.credentials.as_deref())?,
-            encryption: certificates::of_redis(access.tls.as_deref())?,
-            ..Client::default()
-        };
+        let client = crate::redis::client(access)?;
         Ok(Self::Redis(Servers {
             client,
             addresses,

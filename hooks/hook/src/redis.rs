@@ -9,7 +9,7 @@ use midships_client_kubernetes::{self as kubernetes, TIMEOUT};
 use midships_client_redis as client;
 use midships_client_redis::migration::{Moved, Tally, Task, carry};
 use midships_engine::runner::Surveys;
-use midships_engine::step::{Operation, Unanswered};
+use midships_engine::step::{Operation, Problem, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_model::redis::settings::field;
 use midships_operations_redis::steps::RedisStep;
@@ -59,6 +59,15 @@ impl Progress {
              {more} s"
         ))
     }
+}
+
+/// A client with the mounted password and CA.
+pub fn client(access: &arguments::Access) -> Result<client::Client, Problem> {
+    Ok(client::Client {
+        credentials: crate::signing::of_redis(access.credentials.as_deref())?,
+        encryption: crate::certificates::of_redis(access.tls.as_deref())?,
+        ..client::Client::default()
+    })
 }
 
 /// The way to servers.

@@ -72,6 +72,11 @@ pub trait Release {
     /// The `host:port` of each server that the Jobs connect to.
     fn addresses(&self) -> Vec<String>;
 
+    /// Checks the values against running servers. It runs in both phases, since the first can be skipped, but not on a schedule.
+    fn preflight(&self, _values: &Value, _access: &Access) -> Result<(), Failure> {
+        Ok(())
+    }
+
     /// Runs the family's checks before a first install, when no server exists yet.
     fn check_new(&self, _access: &Access) -> Result<(), Problem> {
         Ok(())

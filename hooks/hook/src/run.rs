@@ -58,6 +58,9 @@ impl Run<'_> {
             .map_err(Failure::Crash)?
             .block_on(self.inspect(&file))?;
         admission::wait(&release.addresses());
+        if let Some(installation) = self.installation.as_ref().filter(|_| !self.is_scheduled()) {
+            release.preflight(&installation.desired.values, access)?;
+        }
         if self.installation.as_ref().is_some_and(Installation::is_new) {
             release.check_new(access)?;
             self.log("Done: the release is not installed yet");

@@ -1,6 +1,6 @@
 //! `status`: the journal of a release's cluster for a person, and who holds its lease.
 
-use midships_client_kubernetes::{Client, Store};
+use midships_client_kubernetes::{Client, Store, degradation};
 use midships_engine::journal;
 use midships_engine::world::{LeaseRecord, StoreFault, Stored};
 
@@ -47,6 +47,14 @@ async fn told(arguments: &arguments::Status) -> Result<Option<String>, String> {
             held(&lease),
             journal::describe(&stored).trim_end()
         ));
+        let maps = client
+            .config_maps_of_cluster(full_name)
+            .await
+            .map_err(|error| error.to_string())?;
+        parts.extend(
+            maps.iter()
+                .filter_map(|map| Some(format!("DEGRADED: {}", map.data.get(degradation::KEY)?))),
+        );
     }
     Ok((!parts.is_empty()).then(|| parts.join("\n\n")))
 }

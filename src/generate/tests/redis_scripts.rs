@@ -211,19 +211,18 @@ fn a_standby_never_replaces_unknown_data_and_a_restart_keeps_the_role() {
 }
 
 #[test]
-fn a_standby_keeps_its_old_files_only_if_a_sync_removes_most_keys() {
+fn a_standby_starts_with_credentials_that_no_primary_accepts() {
     let script = include_str!("../src/templates/redis/scripts/standby.sh");
-    let kept = |keyspace: &str| {
-        let program = format!(
-            "save_data 'master_link_status:down\ndb0:keys=6,expires=0\ndb1:keys=4,expires=0'
-            echo new >synced && mv synced dump.rdb
-            save_data 'master_link_status:up\n{keyspace}'
-            save_data 'master_link_status:up\ndb0:keys=99,expires=0'
-            cat midships-before-sync*/dump.rdb || true"
+    for (version, file, settings) in [
+        ("5.0", "secret", "masterauth"),
+        ("8.8", "secret", "masteruser"),
+        ("8.8", "none", "masteruser\nmasterauth"),
+    ] {
+        let program =
+            format!("fake() {{ echo v={version}; }}; server=fake password=secret; sync_lock_lines");
+        assert_eq!(
+            in_pod(script, &[(file, "")], &program).replace(" midships-sync-locked", ""),
+            settings
         );
-        in_pod(script, &[("dump.rdb", "old")], &program)
-    };
-    assert_eq!(kept(""), "old");
-    assert_eq!(kept("db0:keys=4,expires=0"), "old");
-    assert_eq!(kept("db0:keys=5,expires=0"), "");
+    }
 }

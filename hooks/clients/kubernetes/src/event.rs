@@ -69,12 +69,34 @@ impl Store {
     /// # Errors
     /// When the API server did not take it. An Event decides nothing, so a caller may go on.
     pub async fn create_event(&self, reason: Reason, text: &str, reporter: &str) -> Result<()> {
-        let event = event(self, reason, text, reporter, Timestamp::now());
+        self.publish(event(self, reason, text, reporter, Timestamp::now()))
+            .await
+    }
+
+    /// Writes a warning Event with its own reason.
+    ///
+    /// # Errors
+    /// As [`Self::create_event`].
+    pub async fn create_warning(&self, reason: &str, text: &str, reporter: &str) -> Result<()> {
+        self.publish(core::Event {
+            reason: Some(reason.to_owned()),
+            ..event(
+                self,
+                Reason::ConfigurationWarning,
+                text,
+                reporter,
+                Timestamp::now(),
+            )
+        })
+        .await
+    }
+
+    async fn publish(&self, event: core::Event) -> Result<()> {
         let client = self.client();
         let api: Api<core::Event> = Api::namespaced(client.api.clone(), &client.namespace);
         client
             .bounded(
-                format!("Event {}", reason.name()),
+                format!("Event {}", event.reason.as_deref().unwrap_or_default()),
                 api.create(&writing(), &event),
             )
             .await?;

@@ -352,11 +352,12 @@ fn pin_patch(workload: &Workload, record: &str, affinity: &Affinity) -> Value {
     })
 }
 
-trait Namespaced:
+pub(crate) trait Namespaced:
     Resource<Scope = NamespaceResourceScope, DynamicType = ()> + Clone + Debug + DeserializeOwned
 {
 }
 impl Namespaced for apps::StatefulSet {}
+impl Namespaced for core::ConfigMap {}
 impl Namespaced for core::Pod {}
 impl Namespaced for core::PersistentVolumeClaim {}
 
@@ -443,7 +444,7 @@ impl Client {
         Ok(list.items.into_iter().map(T::from).collect())
     }
 
-    async fn merge_into<K: Namespaced>(&self, name: &str, patch: Value) -> Result<()> {
+    pub(crate) async fn merge_into<K: Namespaced>(&self, name: &str, patch: Value) -> Result<()> {
         let api: Api<K> = Api::namespaced(self.api.clone(), &self.namespace);
         let parameters = PatchParams {
             field_manager: Some(FIELD_MANAGER.to_owned()),

@@ -4,6 +4,7 @@
 //! [`release`] reads Helm's own record of a release for people's commands.
 
 pub mod client;
+pub mod degradation;
 pub mod diagnosis;
 pub mod error;
 pub mod event;

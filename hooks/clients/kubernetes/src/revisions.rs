@@ -8,7 +8,7 @@ use crate::error::Result;
 use crate::objects::{self, Pod};
 
 /// The subcommands with which server pods run the hook image.
-const HOOK_COMMANDS: [&str; 4] = ["place", "rabbitmq-agent", "redis-agent", "service-address"];
+const HOOK_COMMANDS: [&str; 3] = ["place", "rabbitmq-agent", "service-address"];
 
 /// A pod template without its hook image, or `None` if it has none.
 fn without_hook_image(mut template: Value) -> Option<Value> {

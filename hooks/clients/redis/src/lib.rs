@@ -14,6 +14,7 @@ pub mod slot_imports;
 pub mod slot_migrations;
 mod slot_sizes;
 pub mod slots;
+pub mod sync_lock;
 
 pub use connection::{CallError, Client, Connection, Credentials, Refusal, Timeouts};
 pub use information::Information;

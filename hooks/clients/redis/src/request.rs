@@ -211,7 +211,9 @@ impl Client {
             },
             Request::SlotMigrations => migrations(&mut server).await,
             Request::RoleStatus => role::status(&mut server).await.map(Answer::Information),
-            Request::ChangeRole(role) => role::change(&server, role).await.map(|()| Answer::Done),
+            Request::ChangeRole(role) => role::change(&server, role, self.credentials.as_ref())
+                .await
+                .map(|()| Answer::Done),
             Request::Forget(_) | Request::MigrateSlots { .. } | Request::StopMonitoring(_) => {
                 let answers = server.send(&commands(request)).await?;
                 let refusal = answers.into_iter().find_map(Result::err);

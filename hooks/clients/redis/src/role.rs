@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use redis::{Pipeline, Value};
 
-use crate::connection::{CallError, Connection, Refusal, add};
+use crate::connection::{CallError, Connection, Credentials, Refusal, add};
 use crate::information::Information;
 use crate::request::pairs;
 
@@ -40,9 +40,14 @@ pub(crate) async fn status(server: &mut Connection) -> Result<Information, CallE
 }
 
 /// Applies a role in one transaction, and saves it so that it survives a container restart.
-pub(crate) async fn change(server: &Connection, role: &RoleChange) -> Result<(), CallError> {
+pub(crate) async fn change(
+    server: &Connection,
+    role: &RoleChange,
+    credentials: Option<&Credentials>,
+) -> Result<(), CallError> {
     let mut commands = Pipeline::new();
     add(&mut commands, &["MULTI"]);
+    crate::sync_lock::add_changes(server, false, credentials, &mut commands).await?;
     for (name, value) in &role.settings {
         add(&mut commands, &["CONFIG", "SET", name, value]);
     }
@@ -64,4 +69,22 @@ pub(crate) async fn change(server: &Connection, role: &RoleChange) -> Result<(),
         }
     }
     Ok(())
+}
+
+impl Connection {
+    /// Whether the server has a command and sends it to its replicas.
+    ///
+    /// # Errors
+    /// When the server does not respond.
+    pub async fn replicates(&mut self, command: &str) -> Result<bool, CallError> {
+        let response = self.ask(&["COMMAND", "INFO", command]).await?;
+        let flags = response
+            .as_sequence()
+            .and_then(|all| all.first()?.as_sequence()?.get(2)?.as_sequence());
+        // The flags of FUNCTION are on its subcommands.
+        Ok(flags.is_some_and(|flags| {
+            command.eq_ignore_ascii_case("FUNCTION")
+                || flags.contains(&Value::SimpleString("write".to_owned()))
+        }))
+    }
 }

@@ -1,5 +1,8 @@
 //! Registers the Redis and Valkey charts.
 
+mod agent;
+mod preflight;
+
 use std::time::Duration;
 
 use clap::Subcommand;
@@ -10,6 +13,7 @@ use midships_operations_redis::{Desired, Shown};
 use serde_json::Value;
 
 use crate::backup_subject::Subject;
+use crate::clock::Clock;
 use crate::desired::{Error, File};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -36,14 +40,31 @@ pub const FAMILY: Registration = Registration {
 pub enum RedisCommand {
     /// Query the topology, keys and clients of any Redis or Valkey server (read-only without `--write`).
     Redis(arguments::redis::Redis),
+    /// Run the agent that keeps a Redis standby from syncing with a primary that has lost its data.
+    #[command(name = "redis-agent")]
+    Agent(agent::Arguments),
 }
 
 impl FamilyCommand for RedisCommand {
     fn run(self) -> Exit {
         match self {
             Self::Redis(arguments) => questions::redis::ask(&arguments),
+            Self::Agent(arguments) => run_agent(&arguments).map_or_else(
+                |failure| failure.conclude(Clock::start(), None),
+                |()| Exit::Done,
+            ),
         }
     }
+}
+
+fn run_agent(arguments: &agent::Arguments) -> Result<(), Failure> {
+    let file = File::read(&arguments.desired)?;
+    let read = if file.chart() == redis::CHART {
+        standalone
+    } else {
+        sentinel
+    };
+    agent::run(&read(&file)?, &arguments.access)
 }
 
 fn standalone(file: &File) -> Result<Desired, Error> {
@@ -78,6 +99,20 @@ impl Release for Desired {
             .chain(sentinels)
             .map(|server| server.address.clone())
             .collect()
+    }
+
+    fn preflight(&self, values: &Value, access: &arguments::Access) -> Result<(), Failure> {
+        // A parent chart may create the Secrets in the same install.
+        let Ok(client) = crate::redis::client(access) else {
+            return Ok(());
+        };
+        let disabled: Vec<String> =
+            serde_json::from_value(values["tuning"]["disabledCommands"].clone())
+                .unwrap_or_default();
+        let refusal = runtime()
+            .map_err(Failure::Crash)?
+            .block_on(preflight::refusal(&client, self, &disabled));
+        refusal.map_or(Ok(()), |problem| Err(problem.into()))
     }
 
     fn backup_subject(&self, access: &arguments::Access) -> Result<Subject, Problem> {

@@ -63,6 +63,39 @@ impl ChangeRole {
         }
     }
 
+    /// Refuses an upgrade of a standby that would destroy what may be the last copy of the data.
+    fn check_last_copy(&self, site: &Site, seen: &Observation) -> Option<Problem> {
+        let (view, required) = (View::new(seen), &self.desired.requirements);
+        let server = site
+            .stranded(seen)
+            .filter(|_| site.is_standby() && self.run != Run::Scheduled)?;
+        let is_used = site.agent(view).is_confirmation_used;
+        if required.replication.discard_local_data && !is_used {
+            // The agent cannot tell a rollback from a new confirmation.
+            return (!site.replication.discard_local_data).then(|| {
+                Problem::new(
+                    "replication.discardLocalData",
+                    format!(
+                        "this rollback would set it again while pod {} is not replicating",
+                        server.pod
+                    ),
+                    "use helm upgrade instead",
+                )
+            });
+        }
+        let sets = view
+            .stateful_sets(&self.desired.full_name)
+            .unwrap_or_default();
+        let set = sets.iter().find(|set| set.name == server.stateful_set())?;
+        let is_changed = set.template.as_ref() != required.templates.get("server");
+        // If both differ, the upgrade may return to the template that the pod has.
+        (required.is_ephemeral && is_changed != site.is_outdated(server, view)).then(|| Problem::new(
+            "persistence",
+            format!("pod {} is not replicating and does not persist its data, so restarting it could lose the last copy", server.pod),
+            "keep the pod's settings until replication resumes, or set replication.discardLocalData to true",
+        ))
+    }
+
     /// What prevents a role change in this upgrade, whatever the state of the other site.
     fn obstacle(&self, site: &Site, applied: Option<&str>, seen: &Observation) -> Option<Problem> {
         let desired = &self.desired;
@@ -143,6 +176,9 @@ impl Operation for ChangeRole {
 
     fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
         let site = self.site(View::new(seen));
+        if let Some(problem) = self.check_last_copy(&site, seen) {
+            return Planning::Refused(problem);
+        }
         if self.run == Run::Before {
             return self.validate(&site, seen);
         }

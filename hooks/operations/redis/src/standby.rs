@@ -4,6 +4,7 @@
 //! switchover demotes the primary first and promotes the standby second. Each half queries the other site before it acts, so that only
 //! an explicit field can lose data or leave two primaries.
 
+pub mod agent;
 mod demotion;
 mod promotion;
 mod site;

@@ -487,6 +487,28 @@ impl Landscape {
         }
         let masters = self.found.iter().filter(|found| found.is_master());
         let masters: BTreeSet<String> = masters.map(|found| found.address().to_owned()).collect();
+        // The servers of a standby have priority 0, and their master is at another site.
+        let standbys = self.found.iter().filter(|found| {
+            found.information.text("slave_priority") == Some("0")
+                && found.master().is_some_and(|master| master != STANDBY)
+        });
+        let newest = standbys.max_by_key(|found| {
+            (
+                found
+                    .information
+                    .all()
+                    .any(|(_, value)| value.starts_with("keys=")),
+                found.information.value::<u64>("master_repl_offset"),
+            )
+        });
+        if let Some(found) = newest.filter(|_| masters.is_empty()) {
+            let place = Place {
+                reached: found.reached.clone(),
+                address: found.address().to_owned(),
+                slots: None,
+            };
+            return (vec![place], Vec::new());
+        }
         if masters.is_empty() {
             let mut problems: Vec<Problem> = self.silent.values().cloned().collect();
             problems.push(Problem::new("the servers", "have no reachable master"));

@@ -6,6 +6,7 @@ use futures::{StreamExt, stream};
 use http::{HeaderValue, Request, header};
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use midships_client_kubernetes::degradation;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -35,7 +36,7 @@ pub enum Health {
     Serving,
     /// An operation is running. Scheduled self-healing Jobs and backups do not count.
     Operating,
-    /// Pods are missing or not ready.
+    /// Pods are missing or not ready, or a standby is not replicating.
     Degraded,
     /// The last operation failed. See the Job log or the journal.
     Failed,
@@ -131,6 +132,20 @@ pub async fn releases(api: &impl Api, namespace: Option<&str>) -> Result<Release
         .all(Option::is_some)
         .then(|| counted(tables.into_iter().flatten()));
     let jobs = known("Jobs", jobs, &mut unknown).map(|jobs| worst(&jobs.items.unwrap_or_default()));
+    let degraded: BTreeSet<_> = maps
+        .iter()
+        .map(|map| &map.metadata)
+        .filter(|map| {
+            map.annotations
+                .as_ref()
+                .is_some_and(|all| all.contains_key(degradation::ANNOTATION))
+        })
+        .filter_map(|map| {
+            map.namespace
+                .clone()
+                .zip(labelled(map, CLUSTER).map(str::to_owned))
+        })
+        .collect();
     let releases = maps.iter().filter_map(|map| {
         let name = map.metadata.name.as_deref()?;
         STANDING
@@ -152,7 +167,7 @@ pub async fn releases(api: &impl Api, namespace: Option<&str>) -> Result<Release
             full_name,
             name: label("app.kubernetes.io/instance")?,
             health: match health(pods, jobs.is_some(), job) {
-                Health::Serving if is_gone => Health::Degraded,
+                Health::Serving if is_gone || degraded.contains(&key) => Health::Degraded,
                 health => health,
             },
             chart,

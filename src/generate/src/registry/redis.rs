@@ -49,6 +49,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/NOTES.txt",
         "templates/_names.tpl",
         "templates/_rules.tpl",
+        "templates/standby.yaml",
         "templates/backup.yaml",
         "templates/configuration.yaml",
         "templates/haproxy.yaml",

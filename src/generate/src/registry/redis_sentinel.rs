@@ -58,6 +58,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/users.sh",
         "templates/_names.tpl",
         "templates/_rules.tpl",
+        "templates/standby.yaml",
         "templates/backup.yaml",
         "templates/configuration.yaml",
         "templates/haproxy.yaml",

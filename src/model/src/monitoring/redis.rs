@@ -117,6 +117,16 @@ const ALERTS: &[Alert] = &[
         summary: "A replica is disconnected",
         description: "{{ $labels.pod }} has no replication link to its master.",
     },
+    Alert {
+        name: "StandbyDisconnected",
+        severity: Critical,
+        duration: "2m",
+        requires: "standby",
+        trigger: When("max(redis_master_link_up{@servers@}) == 0"),
+        summary: "The standby is not replicating",
+        description: "The primary is unreachable, or has lost its data and the standby has declined \
+                      to sync. The standby may hold the last copy.",
+    },
     // A standby announces port 1, and is no candidate for a failover.
     Alert {
         name: "ReplicasMissing",

@@ -45,8 +45,9 @@ pub struct Replication {
     #[schemars(extend("x-visible-if" = ".role in [Primary, Standby]", "x-title-zh" = "强制提升", "x-help-zh" = "不检查原主站点直接提升。即确认已没有客户端能向其写入，且其尚未复制的写入可以丢失。", "x-level" = "expert", "x-mutability" = "online"))]
     pub force_promotion: bool,
     /// Let a standby replace data that its primary does not have, as when the old primary rejoins after a forced promotion.
+    /// It confirms one sync.
     #[schemars(title = "Discard local data")]
-    #[schemars(extend("x-visible-if" = ".role in [Primary, Standby]", "x-title-zh" = "丢弃本地数据", "x-help-zh" = "允许备站点覆盖主站点上没有的数据，例如强制提升后原主站点重新加入时。", "x-level" = "expert", "x-mutability" = "online"))]
+    #[schemars(extend("x-visible-if" = ".role in [Primary, Standby]", "x-title-zh" = "丢弃本地数据", "x-help-zh" = "允许备站点覆盖主站点上没有的数据，例如强制提升后原主站点重新加入时。仅确认一次同步。", "x-level" = "expert", "x-mutability" = "online"))]
     pub discard_local_data: bool,
 }
 

@@ -25,6 +25,8 @@ struct Member {
     history: &'static str,
     offset: u64,
     max_memory: u64,
+    link: &'static str,
+    rejected: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -52,6 +54,8 @@ impl Sites {
             history: "first",
             offset: 100,
             max_memory: 0,
+            link: "up",
+            rejected: 0,
         };
         let first = local(0);
         let mut members = BTreeMap::from([(REMOTE.to_owned(), member(Some(&first), true))]);
@@ -113,7 +117,7 @@ impl Sites {
         }
         let one = self.members.get(address)?;
         let role = one.master.as_ref().map_or("master".to_owned(), |host| {
-            format!("slave\nmaster_host:{host}\nmaster_port:6379\nmaster_link_status:up")
+            format!("slave\nmaster_host:{host}\nmaster_port:6379\nmaster_link_status:{}\nunexpected_error_replies:{}", one.link, one.rejected)
         });
         let announced = if one.is_standby { "127.0.0.1" } else { "" };
         let min_replicas = if one.is_fenced { 999_999 } else { 0 };
@@ -149,6 +153,16 @@ impl Simulation for Sites {
                     data,
                 };
                 Some(Answer::Kubernetes(kubernetes::Answer::ConfigMap(Some(map))))
+            }
+            Query::Kubernetes(kubernetes::Query::StatefulSets { .. }) => {
+                let set = StatefulSet {
+                    name: watched(2).stateful_set(0),
+                    replicas: 3,
+                    ..StatefulSet::default()
+                };
+                Some(Answer::Kubernetes(kubernetes::Answer::StatefulSets(vec![
+                    set,
+                ])))
             }
             _ => None,
         };
@@ -337,4 +351,39 @@ fn a_switchover_to_a_standby_that_would_evict_keys_is_refused() {
     sites(1_999_999).assert_refuses(&wanted(Standby, false), "maxmemory");
     let (outcome, end) = sites(2_000_000).run(wanted(Standby, false), Run::After);
     assert!(end.writable().is_empty(), "{outcome}");
+}
+
+#[test]
+fn a_switchover_to_a_standby_that_rejected_commands_is_refused() {
+    Sites::new(Primary)
+        .with(REMOTE, |one| one.rejected = 1)
+        .assert_refuses(&wanted(Standby, false), "tuning.disabledCommands");
+}
+
+#[test]
+fn neither_a_restart_nor_a_rollback_destroys_the_last_copy() {
+    let sites = Sites::new(Standby).with(&local(0), |one| one.link = "down");
+    let mut restart = wanted(Standby, false);
+    restart.requirements.templates = [("server".to_owned(), "new".to_owned())].into();
+    assert!(
+        sites
+            .clone()
+            .run(restart.clone(), Run::Before)
+            .0
+            .problem()
+            .is_none()
+    );
+    restart.requirements.is_ephemeral = true;
+    sites.assert_refuses(&restart, "last copy");
+    let rollback = Desired {
+        revision: Some(2),
+        ..wanted(Standby, true)
+    };
+    assert!(
+        sites
+            .run(rollback, Run::Before)
+            .0
+            .to_string()
+            .contains("this rollback")
+    );
 }

@@ -75,6 +75,15 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
                 "restore its replication link, then retry",
             ));
         }
+        if is_switchover && peer.has_diverged() {
+            return Err(problem(
+                "tuning.disabledCommands",
+                format!(
+                    "the standby at {primary} has rejected replicated commands, so its data differs"
+                ),
+                "use the same disabled commands and modules at both sites, then delete the standby's PVCs and pods so that it syncs again",
+            ));
+        }
         if is_switchover {
             check_capacity(site, peer, last)?;
         }
@@ -121,6 +130,19 @@ fn synced(
     seen: &Observation,
 ) -> Result<Verdict<Command>, Problem> {
     let primary = site.primary();
+    let (agent, discards) = (
+        site.agent(View::new(seen)),
+        site.replication.discard_local_data,
+    );
+    if agent.is_confirmation_used && !discards {
+        return Ok(waiting(
+            "the standby's agent has not started with the new values".to_owned(),
+            None,
+        ));
+    }
+    if agent.holds(discards) {
+        return Ok(Verdict::Done);
+    }
     let Some((server, status)) = members.iter().find(|(_, one)| !one.is_linked()) else {
         return Ok(Verdict::Done);
     };

@@ -13,11 +13,12 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
     let master = members.iter().find(|(_, one)| one.is_master());
     let standbys = || members.iter().filter(|(_, one)| one.is_standby());
     let is_forced = site.replication.force_promotion;
-    // After an outage, a restarted server has data but offset 0, while one that synced with a rebuilt primary has an offset but no
+    // After an outage, a restarted server has data but offset 0, while one that synced with a rebuilt primary has an offset but little
     // data. Among equals, the first pod wins.
+    let most = standbys().map(|(_, one)| one.keys()).max().unwrap_or(0);
     let best = standbys()
         .rev()
-        .max_by_key(|(_, one)| (is_forced && one.keys() > 0, one.offset(), one.keys()));
+        .max_by_key(|(_, one)| (is_forced && 2 * one.keys() > most, one.offset(), one.keys()));
     let Some(&(candidate, status)) = best else {
         return Ok(finish(site, master.is_some(), seen));
     };

@@ -9,9 +9,10 @@ use midships_model::redis::replication::{Replication, Role};
 use midships_model::redis::version::Version;
 use serde::{Deserialize, Serialize};
 
+use super::agent;
 use super::status::{FENCE, NOWHERE, Status, address};
 use crate::desired::{Desired, Server, Watch};
-use crate::view::{View, ask_pods, ask_stateful_sets};
+use crate::view::{View, ask_config_map, ask_pods, ask_stateful_sets};
 use crate::vocabulary::{Command, Query};
 use crate::waits::Observation;
 
@@ -97,7 +98,10 @@ impl Site {
                 .map(|one| Query::redis(&one.address, Request::Information(SENTINEL))),
         );
         if self.is_standby() {
-            queries.push(Status::query(&self.primary()));
+            queries.extend([
+                Status::query(&self.primary()),
+                ask_config_map(&agent::config_map(&self.cluster)),
+            ]);
         } else if !self.replication.force_promotion && !self.has_master(seen) {
             for upstream in self
                 .members(seen)
@@ -110,6 +114,25 @@ impl Site {
             }
         }
         queries
+    }
+
+    /// What the standby's agent has recorded.
+    pub(crate) fn agent(&self, view: View<'_>) -> agent::State {
+        let stored = view
+            .config_map(&agent::config_map(&self.cluster))
+            .ok()
+            .flatten();
+        stored
+            .map(|map| agent::State::read(&map.data))
+            .unwrap_or_default()
+    }
+
+    /// A standby server that has data but no link, and so could not get the data back after losing it.
+    pub(crate) fn stranded<'a>(&'a self, seen: &'a Observation) -> Option<&'a Server> {
+        let mut members = self.members(seen).into_iter();
+        members
+            .find(|(_, one)| one.is_standby() && !one.is_linked() && one.keys() > 0)
+            .map(|(server, _)| server)
     }
 
     /// Lets fenced servers accept writes again.
@@ -155,7 +178,7 @@ impl Site {
     }
 
     /// Whether the rolling restart is going to replace a server's pod.
-    pub(super) fn is_outdated(&self, server: &Server, view: View<'_>) -> bool {
+    pub(crate) fn is_outdated(&self, server: &Server, view: View<'_>) -> bool {
         let sets = view.stateful_sets(&self.cluster).unwrap_or_default();
         let pods = view.pods(&self.cluster).unwrap_or_default();
         let set = sets.iter().find(|set| set.name == server.stateful_set());

@@ -73,6 +73,25 @@ impl<'a> Status<'a> {
         self.databases().map(|(_, keys)| keys).sum()
     }
 
+    /// The number of keys without an expiry.
+    pub fn permanent_keys(self) -> u64 {
+        let expiring = self.0.all().filter_map(|(_, value)| {
+            value
+                .strip_prefix("keys=")?
+                .split(',')
+                .nth(1)?
+                .strip_prefix("expires=")?
+                .parse::<u64>()
+                .ok()
+        });
+        self.keys().saturating_sub(expiring.sum())
+    }
+
+    /// Whether it has answered a replicated command with an error.
+    pub fn has_diverged(self) -> bool {
+        self.0.value::<u64>("unexpected_error_replies") > Some(0)
+    }
+
     pub fn has_same_history(self, other: Self) -> bool {
         self.0.text("master_replid") == other.0.text("master_replid")
     }

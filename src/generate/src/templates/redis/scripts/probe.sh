@@ -55,7 +55,7 @@ case "$answer" in
       probe_standby
       exit
     elif [ -e "$standby_marker" ] && ! is_standby; then
-      rm -rf "$standby_marker" "$saved_data"
+      rm -f "$standby_marker"
     fi
 <% endif %>
 <% if isSentinel %>

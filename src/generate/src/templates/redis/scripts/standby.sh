@@ -3,8 +3,6 @@
 
 # Names the primary whose data the volume holds. Only a sync from that address may replace the data.
 standby_marker=/data/midships-standby
-# Hard links to the data files from before the replication link was lost.
-saved_data=/data/midships-before-sync
 
 # Whether the server is a standby. The hook Jobs save each role change with CONFIG REWRITE.
 is_standby() {
@@ -37,29 +35,14 @@ standby_lines() {
   fi
 }
 
-# Redis cannot refuse a full sync from a primary that returns empty. The old files are kept if a sync removes most keys. Takes INFO's output.
-save_data() {
-  key_count=0
-  for database_keys in $(echo "$1" | sed -n 's/^db[0-9]*:keys=\([0-9]*\),.*/\1/p'); do
-    key_count=$((key_count + database_keys))
-  done
-  case "$1" in
-    *master_link_status:down*)
-      if [ "$key_count" -gt 0 ] && [ ! -d "$saved_data" ] && mkdir "$saved_data"; then
-        cp -al /data/dump.rdb /data/appendonly* "$saved_data" 2>/dev/null || true
-        echo "$key_count" >"$saved_data/keys"
-      fi
-      ;;
-    *master_link_status:up*)
-      if [ ! -s "$saved_data/keys" ]; then
-        return
-      elif [ $((2 * key_count)) -ge "$(cat "$saved_data/keys")" ]; then
-        rm -rf "$saved_data"
-      else
-        mv "$saved_data" "$saved_data-$(date -u +%Y%m%dT%H%M%SZ)"
-      fi
-      ;;
-  esac
+# Prints credentials that no primary accepts, so that the server syncs only once the standby's agent has checked the primary.
+sync_lock_lines() {
+  if "${server:?}" --version | grep -q 'v=5\.'; then
+    echo 'masterauth midships-sync-locked'
+  else
+    echo 'masteruser midships-sync-locked'
+    [ -e "${password:?}" ] || echo 'masterauth midships-sync-locked'
+  fi
 }
 
 # A standby is ready once it has synced. It stays ready when the primary is lost.
@@ -73,7 +56,6 @@ probe_standby() {
     echo "$standby_of" >"$standby_marker" || true
   fi
   standby_info="$(ask info)" || return 1
-  save_data "$standby_info" || true
   if ! echo "$standby_info" | grep -q -E '^(master_link_status:up|master_repl_offset:[1-9]|db[0-9]+:keys=)'; then
     echo 'this standby has not synced with its primary yet' >&2
     return 1

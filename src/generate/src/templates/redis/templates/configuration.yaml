@@ -139,6 +139,9 @@ data:
   {{- if eq (include "<< chart >>.siteRole" .) "Standby" }}
   primary: {{ printf "%s %d" (toString .Values.replication.primaryHost) (.Values.replication.primaryPort | default << port >> | int) | quote }}
   {{- end }}
+  {{- if include "<< chart >>.hasAgent" . }}
+  agent: "true"
+  {{- end }}
 <% endif %>
 <% if isCluster %>
   # Whom a server looks for that has got a new address.

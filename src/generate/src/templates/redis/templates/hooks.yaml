@@ -58,6 +58,14 @@ kind: Role
 << object(phase, needs, 2) >>
 rules:
 << common_rules(phase) >>
+<% if not isCluster %>
+  {{- if eq (include "<< chart >>.siteRole" $) "Standby" }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-standby"]
+    verbs: [get]
+  {{- end }}
+<% endif %>
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:

@@ -14,6 +14,7 @@ sizes:
 {{- $replicas := int .Values.servers.replicas }}
 features:
   sentinel: true
+  standby: {{ eq (include "<< chart >>.siteRole" .) "Standby" }}
   # A standby has no master, and its Sentinels monitor nothing.
   failover: {{ ne (toString (get .Values "replication" | default (dict)).role) "Standby" }}
   replicas: {{ gt $replicas 0 }}
@@ -23,7 +24,8 @@ sizes:
   sentinelCount: {{ int .Values.sentinels.count }}
   podCount: {{ add 1 $replicas .Values.sentinels.count }}
 <% else %>
-features: {}
+features:
+  standby: {{ eq (include "<< chart >>.siteRole" .) "Standby" }}
 sizes:
   serverCount: 1
   podCount: 1

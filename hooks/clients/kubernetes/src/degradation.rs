@@ -1,0 +1,32 @@
+//! Records why a release is degraded although its pods are ready.
+
+use k8s_openapi::api::core::v1::ConfigMap;
+use serde_json::{Value, json};
+
+use crate::client::Client;
+use crate::error::Result;
+
+/// The ConfigMap key with the reason.
+pub const KEY: &str = "degraded";
+/// The same as an annotation, because release lists read only metadata.
+pub const ANNOTATION: &str = "midships/degraded";
+
+impl Client {
+    /// Sets or clears the reason in a ConfigMap, together with other keys.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn record_degradation(
+        &self,
+        config_map: &str,
+        reason: Option<&str>,
+        entries: &[(&str, Option<&str>)],
+    ) -> Result<()> {
+        let data: Value = entries.iter().copied().chain([(KEY, reason)]).collect();
+        self.merge_into::<ConfigMap>(
+            config_map,
+            json!({"metadata": {"annotations": {ANNOTATION: reason}}, "data": data}),
+        )
+        .await
+    }
+}

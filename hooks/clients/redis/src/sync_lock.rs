@@ -1,0 +1,76 @@
+//! Keeps a replica from opening a new link to its master, without breaking the link that it has.
+//!
+//! Redis cannot decline a full sync, but it gives up a handshake whose `AUTH` fails. A locked replica therefore has credentials that no
+//! master accepts: a wrong `masteruser`, or a wrong `masterauth` on servers that have no users or no password.
+
+use redis::Pipeline;
+use secrecy::ExposeSecret;
+
+use crate::connection::{CallError, Connection, Credentials, add};
+use crate::request::pairs;
+
+/// The start script writes the same text.
+const LOCKED: &str = "midships-sync-locked";
+const USER: &str = "masteruser";
+const PASSWORD: &str = "masterauth";
+
+/// Locks or unlocks a replica.
+///
+/// # Errors
+/// When the server does not respond or rejects a setting.
+pub async fn set(
+    server: &Connection,
+    is_locked: bool,
+    credentials: Option<&Credentials>,
+) -> Result<(), CallError> {
+    let mut commands = Pipeline::new();
+    add_changes(server, is_locked, credentials, &mut commands).await?;
+    // The server's error could quote the password.
+    if server.send(&commands).await?.iter().any(Result::is_err) {
+        return Err(server.malformed("OK for CONFIG SET"));
+    }
+    Ok(())
+}
+
+/// Adds the commands that lock or unlock a replica, if it needs any.
+pub(crate) async fn add_changes(
+    server: &Connection,
+    is_locked: bool,
+    credentials: Option<&Credentials>,
+    commands: &mut Pipeline,
+) -> Result<(), CallError> {
+    let mut queries = Pipeline::new();
+    for name in [USER, PASSWORD] {
+        add(&mut queries, &["CONFIG", "GET", name]);
+    }
+    let responses = server.send_all(&queries).await?;
+    // Before version 7, a setting without a value is nil.
+    let has_users = responses
+        .first()
+        .and_then(redis::Value::as_sequence)
+        .is_some_and(|pair| !pair.is_empty());
+    let value = |name: &str| {
+        responses
+            .iter()
+            .filter_map(pairs)
+            .flatten()
+            .find_map(|(key, value)| (key == name).then_some(value))
+            .unwrap_or_default()
+    };
+    let (user, password) = (value(USER), value(PASSWORD));
+    let wanted = if is_locked { LOCKED } else { "" };
+    if has_users && user != wanted {
+        add(commands, &["CONFIG", "SET", USER, wanted]);
+    }
+    let wanted = match credentials {
+        Some(own) if !is_locked => own.password.expose_secret(),
+        _ => wanted,
+    };
+    // Otherwise the password belongs to the rotation.
+    if password != wanted
+        && (password.is_empty() || password == LOCKED || (is_locked && !has_users))
+    {
+        add(commands, &["CONFIG", "SET", PASSWORD, wanted]);
+    }
+    Ok(())
+}

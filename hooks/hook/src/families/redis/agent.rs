@@ -1,0 +1,186 @@
+//! `redis-agent`: carries out the decisions that protect a standby's data, and reports whether it replicates.
+
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use clap::Args;
+use futures::future::join_all;
+use midships_client_kubernetes::{self as kubernetes, Store};
+use midships_client_redis::{Answer, Client, Information, Request, sync_lock};
+use midships_operations_redis::Desired;
+use midships_operations_redis::standby::agent::{State, config_map, primary_to_query};
+use tokio::signal::unix::{SignalKind, signal};
+
+use crate::arguments::Access;
+use crate::clock::Clock;
+use crate::failure::Failure;
+use crate::log;
+use crate::operate::{identity, runtime};
+use crate::redis::client;
+
+/// A server is unlocked for at most this long after its link is up.
+const TICK: Duration = Duration::from_millis(500);
+/// How long a problem lasts before it is reported.
+const GRACE: Duration = Duration::from_secs(5);
+
+/// The arguments of `redis-agent`.
+#[derive(Args, Debug)]
+pub struct Arguments {
+    /// Path to desired.json, from the hook's ConfigMap
+    #[arg(long, value_name = "FILE")]
+    pub desired: PathBuf,
+    #[command(flatten)]
+    pub access: Access,
+}
+
+/// Runs until the pod terminates.
+pub fn run(desired: &Desired, access: &Access) -> Result<(), Failure> {
+    let addresses: Vec<_> = desired
+        .servers()
+        .map(|server| server.address.clone())
+        .collect();
+    let (name, clock) = (config_map(&desired.full_name), Clock::start());
+    runtime().map_err(Failure::Crash)?.block_on(async {
+        let mut termination =
+            signal(SignalKind::terminate()).map_err(|error| Failure::Crash(error.to_string()))?;
+        let api = kubernetes::Client::connect(Some(&desired.namespace)).await?;
+        let query = kubernetes::Query::ConfigMap { name: name.clone() };
+        let kubernetes::Answer::ConfigMap(Some(stored)) = api.ask(&query).await? else {
+            return Err(Failure::Crash(format!(
+                "ConfigMap {name} does not exist; upgrade the release to recreate it"
+            )));
+        };
+        let store = Store::new(api.clone(), &desired.full_name);
+        let (mut state, mut recorded, mut healthy) =
+            (State::read(&stored.data), None, Instant::now());
+        loop {
+            // The kubelet updates the password and the CA in place.
+            let client = client(access)?;
+            let problem = guard(
+                &client,
+                &addresses,
+                &mut state,
+                desired.requirements.replication.discard_local_data,
+            )
+            .await;
+            if problem.is_none() {
+                healthy = Instant::now();
+            }
+            let is_early = problem.is_some() && healthy.elapsed() < GRACE;
+            let report = (state.clone(), problem);
+            let is_new = recorded
+                .as_ref()
+                .is_none_or(|last: &(State, _)| last.0 != state || (*last != report && !is_early));
+            if is_new {
+                match publish(&store, &name, &state, report.1.as_deref(), clock).await {
+                    Ok(()) => recorded = Some(report),
+                    Err(error) => log::line(clock.now(), &error.to_string()),
+                }
+            }
+            if tokio::time::timeout(TICK, termination.recv()).await.is_ok() {
+                // Helm deletes the ConfigMap and the Role just after the Deployment.
+                tokio::time::sleep(4 * TICK).await;
+                let is_removed = matches!(
+                    api.ask(&query).await,
+                    Ok(kubernetes::Answer::ConfigMap(None))
+                        | Err(kubernetes::Error::Refused {
+                            code: 401 | 403,
+                            ..
+                        })
+                );
+                if is_removed {
+                    unlock_linked(&client, &addresses).await;
+                }
+                return Ok(());
+            }
+        }
+    })
+}
+
+async fn publish(
+    store: &Store,
+    name: &str,
+    state: &State,
+    problem: Option<&str>,
+    clock: Clock,
+) -> Result<(), kubernetes::Error> {
+    store
+        .client()
+        .record_degradation(name, problem, &state.entries())
+        .await?;
+    log::line(clock.now(), problem.unwrap_or("no replication problem"));
+    match problem {
+        Some(problem) => {
+            store
+                .create_warning("StandbyDegraded", problem, &identity(clock))
+                .await
+        }
+        None => Ok(()),
+    }
+}
+
+async fn status(client: &Client, address: &str) -> Result<Information, String> {
+    match client.call(address, &Request::RoleStatus).await {
+        Ok(Answer::Information(status)) => Ok(status),
+        Ok(_) => Err("returned an unexpected response".to_owned()),
+        Err(error) => Err(error.after_address(address)),
+    }
+}
+
+async fn set_lock(
+    client: &Client,
+    address: &str,
+    is_locked: bool,
+) -> Result<(), midships_client_redis::CallError> {
+    sync_lock::set(
+        &client.connect(address).await?,
+        is_locked,
+        client.credentials.as_ref(),
+    )
+    .await
+}
+
+/// Observes once, locks or unlocks each server, and returns the problem to report.
+async fn guard(
+    client: &Client,
+    addresses: &[String],
+    state: &mut State,
+    discards: bool,
+) -> Option<String> {
+    let responses = join_all(addresses.iter().map(|address| status(client, address))).await;
+    let (responding, servers): (Vec<_>, Vec<_>) = addresses
+        .iter()
+        .zip(responses)
+        .filter_map(|(address, status)| Some((address, status.ok()?)))
+        .unzip();
+    let primary = match primary_to_query(&servers) {
+        Some(address) => status(client, &address).await,
+        None => Err(String::new()),
+    };
+    let decision = state.decide(
+        &servers,
+        addresses.len(),
+        primary.as_ref().map_err(String::as_str),
+        discards,
+    );
+    let changes = responding
+        .into_iter()
+        .zip(&servers)
+        .map(|(address, server)| set_lock(client, address, decision.locks(server)));
+    let failure = join_all(changes).await.into_iter().find_map(Result::err);
+    decision.problem.or(failure.map(|error| error.to_string()))
+}
+
+/// After a promotion, or a rollback to a chart without an agent, servers have to reconnect by themselves. Disconnected standbys stay protected.
+async fn unlock_linked(client: &Client, addresses: &[String]) {
+    for address in addresses {
+        let Ok(server) = status(client, address).await else {
+            continue;
+        };
+        if primary_to_query(&[server]).is_none()
+            && let Err(error) = set_lock(client, address, false).await
+        {
+            log::complain(&error.to_string());
+        }
+    }
+}
