@@ -18,9 +18,12 @@ pub(crate) fn chart_file(settable: &Description, base: &Description) -> Value {
     let manifest: Vec<_> = manifest
         .map(|field| {
             // A group that has only manifest fields is removed as a whole.
-            let root = field.path.split('.').next().unwrap_or_default();
-            let is_whole = base.schema()["properties"][root]["x-manifest"] == true;
-            json!({ "path": field.path, "default": field.default, "remove": if is_whole { root } else { field.path } })
+            let group = field
+                .path
+                .match_indices('.')
+                .map(|(end, _)| &field.path[..end])
+                .find(|path| base.schema_at(path).is_some_and(|group| group["x-manifest"] == true));
+            json!({ "path": field.path, "default": field.default, "remove": group.unwrap_or(field.path) })
         })
         .collect();
     json!({
