@@ -298,9 +298,23 @@ where
                 return Ok(Outcome::Refused(problem));
             }
         };
+        self.run_plan(&steps)
+    }
+
+    /// Records and runs a plan. One that is too large for the journal is split, provided that it may end after any step.
+    fn run_plan(&mut self, steps: &[S]) -> Result<Outcome, Stop> {
         let now = self.world.now();
-        let plan = match Plan::freeze(self.operation, &steps, self.lease.epoch(), now) {
+        let plan = match Plan::freeze(self.operation, steps, self.lease.epoch(), now) {
             Ok(plan) => plan,
+            Err(journal::Error::TooLarge { .. })
+                if steps.len() > 1 && steps.iter().all(Step::severable) =>
+            {
+                let (first, second) = steps.split_at(steps.len() / 2);
+                return match self.run_plan(first)? {
+                    Outcome::Done { .. } => self.run_plan(second),
+                    unfinished => Ok(unfinished),
+                };
+            }
             Err(error @ journal::Error::TooLarge { .. }) => {
                 return Ok(Outcome::Refused(Problem {
                     object: self.operation.name().to_owned(),
@@ -324,7 +338,7 @@ where
             operation: self.operation.name().to_owned(),
             steps: steps.iter().map(Step::name).collect(),
         });
-        let carried = self.forward(&steps)?;
+        let carried = self.forward(steps)?;
         let failure = self.failure();
         self.closing(carried, failure)
     }

@@ -1140,3 +1140,26 @@ fn slots_that_two_masters_leave_to_each_other_are_named() {
         "{why}"
     );
 }
+
+#[test]
+fn the_rolling_restart_of_the_largest_cluster_fits_the_journal_in_parts() {
+    use midships_engine::journal::Plan;
+    use midships_engine::step::Planning;
+
+    let wanted = desired(64, 4);
+    let ground = Arc::new(Mutex::new(Ground::new(
+        Cluster::standing(&wanted).with_new_template(),
+    )));
+    let operation = RestartNodes::new(wanted, Phase::After);
+    let Ok(Planning::Steps(steps)) =
+        runner::plan_once(&mut SimulatedWorld::new(&ground, "only"), &operation)
+    else {
+        panic!("nothing was planned");
+    };
+    assert_eq!(steps.iter().filter(|step| step.severable()).count(), 320);
+    assert!(
+        steps
+            .chunks(80)
+            .all(|part| Plan::freeze(&operation, part, 1, 0).is_ok())
+    );
+}
