@@ -4,6 +4,8 @@
 . /scripts/asking.sh
 . /scripts/store.sh
 require_data_node brokers
+broker_version="$(echo "$home"/lib/rocketmq-broker-*.jar | sed -n 's/.*rocketmq-broker-\([0-9]*\.[0-9]*\.[0-9]*\).*/\1/p')"
+require_compatible_store "$broker_version"
 # The init container writes the address of a load balancer.
 [ -n "$advertised_host" ] || advertised_host="$(cat /var/rocketmq/advertised-host)"
 
@@ -92,4 +94,5 @@ elif [ "$signs" = yes ]; then
 fi
 
 mkdir -p /data/store/commitlog
+record_version "$broker_version" "$configuration" &
 become org.apache.rocketmq.broker.BrokerStartup -c "$configuration"

@@ -58,3 +58,38 @@ file_size_settings() {
   batch="$(file_size /data/store/batchconsumequeue/*/*/0*)"
   [ -z "$batch" ] || echo "mapperFileSizeBatchConsumeQueue=$batch"
 }
+
+version_record=/data/store/midships-version
+
+# Prints a version's series as a number that can be compared: 5.4.0 becomes 504.
+series_of() {
+  echo "$1" | { IFS=. read -r major minor _ && echo $((major * 100 + minor)); }
+}
+
+# Exits unless the broker version $1 can use the store. An older broker truncates the commit log at the first record that it cannot parse.
+require_compatible_store() {
+  written="$(grep -s -x '[0-9]*\.[0-9]*\.[0-9]*' "$version_record" || true)"
+  # The volumes of older charts have no record, but only version 5 creates these files.
+  if [ -z "$written" ] && { [ -e /data/store/timerwheel ] || [ -e /data/store/compaction ]; }; then
+    written='5.0.0 or later'
+  fi
+  if [ -z "$written" ] || [ -z "$1" ]; then
+    return 0
+  fi
+  old="$(series_of "$written")" new="$(series_of "$1")"
+  if [ "$new" -lt "$old" ] || { [ "$old" -lt 409 ] && [ "$new" -ge 500 ]; }; then
+    echo "refusing to start RocketMQ $1 on data that was written by $written. The data is unchanged:" \
+      "set brokers.image.tag to that version. Downgrades are not supported, and 5.x requires 4.9 first." >&2
+    # This code tells the hook that the version has not run, so that any other can replace it.
+    exit 65
+  fi
+}
+
+# Records the version $1 once the broker has locked the store, after the file $2 was written. Until then, a rollback is possible.
+record_version() {
+  # shellcheck disable=SC3013
+  until [ /data/store/lock -nt "$2" ]; do
+    sleep 1
+  done
+  echo "$1" >"$version_record.new" && mv "$version_record.new" "$version_record"
+}

@@ -89,3 +89,28 @@ fn hostpath_restart_on_another_node_is_refused() {
     }
     assert!(run(&[], "require_data_node brokers").status.success());
 }
+
+#[test]
+fn a_broker_starts_only_on_data_that_its_version_supports() {
+    for (volume, version, starts) in [
+        (":", "4.5.0", true),
+        (": >timerwheel", "4.9.7", false),
+        (": >timerwheel", "5.1.4", true),
+        ("written_by 5.4.0", "5.3.2", false),
+        ("written_by 5.4.0", "5.4.0", true),
+        ("written_by 4.5.0", "5.4.0", false),
+        ("written_by 4.9.7", "5.4.0", true),
+    ] {
+        let setup = "written_by() { : >lock; touch -d 2020-01-01 old; record_version $1 old; }";
+        let output = run(
+            &[],
+            &format!("{setup}; {volume}; require_compatible_store {version}"),
+        );
+        let is_explained = String::from_utf8_lossy(&output.stderr).contains("brokers.image.tag");
+        assert_eq!(
+            (output.status.success(), is_explained),
+            (starts, !starts),
+            "{volume}, {version}"
+        );
+    }
+}

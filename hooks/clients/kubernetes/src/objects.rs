@@ -79,11 +79,14 @@ pub struct Pod {
     pub revision: Option<String>,
     /// The image of its first container, as its template names it.
     pub image: String,
-    /// Whether a container of it runs or has run.
+    /// Whether a container of it runs or has run. A start script that refused the volume does not count.
     pub has_run: bool,
     /// The variables of its containers that have their value in it. Its first one may be another one's than the chart's.
     pub environment: BTreeMap<String, String>,
 }
+
+/// The exit code of a start script whose server version cannot use the volume.
+const INCOMPATIBLE_DATA: i32 = 65;
 
 impl Pod {
     /// Its name, where it is and how it is, for people.
@@ -260,6 +263,22 @@ impl From<core::Pod> for Pod {
                 .flatten()
                 .any(|state| state.running.is_some() || state.terminated.is_some())
         });
+        let has_refused = status.container_statuses.iter().flatten().any(|container| {
+            let states = [&container.state, &container.last_state]
+                .into_iter()
+                .flatten();
+            !container.ready
+                && states
+                    .filter_map(|state| state.terminated.as_ref())
+                    .any(|end| {
+                        end.exit_code == INCOMPATIBLE_DATA
+                            && end
+                                .message
+                                .as_ref()
+                                .is_some_and(|text| text.contains("refusing to start"))
+                    })
+        });
+        let has_run = has_run && !has_refused;
         let labels = pod.metadata.labels.unwrap_or_default();
         let spec = pod.spec.unwrap_or_default();
         Self {
@@ -502,6 +521,8 @@ mod tests {
         };
         assert!(!status(json!({"waiting": {"reason": "ImagePullBackOff"}})).has_run);
         assert!(status(json!({"terminated": {"exitCode": 1}})).has_run);
+        let refusal = json!({"exitCode": 65, "message": "refusing to start RocketMQ 5.4.0"});
+        assert!(!status(json!({"terminated": refusal})).has_run);
     }
 
     #[test]

@@ -30,6 +30,26 @@ empty: restore the previous value of version"
   fi
 }
 
+# Stops before a repair or a conversion touches files that this server cannot load. An empty file with the same header tests that.
+refuse_unknown_format() {
+  ! grep -q '^rdb-version-check .*relaxed' /config/server/redis.conf || return 0
+  if [ -s "$manifest" ]; then
+    base="$(sed -n 's,^file \([^ ]*\) seq [0-9]* type b.*$,appendonlydir/\1,p' "$manifest")"
+  elif [ -s "$single" ]; then
+    base="$single"
+  else
+    base="$snapshot"
+  fi
+  header="$(head -c 9 "$base" 2>/dev/null | tr -c -d 'A-Z0-9')"
+  case "$header" in REDIS???? | VALKEY???) ;; *) return 0 ;; esac
+  printf '%s\377\0\0\0\0\0\0\0\0' "$header" >"$run/format.rdb"
+  if "${check%aof}rdb" "$run/format.rdb" 2>&1 | grep -q -E "handle RDB format|Wrong signature"; then
+    writer="$(head -c 32 "$base" | LC_ALL=C tr -c 'a-z0-9.-' ' ' | sed -n 's/.* \([a-z]*\)-ver *\([0-9.]*\).*/\1 \2/p')"
+    stop "/data/$base was written by ${writer:-another version} in the format $header, which this server cannot load. The data is \
+unchanged: restore the previous value of version"
+  fi
+}
+
 # What an append-only file may begin with is a snapshot, and after nothing else it may end.
 snapshot_becomes_append_only_file() {
   need_space "$(size_of "$snapshot")" "creating an AOF from /data/$snapshot"
@@ -166,6 +186,7 @@ prepare_data() {
     return 0
   fi
   refuse_directory_of_newer
+  refuse_unknown_format
   repair
   if [ "$MIDSHIPS_KEEPS" = append-only ] || has_append_only_file; then
     : >"$starting"
