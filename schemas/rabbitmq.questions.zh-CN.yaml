@@ -205,6 +205,11 @@ questions:
     description: "附加的 rabbitmq.conf 配置项，如 consumer_timeout。值中的 $(NAME) 会展开为 server.pod.env 中的变量。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
     group: "调优 – 高级"
     type: "map[string]"
+  - variable: tuning.permitDeprecatedFeatures
+    label: "允许已弃用的功能"
+    description: "允许 RabbitMQ 4.3 默认禁用的已弃用功能。较旧的 Celery、Spring AMQP 和 AMQP 1.0 客户端需要这些功能。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    group: "调优 – 高级"
+    type: "boolean"
   - variable: tuning.advancedConfig
     label: "advanced.config"
     description: "advanced.config 的内容，用于 rabbitmq.conf 无法表达的配置。不做校验。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
@@ -265,7 +270,7 @@ questions:
     type: "boolean"
   - variable: tls.secretName
     label: "TLS Secret"
-    description: "包含 tls.crt、tls.key 和 ca.crt 的 Secret，为 AMQP（5671）、管理界面（15671）和协议插件启用 TLS。留空表示不使用 TLS。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    description: "包含 tls.crt、tls.key 和可选的 ca.crt 的 Secret，为 AMQP（5671）、管理界面（15671）和协议插件启用 TLS。留空表示不使用 TLS。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
     group: "TLS"
     type: "string"
     max_length: 253
@@ -279,6 +284,29 @@ questions:
     description: "要求使用 TLS 的消息客户端出示由 ca.crt 中的 CA 签发的证书（双向 TLS）。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
     group: "TLS – 高级"
     type: "boolean"
+  - variable: tls.interNode
+    label: "节点间 TLS"
+    description: "使用双向 TLS 加密节点间流量。Secret 须包含 ca.crt，且证书须可用于服务端和客户端认证。安装后不能更改。"
+    group: "TLS – 高级"
+    type: "boolean"
+  - variable: topology.definitions.secretName
+    label: "定义文件：Secret"
+    description: "存有该文件的 Secret。文件包含用户或 URI 时请使用 Secret。更改随升级生效，不重启任何 Pod。"
+    group: "拓扑 – 高级"
+    type: "string"
+    max_length: 253
+  - variable: topology.definitions.configMapName
+    label: "定义文件：ConfigMap"
+    description: "存有该文件的 ConfigMap，与 Secret 二选一。更改随升级生效，不重启任何 Pod。"
+    group: "拓扑 – 高级"
+    type: "string"
+    max_length: 253
+  - variable: topology.definitions.key
+    label: "定义文件：键名"
+    description: "该文件在 Secret 或 ConfigMap 中的键。更改随升级生效，不重启任何 Pod。"
+    group: "拓扑 – 高级"
+    type: "string"
+    max_length: 253
   - variable: queues.replicas
     label: "每个队列的副本数"
     description: "仲裁队列和流扩展到的副本数，不超过节点数。须为奇数，0 表示每个节点一个副本。更改随升级生效，不重启任何 Pod。"
@@ -368,6 +396,12 @@ questions:
     group: "集群外访问 – 高级"
     type: "map[string]"
     if: "(outside.type == \"NodePort\" || outside.type == \"LoadBalancer\")"
+  - variable: management.pathPrefix
+    label: "路径前缀"
+    description: "管理界面和 HTTP API 的 URL 路径，如 /rabbitmq。同时也是 Ingress 的路径。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    group: "管理界面 – 高级"
+    type: "string"
+    max_length: 255
   - variable: ingress.enabled
     label: "启用 Ingress"
     description: "为管理界面和 HTTP API 创建 Ingress。更改随升级生效，不重启任何 Pod。"

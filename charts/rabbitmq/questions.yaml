@@ -205,6 +205,11 @@ questions:
     description: "Additional `rabbitmq.conf` settings, such as `consumer_timeout`. `$(NAME)` in a value expands a variable from `server.pod.env`. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Tuning – Advanced"
     type: "map[string]"
+  - variable: tuning.permitDeprecatedFeatures
+    label: "Permit deprecated features"
+    description: "Permit the deprecated features that RabbitMQ 4.3 denies by default. Older Celery, Spring AMQP and AMQP 1.0 clients need them. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    group: "Tuning – Advanced"
+    type: "boolean"
   - variable: tuning.advancedConfig
     label: "advanced.config"
     description: "Content of `advanced.config`, for settings that `rabbitmq.conf` cannot express. It is not validated. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
@@ -265,7 +270,7 @@ questions:
     type: "boolean"
   - variable: tls.secretName
     label: "TLS Secret"
-    description: "Secret with `tls.crt`, `tls.key` and `ca.crt`. Enables TLS for AMQP (5671), the management UI (15671) and protocol plugins. Leave empty to disable TLS. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Secret with `tls.crt`, `tls.key` and optionally `ca.crt`. Enables TLS for AMQP (5671), the management UI (15671) and protocol plugins. Leave empty to disable TLS. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "TLS"
     type: "string"
     max_length: 253
@@ -279,6 +284,29 @@ questions:
     description: "Require messaging clients that use TLS to present a certificate signed by a CA in `ca.crt` (mutual TLS). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "TLS – Advanced"
     type: "boolean"
+  - variable: tls.interNode
+    label: "Inter-node TLS"
+    description: "Encrypt traffic between nodes with mutual TLS. The Secret needs `ca.crt`, and a certificate for server and client authentication. Cannot be changed after installation."
+    group: "TLS – Advanced"
+    type: "boolean"
+  - variable: topology.definitions.secretName
+    label: "Definitions file: Secret"
+    description: "Secret that holds the file. Use a Secret if the file has users or URIs. Changes apply without a restart."
+    group: "Topology – Advanced"
+    type: "string"
+    max_length: 253
+  - variable: topology.definitions.configMapName
+    label: "Definitions file: ConfigMap"
+    description: "ConfigMap that holds the file, instead of a Secret. Changes apply without a restart."
+    group: "Topology – Advanced"
+    type: "string"
+    max_length: 253
+  - variable: topology.definitions.key
+    label: "Definitions file: Key"
+    description: "Key of the file in the Secret or ConfigMap. Changes apply without a restart."
+    group: "Topology – Advanced"
+    type: "string"
+    max_length: 253
   - variable: queues.replicas
     label: "Replicas per queue"
     description: "Number of replicas to which quorum queues and streams are grown, limited by the node count. An odd number, or 0 for a replica on every node. Changes apply without a restart."
@@ -368,6 +396,12 @@ questions:
     group: "External access – Advanced"
     type: "map[string]"
     if: "(outside.type == \"NodePort\" || outside.type == \"LoadBalancer\")"
+  - variable: management.pathPrefix
+    label: "Path prefix"
+    description: "URL path under which the management UI and HTTP API are served, such as `/rabbitmq`. It is also the path of the Ingress. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    group: "Management UI – Advanced"
+    type: "string"
+    max_length: 255
   - variable: ingress.enabled
     label: "Enable Ingress"
     description: "Create an Ingress for the management UI and HTTP API. Changes apply without a restart."

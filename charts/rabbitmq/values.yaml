@@ -137,6 +137,12 @@ tuning:
   configuration: {}
   # Content of `advanced.config`, for settings that `rabbitmq.conf` cannot express. It is not validated.
   advancedConfig: ""
+  # `rabbitmq.conf` settings whose values come from Secrets, such as an LDAP password or an OAuth 2 client
+  # secret.
+  secretConfiguration: []
+  # Permit the deprecated features that RabbitMQ 4.3 denies by default. Older Celery, Spring AMQP and AMQP 1.0
+  # clients need them. Allowed: true, false.
+  permitDeprecatedFeatures: false
 
 # Administrator account for clients and the management UI.
 authentication:
@@ -166,9 +172,9 @@ cookie:
 
 # Encryption of client connections.
 tls:
-  # Secret with `tls.crt`, `tls.key` and `ca.crt`. Enables TLS for AMQP (5671), the management UI (15671) and
-  # protocol plugins. Leave empty to disable TLS. Allowed: a name in lower-case letters, digits, dashes and
-  # dots, or empty.
+  # Secret with `tls.crt`, `tls.key` and optionally `ca.crt`. Enables TLS for AMQP (5671), the management UI
+  # (15671) and protocol plugins. Leave empty to disable TLS. Allowed: a name in lower-case letters, digits,
+  # dashes and dots, or empty.
   secretName: ""
   # Close the plaintext messaging ports and remove the plaintext management port from the Service. Move
   # clients to TLS first. Allowed: true, false.
@@ -176,6 +182,9 @@ tls:
   # Require messaging clients that use TLS to present a certificate signed by a CA in `ca.crt` (mutual TLS).
   # Allowed: true, false.
   verifyClients: false
+  # Encrypt traffic between nodes with mutual TLS. The Secret needs `ca.crt`, and a certificate for server and
+  # client authentication. Allowed: true, false.
+  interNode: false
 
 # Virtual hosts, users, queues and other objects to create.
 topology:
@@ -197,6 +206,22 @@ topology:
   # Remote clusters to receive messages from, selected by a policy. Requires `rabbitmq_federation` in
   # `plugins`. Removing an entry deletes the upstream.
   federationUpstreams: []
+  # Routing keys that declared users may use on topic exchanges. Removing an entry lifts the restriction.
+  topicPermissions: []
+  # Shovels, which move the messages of a queue within or between clusters. Requires `rabbitmq_shovel` in
+  # `plugins`. Removing an entry deletes the shovel.
+  shovels: []
+  # A file in the format of `rabbitmqctl export_definitions`. An upgrade imports it if its content has
+  # changed.
+  definitions:
+    # Secret that holds the file. Use a Secret if the file has users or URIs. Allowed: a name in lower-case
+    # letters, digits, dashes and dots, or empty.
+    secretName: ""
+    # ConfigMap that holds the file, instead of a Secret. Allowed: a name in lower-case letters, digits,
+    # dashes and dots, or empty.
+    configMapName: ""
+    # Key of the file in the Secret or ConfigMap. Allowed: letters, digits, dashes, underscores and dots.
+    key: definitions.json
 
 # Placement of quorum queues and streams.
 queues:
@@ -265,6 +290,12 @@ outside:
   sourceRanges: []
   # Service annotations, for example to configure a cloud load balancer.
   annotations: {}
+
+# Settings of the management UI and HTTP API.
+management:
+  # URL path under which the management UI and HTTP API are served, such as `/rabbitmq`. It is also the path
+  # of the Ingress. Allowed: empty, or a URL path such as /rabbitmq.
+  pathPrefix: ""
 
 # External access to the management UI.
 ingress:

@@ -252,6 +252,7 @@ def rabbitmq() -> Topology:
     """Three RabbitMQ nodes."""
     pod, pods = "server-0", "server-0 server-1 server-2"
     confirmed, dropped = "rabbitmq_global_messages_confirmed_total", "rabbitmq_global_messages_unroutable_dropped_total"
+    limited = "rabbitmq_global_messages_dead_lettered_delivery_limit_total"
 
     def members(names: str, value: int | None, identity: str = "a") -> State:
         return on(names, "rabbitmq_identity_info", value, f'rabbitmq_cluster_permanent_id="{identity}"')
@@ -264,6 +265,8 @@ def rabbitmq() -> Topology:
         | each(pods, rabbitmq_process_open_fds=79, rabbitmq_process_max_fds=100, rabbitmq_channel_messages_unconfirmed=5)
         | on(pods, confirmed, Rising())
         | on(pods, dropped, Rising(0))
+        | on(pods, limited, Rising(0), 'dead_letter_strategy="disabled"')
+        | on(pods, limited, Rising(1), 'dead_letter_strategy="at_most_once"')
     )
     faults = [
         ("Down", members(pods, None)),
@@ -279,6 +282,7 @@ def rabbitmq() -> Topology:
         ("Backlog", each(pods, rabbitmq_queue_messages_ready=34000)),
         ("NoConsumers", each(pods, rabbitmq_consumers=0)),
         ("UnroutableMessages", on(pod, dropped, Rising(1))),
+        ("DeliveryLimitDrops", on(pod, limited, Rising(1), 'dead_letter_strategy="disabled"')),
     ]
     idle = each(pods, rabbitmq_queue_messages_ready=0, rabbitmq_consumers=0, rabbitmq_channel_messages_unconfirmed=0)
     return with_common(pod, Topology("rabbitmq", "RabbitMQ", {"replicas": 3}, healthy, faults, idle | on(pods, confirmed, Rising(0))))

@@ -8,10 +8,17 @@ SCHEDULER_BIND_TYPE=u
 CTL_ERL_ARGS="+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none"
 # Erlang sizes its port table by the open file limit, which costs gigabytes on some container runtimes.
 export ERL_MAX_PORTS="${ERL_MAX_PORTS:-131072}"
+family=inet transport=tcp distribution=
+if [ -n "${MIDSHIPS_INTER_NODE_TLS:-}" ]; then
+  transport=tls distribution="-ssl_dist_optfile /etc/rabbitmq/inter-node-tls.config"
+fi
 case "${MIDSHIPS_POD_IP:-}" in
   *:*)
     export ERL_INETRC=/etc/rabbitmq/inetrc-ipv6
-    SERVER_START_ARGS="-proto_dist inet6_tcp -osiris replica_ip_address_family inet6"
-    CTL_ERL_ARGS="$CTL_ERL_ARGS -proto_dist inet6_tcp"
+    family=inet6 distribution="$distribution -osiris replica_ip_address_family inet6"
     ;;
 esac
+if [ -n "$distribution" ]; then
+  SERVER_START_ARGS="-proto_dist ${family}_$transport $distribution"
+  CTL_ERL_ARGS="$CTL_ERL_ARGS $SERVER_START_ARGS"
+fi

@@ -196,7 +196,23 @@ projected:
 {{- define "rabbitmq.hookSecrets" -}}
 {{- $files := include "rabbitmq.credentials" . | fromYaml }}
 {{- range $index, $_ := .Values.topology.users }}
+{{- if .secretName }}
 {{- $_ := set $files (print "user-" $index) (list .secretName (default "password" .secretKey)) }}
+{{- end }}
+{{- end }}
+{{- range $index, $_ := .Values.tuning.secretConfiguration }}
+{{- $_ := set $files (print "setting-" $index) (list .secretName (default "password" .secretKey)) }}
+{{- end }}
+{{- range $index, $_ := .Values.topology.shovels }}
+{{- if .sourceSecretName }}
+{{- $_ := set $files (print "source-" $index) (list .sourceSecretName (default "uri" .sourceSecretKey)) }}
+{{- end }}
+{{- if .destinationSecretName }}
+{{- $_ := set $files (print "destination-" $index) (list .destinationSecretName (default "uri" .destinationSecretKey)) }}
+{{- end }}
+{{- end }}
+{{- with .Values.topology.definitions.secretName }}
+{{- $_ := set $files "definitions" (list . $.Values.topology.definitions.key) }}
 {{- end }}
 {{- range $index, $_ := .Values.topology.federationUpstreams }}
 {{- $_ := set $files (print "upstream-" $index) (list .secretName (default "uri" .secretKey)) }}
@@ -206,4 +222,12 @@ projected:
 
 {{- define "rabbitmq.hookCredentials" -}}
 {{- include "rabbitmq.projectedSecrets" (dict "files" (include "rabbitmq.hookSecrets" . | fromJson) "optional" true) }}
+    {{- with .Values.topology.definitions.configMapName }}
+    - configMap:
+        name: {{ quote . }}
+        optional: true
+        items:
+          - key: {{ quote $.Values.topology.definitions.key }}
+            path: definitions
+    {{- end }}
 {{- end }}

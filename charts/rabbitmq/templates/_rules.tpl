@@ -154,9 +154,9 @@ plugins[{{ $index }}]|{{ $plugin }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.vhosts" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "vhosts" "permissions") }}
+{{- $field := ternary "user" "name" (eq "vhosts" "permissions" "topicPermissions") }}
 {{- range $index, $entry := .Values.topology.vhosts }}
-{{- $key := list (default "/" .vhost) (get $entry $field) | toJson }}
+{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
 {{- if hasKey $seen $key }}
 topology.vhosts[{{ $index }}].{{ $field }}|{{ get $entry $field }}
 {{- end }}
@@ -166,9 +166,9 @@ topology.vhosts[{{ $index }}].{{ $field }}|{{ get $entry $field }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.users" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "users" "permissions") }}
+{{- $field := ternary "user" "name" (eq "users" "permissions" "topicPermissions") }}
 {{- range $index, $entry := .Values.topology.users }}
-{{- $key := list (default "/" .vhost) (get $entry $field) | toJson }}
+{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
 {{- if hasKey $seen $key }}
 topology.users[{{ $index }}].{{ $field }}|{{ get $entry $field }}
 {{- end }}
@@ -178,9 +178,9 @@ topology.users[{{ $index }}].{{ $field }}|{{ get $entry $field }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.permissions" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "permissions" "permissions") }}
+{{- $field := ternary "user" "name" (eq "permissions" "permissions" "topicPermissions") }}
 {{- range $index, $entry := .Values.topology.permissions }}
-{{- $key := list (default "/" .vhost) (get $entry $field) | toJson }}
+{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
 {{- if hasKey $seen $key }}
 topology.permissions[{{ $index }}].{{ $field }}|{{ get $entry $field }}
 {{- end }}
@@ -190,9 +190,9 @@ topology.permissions[{{ $index }}].{{ $field }}|{{ get $entry $field }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.policies" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "policies" "permissions") }}
+{{- $field := ternary "user" "name" (eq "policies" "permissions" "topicPermissions") }}
 {{- range $index, $entry := .Values.topology.policies }}
-{{- $key := list (default "/" .vhost) (get $entry $field) | toJson }}
+{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
 {{- if hasKey $seen $key }}
 topology.policies[{{ $index }}].{{ $field }}|{{ get $entry $field }}
 {{- end }}
@@ -202,9 +202,9 @@ topology.policies[{{ $index }}].{{ $field }}|{{ get $entry $field }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.exchanges" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "exchanges" "permissions") }}
+{{- $field := ternary "user" "name" (eq "exchanges" "permissions" "topicPermissions") }}
 {{- range $index, $entry := .Values.topology.exchanges }}
-{{- $key := list (default "/" .vhost) (get $entry $field) | toJson }}
+{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
 {{- if hasKey $seen $key }}
 topology.exchanges[{{ $index }}].{{ $field }}|{{ get $entry $field }}
 {{- end }}
@@ -214,9 +214,9 @@ topology.exchanges[{{ $index }}].{{ $field }}|{{ get $entry $field }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.queues" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "queues" "permissions") }}
+{{- $field := ternary "user" "name" (eq "queues" "permissions" "topicPermissions") }}
 {{- range $index, $entry := .Values.topology.queues }}
-{{- $key := list (default "/" .vhost) (get $entry $field) | toJson }}
+{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
 {{- if hasKey $seen $key }}
 topology.queues[{{ $index }}].{{ $field }}|{{ get $entry $field }}
 {{- end }}
@@ -226,11 +226,35 @@ topology.queues[{{ $index }}].{{ $field }}|{{ get $entry $field }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.federationUpstreams" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "federationUpstreams" "permissions") }}
+{{- $field := ternary "user" "name" (eq "federationUpstreams" "permissions" "topicPermissions") }}
 {{- range $index, $entry := .Values.topology.federationUpstreams }}
-{{- $key := list (default "/" .vhost) (get $entry $field) | toJson }}
+{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
 {{- if hasKey $seen $key }}
 topology.federationUpstreams[{{ $index }}].{{ $field }}|{{ get $entry $field }}
+{{- end }}
+{{- $_ := set $seen $key true }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.topology-entries-are-unique.topicPermissions" -}}
+{{- $seen := dict }}
+{{- $field := ternary "user" "name" (eq "topicPermissions" "permissions" "topicPermissions") }}
+{{- range $index, $entry := .Values.topology.topicPermissions }}
+{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
+{{- if hasKey $seen $key }}
+topology.topicPermissions[{{ $index }}].{{ $field }}|{{ get $entry $field }}
+{{- end }}
+{{- $_ := set $seen $key true }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.topology-entries-are-unique.shovels" -}}
+{{- $seen := dict }}
+{{- $field := ternary "user" "name" (eq "shovels" "permissions" "topicPermissions") }}
+{{- range $index, $entry := .Values.topology.shovels }}
+{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
+{{- if hasKey $seen $key }}
+topology.shovels[{{ $index }}].{{ $field }}|{{ get $entry $field }}
 {{- end }}
 {{- $_ := set $seen $key true }}
 {{- end }}
@@ -296,12 +320,42 @@ topology.federationUpstreams[{{ $index }}].vhost|{{ .vhost }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq.rule.users-are-declared" -}}
+{{- define "rabbitmq.rule.vhosts-are-declared.topicPermissions" -}}
+{{- $declared := dict "/" true }}
+{{- range .Values.topology.vhosts }}{{ $_ := set $declared .name true }}{{ end }}
+{{- range $index, $_ := .Values.topology.topicPermissions }}
+{{- if not (hasKey $declared (default "/" .vhost)) }}
+topology.topicPermissions[{{ $index }}].vhost|{{ .vhost }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.vhosts-are-declared.shovels" -}}
+{{- $declared := dict "/" true }}
+{{- range .Values.topology.vhosts }}{{ $_ := set $declared .name true }}{{ end }}
+{{- range $index, $_ := .Values.topology.shovels }}
+{{- if not (hasKey $declared (default "/" .vhost)) }}
+topology.shovels[{{ $index }}].vhost|{{ .vhost }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.users-are-declared.permissions" -}}
 {{- $declared := dict }}
 {{- range .Values.topology.users }}{{ $_ := set $declared .name true }}{{ end }}
 {{- range $index, $_ := .Values.topology.permissions }}
 {{- if not (hasKey $declared .user) }}
 topology.permissions[{{ $index }}].user|{{ .user }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.users-are-declared.topicPermissions" -}}
+{{- $declared := dict }}
+{{- range .Values.topology.users }}{{ $_ := set $declared .name true }}{{ end }}
+{{- range $index, $_ := .Values.topology.topicPermissions }}
+{{- if not (hasKey $declared .user) }}
+topology.topicPermissions[{{ $index }}].user|{{ .user }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -413,6 +467,13 @@ topology.policies[{{ $index }}].definition.federation-upstream|{{ toRawJson $nam
 {{- $needed := "" }}
 {{- if or (eq "exchanges" "federationUpstreams") (hasKey (default (dict) .definition) "federation-upstream-set") }}
 {{- $needed = "rabbitmq_federation" }}
+{{- else if eq "exchanges" "shovels" }}
+{{- $needed = "rabbitmq_shovel" }}
+{{- else if and (eq (default "" .type) "x-modulus-hash") (semverCompare "<4.3" $.Values.version) }}
+{{- $needed = "rabbitmq_sharding" }}
+{{- else if eq (default "" .type) "x-modulus-hash" "x-local-random" }}
+{{- else if eq (default "" .type) "x-message-deduplication" }}
+{{- $needed = "rabbitmq_message_deduplication" }}
 {{- else if hasPrefix "x-" (default "" .type) }}
 {{- $needed = printf "rabbitmq_%s_exchange" (trimPrefix "x-" .type | replace "-" "_") }}
 {{- end }}
@@ -427,6 +488,13 @@ topology.exchanges[{{ $index }}]|an entry that needs {{ $needed }}
 {{- $needed := "" }}
 {{- if or (eq "policies" "federationUpstreams") (hasKey (default (dict) .definition) "federation-upstream-set") }}
 {{- $needed = "rabbitmq_federation" }}
+{{- else if eq "policies" "shovels" }}
+{{- $needed = "rabbitmq_shovel" }}
+{{- else if and (eq (default "" .type) "x-modulus-hash") (semverCompare "<4.3" $.Values.version) }}
+{{- $needed = "rabbitmq_sharding" }}
+{{- else if eq (default "" .type) "x-modulus-hash" "x-local-random" }}
+{{- else if eq (default "" .type) "x-message-deduplication" }}
+{{- $needed = "rabbitmq_message_deduplication" }}
 {{- else if hasPrefix "x-" (default "" .type) }}
 {{- $needed = printf "rabbitmq_%s_exchange" (trimPrefix "x-" .type | replace "-" "_") }}
 {{- end }}
@@ -441,12 +509,118 @@ topology.policies[{{ $index }}]|an entry that needs {{ $needed }}
 {{- $needed := "" }}
 {{- if or (eq "federationUpstreams" "federationUpstreams") (hasKey (default (dict) .definition) "federation-upstream-set") }}
 {{- $needed = "rabbitmq_federation" }}
+{{- else if eq "federationUpstreams" "shovels" }}
+{{- $needed = "rabbitmq_shovel" }}
+{{- else if and (eq (default "" .type) "x-modulus-hash") (semverCompare "<4.3" $.Values.version) }}
+{{- $needed = "rabbitmq_sharding" }}
+{{- else if eq (default "" .type) "x-modulus-hash" "x-local-random" }}
+{{- else if eq (default "" .type) "x-message-deduplication" }}
+{{- $needed = "rabbitmq_message_deduplication" }}
 {{- else if hasPrefix "x-" (default "" .type) }}
 {{- $needed = printf "rabbitmq_%s_exchange" (trimPrefix "x-" .type | replace "-" "_") }}
 {{- end }}
 {{- if not (contains (print " " $needed) (print " " (join " " $.Values.plugins))) }}
 topology.federationUpstreams[{{ $index }}]|an entry that needs {{ $needed }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.topology-plugins-are-enabled.shovels" -}}
+{{- range $index, $_ := .Values.topology.shovels }}
+{{- $needed := "" }}
+{{- if or (eq "shovels" "federationUpstreams") (hasKey (default (dict) .definition) "federation-upstream-set") }}
+{{- $needed = "rabbitmq_federation" }}
+{{- else if eq "shovels" "shovels" }}
+{{- $needed = "rabbitmq_shovel" }}
+{{- else if and (eq (default "" .type) "x-modulus-hash") (semverCompare "<4.3" $.Values.version) }}
+{{- $needed = "rabbitmq_sharding" }}
+{{- else if eq (default "" .type) "x-modulus-hash" "x-local-random" }}
+{{- else if eq (default "" .type) "x-message-deduplication" }}
+{{- $needed = "rabbitmq_message_deduplication" }}
+{{- else if hasPrefix "x-" (default "" .type) }}
+{{- $needed = printf "rabbitmq_%s_exchange" (trimPrefix "x-" .type | replace "-" "_") }}
+{{- end }}
+{{- if not (contains (print " " $needed) (print " " (join " " $.Values.plugins))) }}
+topology.shovels[{{ $index }}]|an entry that needs {{ $needed }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.delivery-limit-applies" -}}
+{{- range $index, $_ := .Values.topology.queues }}
+{{- if and .deliveryLimit (or (ne (default "quorum" .type) "quorum") (and (lt (int .deliveryLimit) 0) (eq $.Values.version "3.13"))) }}
+topology.queues[{{ $index }}].deliveryLimit|{{ int .deliveryLimit }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.dead-letters-have-a-target" -}}
+{{- $targets := dict }}
+{{- range .Values.topology.queues }}{{ $_ := set $targets (list "RoutingKey" (default "/" .vhost) .name | toJson) true }}{{ end }}
+{{- range .Values.topology.bindings }}{{ $_ := set $targets (list "Exchange" (default "/" .vhost) .source | toJson) true }}{{ end }}
+{{- range $index, $_ := .Values.topology.queues }}
+{{- $field := empty .deadLetterExchange | ternary "RoutingKey" "Exchange" }}
+{{- $name := or .deadLetterExchange .deadLetterRoutingKey "" }}
+{{- $isRouted := and (hasKey $targets (list $field (default "/" .vhost) $name | toJson)) (or .deadLetterExchange (ne $name .name)) }}
+{{- if and $name (or (not $isRouted) (eq (default "" .type) "stream")) }}
+topology.queues[{{ $index }}].deadLetter{{ $field }}|{{ $name }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.shovels-have-a-destination" -}}
+{{- range $index, $_ := .Values.topology.shovels }}
+{{- $isLoop := and (not (or .sourceSecretName .destinationSecretName)) (eq (default "" .destinationQueue) .sourceQueue) }}
+{{- if or $isLoop (eq (empty .destinationQueue) (empty .destinationExchange)) }}
+topology.shovels[{{ $index }}]|{{ .name }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.hook-can-log-in" -}}
+{{- $all := .Values.tuning.configuration }}
+{{- $isCached := or (get $all "auth_cache.cached_backend" | toString | hasSuffix "internal") (get $all "auth_cache.cached_backend.authn" | toString | hasSuffix "internal") }}
+{{- $hasInternal := false }}
+{{- range $key, $value := $all }}
+{{- if and (hasPrefix "auth_backends." $key) (not (contains ".authz" $key)) }}
+{{- $hasInternal = or $hasInternal (toString $value | hasSuffix "internal") (and $isCached (toString $value | hasSuffix "cache")) }}
+{{- end }}
+{{- end }}
+{{- range $key, $value := $all }}
+{{- if or (and (hasPrefix "auth_backends." $key) (not $hasInternal)) (and (eq $key "loopback_users.midships") (eq (toString $value) "true")) }}
+tuning.configuration.{{ $key }}|{{ $key }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.secret-settings-are-valid" -}}
+{{- $seen := keys .Values.tuning.configuration }}
+{{- range $index, $_ := .Values.tuning.secretConfiguration }}
+{{- $exists := or $.Values.server.image.repository $.Values.server.pod.volumeMounts (regexMatch (include "rabbitmq.knownKeys" $) .key) }}
+{{- if or (not $exists) (regexMatch (include "rabbitmq.reservedKeys" $) .key) (has .key $seen) }}
+tuning.secretConfiguration[{{ $index }}].key|{{ .key }}
+{{- end }}
+{{- $seen = append $seen .key }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.users-have-one-login" -}}
+{{- range $index, $_ := .Values.topology.users }}
+{{- if eq (empty .secretName) (empty .passwordless) }}
+topology.users[{{ $index }}].secretName|{{ empty .passwordless | ternary "neither" "both" }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.definitions-have-one-source" -}}
+{{- if and .Values.topology.definitions.secretName .Values.topology.definitions.configMapName }}
+topology.definitions.configMapName|{{ .Values.topology.definitions.configMapName }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.inter-node-tls-has-certificates" -}}
+{{- if and .Values.tls.interNode (empty .Values.tls.secretName) }}
+tls.interNode|true
 {{- end }}
 {{- end }}
 
@@ -1074,7 +1248,9 @@ selfHealing.schedule|{{ $schedule }}
   "tuning.configuration.disk_free_limit.relative" "; allowed: keys that the chart does not manage; remove the key and set tuning.diskFreeLimit instead"
   "tuning.configuration.listeners.ssl.default" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
   "tuning.configuration.listeners.tcp" "; allowed: keys that the chart does not manage; remove the key and set tls.enforced instead"
-  "tuning.configuration.load_definitions" "; allowed: keys that the chart does not manage; remove the key and set topology instead"
+  "tuning.configuration.load_definitions" "; allowed: keys that the chart does not manage; remove the key and set topology.definitions instead"
+  "tuning.configuration.management.load_definitions" "; allowed: keys that the chart does not manage; remove the key and set topology.definitions instead"
+  "tuning.configuration.management.path_prefix" "; allowed: keys that the chart does not manage; remove the key and set management.pathPrefix instead"
   "tuning.configuration.ssl_options.certfile" "; allowed: keys that the chart does not manage; remove the key and set tls.secretName instead"
   "tuning.configuration.ssl_options.fail_if_no_peer_cert" "; allowed: keys that the chart does not manage; remove the key and set tls.verifyClients instead"
   "tuning.configuration.ssl_options.verify" "; allowed: keys that the chart does not manage; remove the key and set tls.verifyClients instead"
@@ -1154,6 +1330,20 @@ selfHealing.schedule|{{ $schedule }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.topology-entries-are-unique.topicPermissions" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: one entry per name and virtual host; remove or rename the duplicate" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.topology-entries-are-unique.shovels" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: one entry per name and virtual host; remove or rename the duplicate" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
 {{- range $line := splitList "\n" (include "rabbitmq.rule.vhosts-are-declared.permissions" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
@@ -1196,7 +1386,28 @@ selfHealing.schedule|{{ $schedule }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rabbitmq.rule.users-are-declared" .) }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.vhosts-are-declared.topicPermissions" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: / or a name in topology.vhosts; correct the name, or add the virtual host to topology.vhosts" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.vhosts-are-declared.shovels" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: / or a name in topology.vhosts; correct the name, or add the virtual host to topology.vhosts" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.users-are-declared.permissions" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a name in topology.users; correct the name, or add the user to topology.users; the administrator needs no entry" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.users-are-declared.topicPermissions" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a name in topology.users; correct the name, or add the user to topology.users; the administrator needs no entry" }}
@@ -1284,6 +1495,69 @@ selfHealing.schedule|{{ $schedule }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: entries whose plugin is enabled; add the named plugin to plugins" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.topology-plugins-are-enabled.shovels" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: entries whose plugin is enabled; add the named plugin to plugins" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.delivery-limit-applies" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a limit on a quorum queue only, and -1 only from version 4.0; remove deliveryLimit; other queue types and version 3.13 have no limit by default" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.dead-letters-have-a-target" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: an exchange with a declared binding, or else another declared queue, in the same virtual host; streams have no dead letters; correct the name, or declare the target, because unroutable dead letters are dropped" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.shovels-have-a-destination" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a shovel with either a destination queue other than its source, or an exchange; set destinationQueue or destinationExchange; for another cluster, also set sourceSecretName or destinationSecretName" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.hook-can-log-in" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: settings that let the internal user midships log in with its password; add the internal backend, as in auth_backends.2: internal, and do not restrict midships to loopback; upgrades and rollbacks need that user" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.secret-settings-are-valid" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a rabbitmq.conf key that the chart does not manage and that is set only once; correct the key, or remove its other entry" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.users-have-one-login" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a user with either secretName or passwordless; set secretName to a Secret with the password, or set only passwordless to true" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.definitions-have-one-source" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: empty when topology.definitions.secretName is set; keep the file in either a Secret or a ConfigMap" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.inter-node-tls-has-certificates" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: false without tls.secretName; set tls.secretName to a Secret with tls.crt, tls.key and ca.crt" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

@@ -18,6 +18,15 @@ raft.wal_max_size_bytes: {{ div $watermark 8 | min 536870912 }}
 management.tcp.port: 15672
 {{- if has .Values.version (list "3.13" "4.0" "4.1" "4.2") }}
 cluster_partition_handling: pause_minority
+{{- else if .Values.tuning.permitDeprecatedFeatures }}
+deprecated_features.permit.amqp_address_v1: true
+deprecated_features.permit.amqp_filter_set_bug: true
+deprecated_features.permit.global_qos: true
+deprecated_features.permit.queue_master_locator: true
+deprecated_features.permit.transient_nonexcl_queues: true
+{{- end }}
+{{- with trimSuffix "/" .Values.management.pathPrefix }}
+management.path_prefix: {{ quote . }}
 {{- end }}
 {{- if .Values.tls.enforced }}
 listeners.tcp: none
@@ -87,6 +96,7 @@ web_stomp.ssl.keyfile: /etc/rabbitmq-tls/tls.key
 {{- define "rabbitmq.configuration" -}}
 {{- $settings := include "rabbitmq.settings" . | fromYaml }}
 {{- range $key, $value := .Values.tuning.configuration }}{{ $_ := set $settings $key $value }}{{ end }}
+{{- range $index, $_ := .Values.tuning.secretConfiguration }}{{ $_ := set $settings .key (printf "$(MIDSHIPS_SETTING_%d)" $index) }}{{ end }}
 {{- $plugins := append .Values.plugins "rabbitmq_management" }}
 {{- if .Values.metrics.enabled }}{{ $plugins = append $plugins "rabbitmq_prometheus" }}{{ end -}}
 enabled_plugins: |
@@ -118,6 +128,21 @@ data:
   {{- include "rabbitmq.configuration" . | nindent 2 }}
   inetrc-ipv6: |
     {inet6, true}.
+  inter-node-tls.config: |
+    [
+      {server, [
+        {cacertfile, "/etc/rabbitmq-tls/ca.crt"},
+        {certfile, "/etc/rabbitmq-tls/tls.crt"},
+        {keyfile, "/etc/rabbitmq-tls/tls.key"},
+        {verify, verify_peer},
+        {fail_if_no_peer_cert, true}]},
+      {client, [
+        {cacertfile, "/etc/rabbitmq-tls/ca.crt"},
+        {certfile, "/etc/rabbitmq-tls/tls.crt"},
+        {keyfile, "/etc/rabbitmq-tls/tls.key"},
+        {verify, verify_peer},
+        {server_name_indication, disable}]}
+    ].
   rabbitmq-env.conf: |
     {{- .Files.Get "scripts/environment.sh" | trim | replace "\n\n" "\n" | nindent 4 }}
   start.sh: |
@@ -141,3 +166,4 @@ metadata:
 data:
   replicas: {{ .Values.replicas | quote }}
   username: {{ .Values.authentication.username | quote }}
+  version: {{ .Values.version | quote }}

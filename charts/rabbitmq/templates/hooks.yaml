@@ -306,6 +306,11 @@ rules:
     resources: [statefulsets]
     resourceNames: ["{{ $name }}-server"]
     verbs: [delete]
+  # To record the queues that lost their messages.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-agent"]
+    verbs: [patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -355,6 +360,8 @@ data:
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+  # Whether extra manifests, a parent chart or a GitOps application may create Secrets in the same apply.
+  creates-secrets: {{ or (not (empty .Values.extraManifests)) (contains "/charts/" .Template.BasePath) (not .midships.isLive) | quote }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -591,6 +598,11 @@ rules:
       - {{ $name }}-server-{{ . }}
       {{- end }}
     verbs: [get, create]
+  # To record the queues that lost their messages.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-agent"]
+    verbs: [patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -634,6 +646,8 @@ data:
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+  # Whether extra manifests, a parent chart or a GitOps application may create Secrets in the same apply.
+  creates-secrets: {{ or (not (empty .Values.extraManifests)) (contains "/charts/" .Template.BasePath) (not .midships.isLive) | quote }}
 ---
 apiVersion: batch/v1
 kind: Job

@@ -146,6 +146,17 @@
               value: /var/lib/rabbitmq/mnesia
             - name: RABBITMQ_CONFIG_FILES
               value: /run/midships/conf.d
+            {{- if .Values.tls.interNode }}
+            - name: MIDSHIPS_INTER_NODE_TLS
+              value: "true"
+            {{- end }}
+            {{- range $index, $_ := .Values.tuning.secretConfiguration }}
+            - name: MIDSHIPS_SETTING_{{ $index }}
+              valueFrom:
+                secretKeyRef:
+                  name: {{ .secretName | quote }}
+                  key: {{ default "password" .secretKey | quote }}
+            {{- end }}
             {{- with .Values.server.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -273,6 +284,7 @@
         - name: certificates
           secret:
             secretName: {{ . | quote }}
+            {{- if $.midships.hasOldValues }}
             items:
               - key: ca.crt
                 path: ca.crt
@@ -281,6 +293,7 @@
               - key: tls.key
                 path: tls.key
 
+            {{- end }}
         {{- end }}
         {{- with .Values.server.pod.volumes }}
         {{- toYaml . | nindent 8 }}

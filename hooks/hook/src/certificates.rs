@@ -157,13 +157,13 @@ pub fn judge(directory: &Path) -> Result<(), Problem> {
         })
 }
 
-fn private_key(directory: &Path) -> Result<PrivateKeyDer<'static>, Problem> {
+pub fn private_key(directory: &Path) -> Result<PrivateKeyDer<'static>, Problem> {
     let text = content(directory, PRIVATE_KEY)?;
     PrivateKeyDer::from_pem_slice(&text)
         .map_err(|_| unusable(PRIVATE_KEY, "no PEM private key found"))
 }
 
-fn certificates(directory: &Path, key: &str) -> Result<Vec<CertificateDer<'static>>, Problem> {
+pub fn certificates(directory: &Path, key: &str) -> Result<Vec<CertificateDer<'static>>, Problem> {
     let text = content(directory, key)?;
     let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text).collect();
     match certificates {
@@ -201,7 +201,7 @@ fn remedy(key: &str) -> String {
 }
 
 /// What is wrong with a key of the Secret.
-fn unusable(key: &str, why: impl std::fmt::Display) -> Problem {
+pub fn unusable(key: &str, why: impl std::fmt::Display) -> Problem {
     Problem {
         object: FIELD.to_owned(),
         why: format!("key `{key}` of the Secret is invalid: {why}"),

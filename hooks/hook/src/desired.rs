@@ -189,6 +189,11 @@ impl File {
         })
     }
 
+    /// Another key of the same ConfigMap.
+    pub fn sibling(&self, key: &str) -> Option<String> {
+        std::fs::read_to_string(Path::new(&self.path).with_file_name(key)).ok()
+    }
+
     /// Replaces the pod template digests.
     pub fn set_templates(&mut self, templates: Value) {
         self.document["templates"] = templates;

@@ -82,6 +82,11 @@ pub trait Release {
         Ok(())
     }
 
+    /// What needs attention after a successful install, upgrade or rollback.
+    fn warnings(&self, _access: &Access) -> Result<Vec<String>, Failure> {
+        Ok(Vec::new())
+    }
+
     /// The servers as `backup create` and `backup restore` use them. Called outside any async runtime.
     fn backup_subject(&self, _access: &Access) -> Result<Subject, Problem> {
         Err(Problem::new(

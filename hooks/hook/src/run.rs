@@ -87,7 +87,32 @@ impl Run<'_> {
             is_scheduled: self.is_scheduled(),
             lacks_store: applied.is_some_and(|applied| !applied.has_store),
         })?;
+        self.warn(&file)?;
         self.check_zones(Phase::After)
+    }
+
+    fn warn(&self, file: &File) -> Result<(), Failure> {
+        let is_due = self.arguments.phase == Phase::After && !self.is_scheduled();
+        let Some(Installation { desired, .. }) = self.installation.as_ref().filter(|_| is_due)
+        else {
+            return Ok(());
+        };
+        for text in families::release(file)?.warnings(&self.arguments.access)? {
+            self.log(&format!("WARNING: {text}"));
+            let runtime = runtime().map_err(Failure::Crash)?;
+            let client = runtime.block_on(Client::connect(Some(&desired.namespace)))?;
+            let (store, reporter) = (
+                Store::new(client, &desired.full_name),
+                Reporter::new(identity(self.clock), None),
+            );
+            runtime.block_on(reporter.event(
+                &store,
+                Reason::ConfigurationWarning,
+                &text,
+                self.clock.now(),
+            ));
+        }
+        Ok(())
     }
 
     fn kept_templates(&self) -> Option<serde_json::Value> {

@@ -55,6 +55,11 @@ async fn told(arguments: &arguments::Status) -> Result<Option<String>, String> {
             maps.iter()
                 .filter_map(|map| Some(format!("DEGRADED: {}", map.data.get(degradation::KEY)?))),
         );
+        let losses = maps
+            .iter()
+            .flat_map(|map| &map.data)
+            .filter(|(key, _)| key.starts_with(degradation::LOSS_PREFIX));
+        parts.extend(losses.map(|(_, text)| format!("DATA LOSS: {text}")));
     }
     Ok((!parts.is_empty()).then(|| parts.join("\n\n")))
 }

@@ -5,15 +5,17 @@ use std::collections::BTreeSet;
 use midships_backup::Result;
 use midships_backup::metadata::{Document, Export, Metadata};
 use midships_client_rabbitmq::definitions::{Id, remove_internal};
+use midships_client_rabbitmq::export::{self, Export as File, without_uris};
 use midships_client_rabbitmq::{Client, Error};
+use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use serde_json::Value;
 
 use crate::block_on;
 use crate::document::{self, invalid};
 
-/// Each section of an export, with the fields that identify an entry.
-const SECTIONS: [(&str, &[&str]); 10] = [
+/// Each section of an export except the bindings, with the fields that identify an entry.
+const SECTIONS: [(&str, &[&str]); 9] = [
     ("vhosts", &["name"]),
     ("users", &["name"]),
     ("permissions", &["vhost", "user"]),
@@ -23,7 +25,6 @@ const SECTIONS: [(&str, &[&str]); 10] = [
     ("policies", &["vhost", "name"]),
     ("exchanges", &["vhost", "name"]),
     ("queues", &["vhost", "name"]),
-    ("bindings", &["vhost", "source", "destination"]),
 ];
 
 /// A RabbitMQ release.
@@ -37,16 +38,17 @@ pub struct Rabbitmq {
 }
 
 impl Rabbitmq {
-    /// The first node that responds, and its definitions without those of midships itself.
-    async fn definitions(&self) -> Result<(&str, Value)> {
+    /// The same release, where a restore also gives an administrator access to the restored virtual hosts.
+    pub fn with_administrator(self, name: String) -> impl Metadata {
+        Administered(self, name)
+    }
+
+    /// The first node that responds, and its definitions.
+    async fn definitions(&self) -> Result<(&str, String)> {
         let mut errors = Vec::new();
         for address in &self.addresses {
-            let exported = self.client.export_definitions(address).await;
-            match exported.and_then(|text| Ok(serde_json::from_str::<Value>(&text)?)) {
-                Ok(mut definitions) => {
-                    remove_internal(&mut definitions);
-                    return Ok((address, definitions));
-                }
+            match self.client.export_definitions(address).await {
+                Ok(definitions) => return Ok((address, definitions)),
                 Err(error) => errors.push(format!("{address}: {error}")),
             }
         }
@@ -56,65 +58,83 @@ impl Rabbitmq {
             "retry when a node is ready",
         ))
     }
-}
 
-/// The server quotes a rejected shovel or federation URI, which can contain a password.
-fn without_uris(message: &str) -> String {
-    let words = message.split(' ').map(|word| {
-        if word.contains("://") && word.contains('@') {
-            "URI"
-        } else {
-            word
+    async fn restore(&self, documents: &[Document], administrator: Option<&str>) -> Result<String> {
+        let mut missing = parse(&document::single(documents)?.content)?;
+        check_format(&missing)?;
+        if let Some(name) = administrator {
+            missing.grant(name);
         }
-    });
-    words.collect::<Vec<_>>().join(" ")
+        let total = count(&missing);
+        let (address, existing) = self.definitions().await?;
+        let failed = |error: Error| {
+            let why = without_uris(&error.to_string());
+            let remedy = if why.contains("deprecated") {
+                "set tuning.permitDeprecatedFeatures=true and upgrade again"
+            } else {
+                "fix the cause and upgrade again to restore the remaining definitions"
+            };
+            Problem::new(address, why, remedy)
+        };
+        remove_existing(&mut missing, &parse(existing.as_bytes())?);
+        drop(existing);
+        let client = &self.client;
+        let skipped = client
+            .prepare_import(address, &mut missing)
+            .await
+            .map_err(failed)?;
+        let overview: Value = client
+            .get(address, &["overview"], &[])
+            .await
+            .map_err(failed)?;
+        check_target(&missing.sections, &overview, &self.plugins)?;
+        let created = count(&missing);
+        client.import(address, missing).await.map_err(failed)?;
+        let summary = format!("{created} new definitions of {total}; messages are not included");
+        Ok([vec![summary], skipped].concat().join("; skipped "))
+    }
 }
 
 impl Metadata for Rabbitmq {
     fn export(&self) -> Result<Export> {
-        let (_, definitions) = block_on(self.definitions())?;
+        let (_, json) = block_on(self.definitions())?;
+        let definitions = parse(json.as_bytes())?;
+        let mut content = Vec::with_capacity(json.len());
+        serde_json::to_writer(&mut content, &definitions).map_err(invalid)?;
         Ok(Export {
             product: "rabbitmq".to_owned(),
-            version: text(&definitions, "rabbit_version").to_owned(),
+            version: text(&definitions.sections, "rabbit_version").to_owned(),
             documents: vec![Document {
                 name: "definitions.json".to_owned(),
-                content: definitions.to_string().into_bytes(),
+                content,
                 items: count(&definitions) as u64,
             }],
         })
     }
 
     fn import(&self, documents: &[Document]) -> Result<String> {
-        let mut missing = document::parse(documents)?;
-        check_format(&missing)?;
-        remove_internal(&mut missing);
-        let total = count(&missing);
-        block_on(async {
-            let (address, existing) = self.definitions().await?;
-            let failed = |error: Error| {
-                Problem::new(
-                    address,
-                    without_uris(&error.to_string()),
-                    "fix the cause and upgrade again to restore the remaining definitions",
-                )
-            };
-            remove_existing(&mut missing, &existing);
-            let overview: Value = self
-                .client
-                .get(address, &["overview"], &[])
-                .await
-                .map_err(failed)?;
-            check_target(&missing, &overview, &self.plugins)?;
-            let created = count(&missing);
-            self.client
-                .import_definitions(address, missing)
-                .await
-                .map_err(failed)?;
-            Ok(format!(
-                "{created} new definitions of {total}; messages are not included"
-            ))
-        })
+        block_on(self.restore(documents, None))
     }
+}
+
+struct Administered(Rabbitmq, String);
+
+impl Metadata for Administered {
+    fn export(&self) -> Result<Export> {
+        self.0.export()
+    }
+
+    fn import(&self, documents: &[Document]) -> Result<String> {
+        block_on(self.0.restore(documents, Some(&self.1)))
+    }
+}
+
+/// Parses definitions, without those of midships itself.
+fn parse(json: &[u8]) -> Result<File<'_>> {
+    let mut file = File::parse(json)
+        .map_err(|error| invalid(format!("the file is not JSON definitions: {error}")))?;
+    remove_internal(&mut file.sections);
+    Ok(file)
 }
 
 fn entries<'a>(definitions: &'a Value, section: &str) -> &'a [Value] {
@@ -125,44 +145,61 @@ fn text<'a>(entry: &'a Value, field: &str) -> &'a str {
     entry[field].as_str().unwrap_or_default()
 }
 
-fn count(definitions: &Value) -> usize {
-    SECTIONS
+fn count(file: &File<'_>) -> usize {
+    let sections = SECTIONS
         .iter()
-        .map(|(section, _)| entries(definitions, section).len())
-        .sum()
+        .map(|(section, _)| file.entries(section).len());
+    sections.sum::<usize>() + file.bindings.len()
 }
 
-fn check_format(definitions: &Value) -> Result<()> {
-    if !definitions["vhosts"].is_array() {
+fn check_format(file: &File<'_>) -> Result<()> {
+    if !file.sections["vhosts"].is_array() {
         return Err(invalid(
             "the file has no `vhosts`, so it is not a cluster-wide RabbitMQ definitions export",
         ));
     }
+    let check = |section: &str, index: usize, entry: &Value, fields: &[&str]| {
+        let missing = fields.iter().find(|field| !entry[**field].is_string());
+        missing.map_or(Ok(()), |field| {
+            Err(invalid(format!("{section}[{index}] has no `{field}`")))
+        })
+    };
     for (section, fields) in SECTIONS {
-        for (index, entry) in entries(definitions, section).iter().enumerate() {
-            if let Some(field) = fields.iter().find(|field| !entry[**field].is_string()) {
-                return Err(invalid(format!("{section}[{index}] has no `{field}`")));
-            }
+        for (index, entry) in file.entries(section).iter().enumerate() {
+            check(section, index, entry, fields)?;
         }
+    }
+    for (index, binding) in file.bindings.iter().enumerate() {
+        check(
+            "bindings",
+            index,
+            &export::fields(binding),
+            &["vhost", "source", "destination"],
+        )?;
     }
     Ok(())
 }
 
 /// RabbitMQ's import would overwrite users and policies, and so reset passwords that the release's Secrets hold.
-fn remove_existing(definitions: &mut Value, existing: &Value) {
+fn remove_existing(file: &mut File<'_>, existing: &File<'_>) {
     for (section, fields) in SECTIONS {
-        let identity = |entry: &Value| {
-            let names: Vec<_> = fields
+        let identity = |entry: &Value| -> Vec<_> {
+            fields
                 .iter()
                 .map(|field| text(entry, field).to_owned())
-                .collect();
-            (names, Id::of(section, entry))
+                .collect()
         };
-        let known: BTreeSet<_> = entries(existing, section).iter().map(identity).collect();
-        if let Some(Value::Array(listed)) = definitions.get_mut(section) {
-            listed.retain(|entry| !known.contains(&identity(entry)));
-        }
+        let known: BTreeSet<_> = existing.entries(section).iter().map(identity).collect();
+        file.remove(section, |entry| known.contains(&identity(entry)));
     }
+    let identity = |fields: Value| hash(&format!("{:?}", Id::of("bindings", &fields)));
+    let known: BTreeSet<_> = existing
+        .bindings
+        .iter()
+        .map(|binding| identity(export::fields(binding)))
+        .collect();
+    file.bindings
+        .retain(|binding| !known.contains(&identity(export::fields(binding))));
 }
 
 /// Refuses what would stop the import halfway, or drop messages that the target already holds.
@@ -233,14 +270,16 @@ mod tests {
     fn existing_definitions_are_not_overwritten() {
         let binding =
             |key| json!({"vhost": "/", "source": "x", "destination": "q", "routing_key": key});
-        let mut backup = json!({
+        let backup = json!({
             "users": [{"name": "admin", "password_hash": "old"}, {"name": "app"}],
             "bindings": [binding("a"), binding("b")],
         });
         let existing = json!({"users": [{"name": "admin"}], "bindings": [binding("a")]});
-        remove_existing(&mut backup, &existing);
+        let (backup, existing) = (backup.to_string(), existing.to_string());
+        let mut backup = parse(backup.as_bytes()).unwrap();
+        remove_existing(&mut backup, &parse(existing.as_bytes()).unwrap());
         assert_eq!(
-            backup,
+            json!(backup),
             json!({"users": [{"name": "app"}], "bindings": [binding("b")]})
         );
     }
@@ -252,7 +291,8 @@ mod tests {
             json!({"users": []}),
             json!({"vhosts": [], "queues": [{"name": "q"}]}),
         ] {
-            assert!(check_format(&file).is_err(), "{file}");
+            let checked = parse(file.to_string().as_bytes()).and_then(|file| check_format(&file));
+            assert!(checked.is_err(), "{file}");
         }
     }
 

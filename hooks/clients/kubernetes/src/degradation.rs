@@ -1,4 +1,4 @@
-//! Records why a release is degraded although its pods are ready.
+//! Records why a release is degraded although its pods are ready, and which data it has lost.
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use serde_json::{Value, json};
@@ -11,7 +11,20 @@ pub const KEY: &str = "degraded";
 /// The same as an annotation, because release lists read only metadata.
 pub const ANNOTATION: &str = "midships/degraded";
 
+/// The prefix of the ConfigMap keys that describe the last data loss of a pod.
+pub const LOSS_PREFIX: &str = "loss-";
+
 impl Client {
+    /// Stores the description of a pod's data loss in a ConfigMap.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn record_loss(&self, config_map: &str, pod: &str, text: &str) -> Result<()> {
+        let key = format!("{LOSS_PREFIX}{pod}");
+        self.merge_into::<ConfigMap>(config_map, json!({"data": {key: text}}))
+            .await
+    }
+
     /// Sets or clears the reason in a ConfigMap, together with other keys.
     ///
     /// # Errors

@@ -29,6 +29,17 @@ fn without_hook_image(mut template: Value) -> Option<Value> {
             }
         }
     }
+    // The RabbitMQ chart 0.1.0 listed the keys of the TLS Secret. The server reads the same files without that list.
+    for volume in template
+        .pointer_mut("/spec/volumes")
+        .and_then(Value::as_array_mut)
+        .into_iter()
+        .flatten()
+    {
+        if volume["name"] == "certificates" && volume["secret"].is_object() {
+            volume["secret"]["items"] = Value::Null;
+        }
+    }
     is_found.then_some(template)
 }
 

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use reqwest::{Method, RequestBuilder, Response, Url};
+use reqwest::{Method, RequestBuilder, Response, StatusCode, Url, header};
 use secrecy::{ExposeSecret, SecretString};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::Error;
+use crate::array::ArrayReader;
 
 /// Sends requests to any node of a cluster. Every method takes the node's `host:port`, and none retries.
 #[derive(Clone, Debug)]
@@ -69,56 +70,20 @@ impl Client {
         })
     }
 
-    /// Exports the cluster's definitions as JSON. They include password hashes and federation URIs, but no messages.
-    ///
-    /// # Errors
-    /// When the request fails.
-    pub async fn export_definitions(&self, address: &str) -> Result<String, Error> {
-        let text = self
-            .library(address)
-            .export_cluster_wide_definitions()
-            .await?;
-        let mut export: serde_json::Map<String, Value> = serde_json::from_str(&text)?;
-        // RabbitMQ 4.3 omits internal exchanges but keeps their bindings, which then cannot be imported.
-        let query = [
-            ("disable_stats", "true"),
-            (
-                "columns",
-                "vhost,name,type,durable,auto_delete,internal,arguments",
-            ),
-        ];
-        let mut exchanges: Vec<Value> = self.get(address, &["exchanges"], &query).await?;
-        exchanges.retain(|exchange| {
-            let name = exchange["name"].as_str().unwrap_or_default();
-            !name.is_empty() && !name.starts_with("amq.")
-        });
-        export.insert("exchanges".to_owned(), Value::Array(exchanges));
-        Ok(Value::Object(export).to_string())
-    }
-
-    /// Merges definitions into the cluster, except for those that belong to midships or identify the source cluster.
-    ///
-    /// # Errors
-    /// When the request fails. The import is not atomic.
-    pub async fn import_definitions(
+    /// Passes the entries of the array at `/api/PATH` to `visit` as they arrive.
+    pub(crate) async fn for_each(
         &self,
         address: &str,
-        mut definitions: Value,
+        path: &[&str],
+        query: &[(&str, &str)],
+        mut visit: impl FnMut(Value),
     ) -> Result<(), Error> {
-        crate::definitions::remove_internal(&mut definitions);
-        Ok(self
-            .library(address)
-            .import_cluster_wide_definitions(definitions)
-            .await?)
-    }
-
-    fn library(&self, address: &str) -> rabbitmq_http_client::api::Client<String, &str, &str> {
-        rabbitmq_http_client::api::Client::from_http_client(
-            self.http.clone(),
-            format!("http://{address}/api"),
-            self.username.as_str(),
-            self.password.expose_secret(),
-        )
+        let mut response = send(self.request(Method::GET, address, path)?.query(query)).await?;
+        let mut array = ArrayReader::default();
+        while let Some(chunk) = response.chunk().await? {
+            array.push(&chunk, &mut visit)?;
+        }
+        array.finish()
     }
 
     pub(crate) fn request(
@@ -164,8 +129,37 @@ async fn read(mut response: Response) -> Result<Vec<u8>, Error> {
     Ok(body)
 }
 
+/// Sends a request, and repeats it under the node's `management.path_prefix` if there is one.
+///
+/// The prefix is not configured here, because it differs between nodes during the rolling restart that changes it.
+pub(crate) async fn execute(request: RequestBuilder) -> Result<Response, Error> {
+    let (http, request) = request.build_split();
+    let request = request?;
+    let copy = request.try_clone();
+    let response = http.execute(request).await?;
+    let Some(mut copy) = copy.filter(|_| response.status() == StatusCode::NOT_FOUND) else {
+        return Ok(response);
+    };
+    let root = http
+        .get(copy.url().origin().ascii_serialization())
+        .send()
+        .await?;
+    let location = root.headers().get(header::LOCATION);
+    let Some(target) = location.and_then(|value| root.url().join(value.to_str().ok()?).ok()) else {
+        return Ok(response);
+    };
+    // Only the path is used, so that credentials never go to another host.
+    let path = format!(
+        "{}{}",
+        target.path().trim_end_matches('/'),
+        copy.url().path()
+    );
+    copy.url_mut().set_path(&path);
+    Ok(http.execute(copy).await?)
+}
+
 pub(crate) async fn send(request: RequestBuilder) -> Result<Response, Error> {
-    let response = request.send().await?;
+    let response = Box::pin(execute(request)).await?;
     let status = response.status();
     if status.is_success() {
         return Ok(response);

@@ -4,7 +4,7 @@ use reqwest::{Method, StatusCode};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::client::send;
+use crate::client::{execute, send};
 use crate::{Client, Error};
 
 const NODE_COLUMNS: &str = "name,running,being_drained,partitions,mem_alarm,disk_free_alarm,\
@@ -115,22 +115,28 @@ impl Client {
         let mut critical = self
             .failing_queues(address, "node-is-quorum-critical")
             .await?;
+        critical.extend(self.mirror_sync_critical(address).await?);
+        Ok(critical)
+    }
+
+    /// Names the mirrored classic queues on this node that have no synchronized mirror.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn mirror_sync_critical(&self, address: &str) -> Result<Vec<String>, Error> {
         match self
             .failing_queues(address, "node-is-mirror-sync-critical")
             .await
         {
             // RabbitMQ 4.0 removed mirrored queues.
-            Err(error) if error.status() == Some(404) => {}
-            mirrored => critical.extend(mirrored?),
+            Err(error) if error.status() == Some(404) => Ok(Vec::new()),
+            mirrored => mirrored,
         }
-        Ok(critical)
     }
 
     async fn failing_queues(&self, address: &str, check: &str) -> Result<Vec<String>, Error> {
-        let response = self
-            .request(Method::GET, address, &["health", "checks", check])?
-            .send()
-            .await?;
+        let response =
+            execute(self.request(Method::GET, address, &["health", "checks", check])?).await?;
         let (status, body) = (response.status(), response.text().await?);
         if status.is_success() {
             return Ok(Vec::new());

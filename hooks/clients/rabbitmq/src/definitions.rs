@@ -5,12 +5,13 @@ use std::fmt;
 
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::client::{send, send_if_present};
 use crate::{Client, Error, INTERNAL_USER};
 
 const UPSTREAM: &str = "federation-upstream";
+const SHOVEL: &str = "shovel";
 
 /// Identifies a definition. The first of two strings is the virtual host. Each variant sorts after those that it depends on.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize, Deserialize)]
@@ -34,6 +35,10 @@ pub enum Id {
     Queue(String, String),
     /// A binding.
     Binding(Box<Binding>),
+    /// A user's permissions on a topic exchange: virtual host, user and exchange.
+    TopicPermission(String, String, String),
+    /// A shovel.
+    Shovel(String, String),
 }
 
 /// A binding has no name: all its properties identify it.
@@ -51,6 +56,18 @@ pub struct Binding {
     pub routing_key: String,
     /// The arguments as JSON with sorted keys.
     pub arguments: String,
+}
+
+impl Binding {
+    /// The queue or exchange that it routes to.
+    pub fn target(&self) -> Id {
+        let kind = if self.to_queue {
+            Id::Queue
+        } else {
+            Id::Exchange
+        };
+        kind(self.vhost.clone(), self.destination.clone())
+    }
 }
 
 /// Definitions with their fields, in the format of a definitions export.
@@ -71,6 +88,10 @@ impl Id {
             "users" => Self::User(name),
             "permissions" => Self::Permission(vhost, text(fields, "user")),
             "parameters" if fields["component"] == UPSTREAM => Self::Upstream(vhost, name),
+            "parameters" if fields["component"] == SHOVEL => Self::Shovel(vhost, name),
+            "topic_permissions" => {
+                Self::TopicPermission(vhost, text(fields, "user"), text(fields, "exchange"))
+            }
             "policies" => Self::Policy(vhost, name),
             "exchanges" => Self::Exchange(vhost, name),
             "queues" => Self::Queue(vhost, name),
@@ -98,6 +119,8 @@ impl Id {
             Self::User(name) => vec!["users", name],
             Self::Permission(vhost, user) => vec!["permissions", vhost, user],
             Self::Upstream(vhost, name) => vec!["parameters", UPSTREAM, vhost, name],
+            Self::Shovel(vhost, name) => vec!["parameters", SHOVEL, vhost, name],
+            Self::TopicPermission(vhost, user, _) => vec!["topic-permissions", vhost, user],
             Self::Policy(vhost, name) => vec!["policies", vhost, name],
             Self::Exchange(vhost, name) => vec!["exchanges", vhost, name],
             Self::Queue(vhost, name) => vec!["queues", vhost, name],
@@ -124,6 +147,11 @@ impl fmt::Display for Id {
             Self::User(name) => return write!(formatter, "user {name:?}"),
             Self::Permission(vhost, user) => ("permissions of user", vhost, user),
             Self::Upstream(vhost, name) => ("federation upstream", vhost, name),
+            Self::Shovel(vhost, name) => ("shovel", vhost, name),
+            Self::TopicPermission(vhost, user, exchange) => {
+                write!(formatter, "topic permissions on {exchange:?} ")?;
+                ("of user", vhost, user)
+            }
             Self::Policy(vhost, name) => ("policy", vhost, name),
             Self::Exchange(vhost, name) => ("exchange", vhost, name),
             Self::Queue(vhost, name) => ("queue", vhost, name),
@@ -181,19 +209,22 @@ impl Client {
         Ok(index(Value::Object(export)))
     }
 
-    /// Creates or updates a definition.
+    /// Creates or updates a definition. The fields of a binding may be null.
     ///
     /// # Errors
     /// When the request fails, for example because a queue exists with other arguments.
     pub async fn declare(&self, address: &str, id: &Id, fields: &Value) -> Result<(), Error> {
-        let method = if matches!(id, Id::Binding(_)) {
-            Method::POST
-        } else {
-            Method::PUT
+        let request = |method| self.request(method, address, &id.path());
+        let request = match id {
+            Id::Binding(binding) if fields.is_null() => {
+                let arguments: Value = serde_json::from_str(&binding.arguments)?;
+                request(Method::POST)?
+                    .json(&json!({"routing_key": binding.routing_key, "arguments": arguments}))
+            }
+            Id::Binding(_) => request(Method::POST)?.json(fields),
+            _ => request(Method::PUT)?.json(fields),
         };
-        send(self.request(method, address, &id.path())?.json(fields))
-            .await
-            .map(drop)
+        send(request).await.map(drop)
     }
 
     /// Deletes a definition if it exists. Deleting a queue or a virtual host deletes its messages.
@@ -203,6 +234,9 @@ impl Client {
     pub async fn delete(&self, address: &str, id: &Id) -> Result<(), Error> {
         let key;
         let mut path = id.path();
+        if let Id::TopicPermission(.., exchange) = id {
+            path.push(exchange);
+        }
         if matches!(id, Id::Binding(_)) {
             // A binding's URL ends in a hash that only the server can compute.
             let bindings: Vec<Value> = self.get(address, &path, &[]).await?;

@@ -1,14 +1,18 @@
 //! A client for the RabbitMQ management API, versions 3.13 to 4.3.
 //!
-//! `rabbitmq_http_client` hashes passwords and transfers definitions. Polling uses plain requests instead: that library cannot select
+//! `rabbitmq_http_client` hashes passwords. Requests do not go through that library: it cannot stream responses, select
 //! columns or change queue replicas, and it resolves a backtrace for every error, which is routine while a node restarts.
 
+mod array;
 mod client;
 mod cluster;
 pub mod definitions;
 mod error;
+pub mod export;
 pub mod passwords;
 mod queues;
+mod selection;
+mod usage;
 
 pub use client::Client;
 pub use cluster::{FeatureFlag, Node, Overview, Totals};

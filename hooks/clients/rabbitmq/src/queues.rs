@@ -196,10 +196,10 @@ impl Client {
         .await
     }
 
-    /// Deletes a classic queue if it has no ready messages.
+    /// Deletes a classic queue if it has no ready messages and no consumers, which may hold unacknowledged ones.
     ///
     /// # Errors
-    /// When the request fails or the queue has messages.
+    /// When the request fails or the queue is in use.
     pub async fn delete_empty_queue(
         &self,
         address: &str,
@@ -207,7 +207,7 @@ impl Client {
         queue: &str,
     ) -> Result<(), Error> {
         let request = self.request(Method::DELETE, address, &["queues", vhost, queue])?;
-        send_if_present(request.query(&[("if-empty", "true")])).await
+        send_if_present(request.query(&[("if-empty", "true"), ("if-unused", "true")])).await
     }
 
     /// Starts spreading queue leaders over the nodes.

@@ -6,11 +6,14 @@ mod background;
 mod backup;
 mod check;
 mod credentials;
+mod declaration;
+mod loss;
 mod nodes;
 mod queries;
+mod tls;
 mod volume;
 
-use std::path::Path;
+use std::time::Duration;
 
 use clap::Subcommand;
 use midships_engine::runner::Surveys;
@@ -25,10 +28,10 @@ use self::credentials::Credentials;
 use self::nodes::Nodes;
 use crate::arguments::Access;
 use crate::backup_subject::Subject;
-use crate::certificates::{self, Presented};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::family::Work;
+use crate::log;
 use crate::operate::{runtime, world};
 use crate::registration::{Chart, Commands, Context, FamilyCommand, Registration, Release};
 use crate::session::{self, Session};
@@ -39,6 +42,7 @@ pub const FAMILY: Registration = Registration {
         Ok(Box::new(RabbitmqRelease {
             file: file.typed()?,
             revision: file.revision,
+            creates_secrets: file.sibling("creates-secrets").as_deref() == Some("true"),
         }))
     })],
     // A release has many Secrets, which `credentials` checks.
@@ -70,23 +74,62 @@ impl FamilyCommand for RabbitmqCommand {
     }
 }
 
-/// Checks the server certificate, its CA and its private key.
-fn check_tls(directory: &Path) -> Result<(), Problem> {
-    Presented::read(directory)?;
-    if directory.join("tls.key").exists() {
-        // Loading the pair verifies that the key belongs to the certificate.
-        return certificates::of_redis(Some(directory)).map(drop);
-    }
-    Err(Problem {
-        object: "tls.secretName".to_owned(),
-        why: "the Secret has no key `tls.key`".to_owned(),
-        remedy: "add the private key of the certificate in PEM format".to_owned(),
-    })
-}
+/// How long a controller may need to create a Secret, and the kubelet to mount it.
+const MOUNT_SECONDS: u32 = 150;
 
 struct RabbitmqRelease {
     file: rabbitmq::Desired,
     revision: Option<u64>,
+    /// Whether the apply may create Secrets that the values name.
+    creates_secrets: bool,
+}
+
+impl RabbitmqRelease {
+    fn nodes(&self, credentials: Credentials) -> Result<Nodes, Failure> {
+        let names = Desired::new(&self.file, None, String::new()).names;
+        Nodes::new(self.file.full_name.clone(), names, credentials)
+            .map_err(|error| Failure::Crash(error.to_string()))
+    }
+
+    fn check_tls(&self, access: &Access, may_be_missing: bool) -> Result<(), Problem> {
+        let directory = access
+            .tls
+            .as_deref()
+            .filter(|directory| !may_be_missing || credentials::has_keys(directory));
+        directory.map_or(Ok(()), |directory| {
+            tls::check(directory, &self.file.values.tls)
+        })
+    }
+
+    /// Waits for the Secrets of the same apply, so that no node restarts without them.
+    fn await_secrets(&self, Context { access, clock, .. }: &Context<'_>) -> Result<(), Problem> {
+        let lacks_tls = || {
+            access
+                .tls
+                .as_deref()
+                .is_some_and(|directory| !credentials::has_keys(directory))
+        };
+        for second in 0..MOUNT_SECONDS {
+            let missing = credentials::unmounted(&self.file, credentials::directory(access));
+            let Some(missing) =
+                missing.or_else(|| lacks_tls().then(|| "the Secret in tls.secretName".to_owned()))
+            else {
+                break;
+            };
+            if second % 30 == 0 {
+                log::line(
+                    clock.now(),
+                    &format!("waiting for {missing}; create it, or correct the name"),
+                );
+            }
+            std::thread::sleep(Duration::from_secs(1));
+        }
+        if lacks_tls() {
+            self.check_tls(access, false)
+        } else {
+            Ok(())
+        }
+    }
 }
 
 impl Release for RabbitmqRelease {
@@ -99,11 +142,18 @@ impl Release for RabbitmqRelease {
 
     fn check_new(&self, access: &Access) -> Result<(), Problem> {
         credentials::check_new(&self.file, credentials::directory(access))?;
-        let tls = access
-            .tls
-            .as_deref()
-            .filter(|directory| credentials::has_keys(directory));
-        tls.map(check_tls).transpose().map(drop)
+        self.check_tls(access, true)
+    }
+
+    fn warnings(&self, access: &Access) -> Result<Vec<String>, Failure> {
+        let nodes = self.nodes(Credentials::read(
+            &self.file,
+            credentials::directory(access),
+            true,
+        )?)?;
+        Ok(runtime()
+            .map_err(Failure::Crash)?
+            .block_on(nodes.warnings()))
     }
 
     fn backup_subject(&self, access: &Access) -> Result<Subject, Problem> {
@@ -112,19 +162,24 @@ impl Release for RabbitmqRelease {
 
     fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
         let file = &self.file;
-        let credentials = Credentials::read(file, credentials::directory(context.access))?;
+        let is_before = context.phase == Some(crate::arguments::Phase::Before);
+        if self.creates_secrets && context.is_run && !is_before {
+            self.await_secrets(context)?;
+        }
+        let is_early = is_before && self.creates_secrets;
+        let credentials =
+            Credentials::read(file, credentials::directory(context.access), is_early)?;
         // The hook itself does not use TLS, so an expired certificate must not block repairs.
-        if context.phase == Some(crate::arguments::Phase::Before) {
-            context.access.tls.as_deref().map(check_tls).transpose()?;
+        if is_before {
+            self.check_tls(context.access, is_early)?;
         }
         let desired = Desired::new(file, self.revision, credentials.cookie_digest.clone());
-        let nodes = Nodes::new(desired.names.clone(), credentials)
-            .map_err(|error| Failure::Crash(error.to_string()))?;
+
         let world = world(
             runtime().map_err(Failure::Crash)?,
             context.clock,
             (&*file.namespace, &*file.full_name),
-            Adapter::new(file.full_name.clone(), nodes),
+            Adapter::new(self.nodes(credentials)?),
         )?;
         Ok(session::new(world, move |phase| RabbitmqWork {
             desired: desired.clone(),

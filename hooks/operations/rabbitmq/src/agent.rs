@@ -172,8 +172,8 @@ impl Record {
 
     /// Stores a member's view, which hooks need when the server no longer starts.
     pub fn remember(&mut self, server: &Server) {
+        self.version.clone_from(&server.version);
         if matches!(self.role, Role::Founding | Role::Member) {
-            self.version.clone_from(&server.version);
             self.members = server
                 .members
                 .iter()

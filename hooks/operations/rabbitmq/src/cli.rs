@@ -3,6 +3,17 @@
 /// Where the agent writes the definition of the internal user when the server rejects it.
 pub const ACCESS_FILE: &str = "/run/midships/access.json";
 
+/// An expression for the number of MQTT retained messages on a node.
+pub const COUNT_RETAINED: &str = "lists:sum([N || V <- rabbit_vhost:list_names(), \
+    T <- [catch rabbit_mqtt_util:vhost_name_to_table_name(V)], is_atom(T), \
+    N <- [dets:info(T, size), ets:info(T, size)], is_integer(N)]).";
+
+/// An expression for the number of queues and Raft groups that would fail without a node. Only 3.13 has mirrored queues.
+pub const COUNT_CRITICAL: &str = "case rabbit_nodes:is_single_node_cluster() of true -> 0; false -> \
+    length(rabbit_upgrade_preparation:list_with_minimum_quorum_for_cli()) + \
+    try length(rabbit_amqqueue:list_local_mirrored_classic_without_synchronised_mirrors()) \
+    catch error:undef -> 0 end end.";
+
 /// A command for the CLI tools in a server container.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Cli {

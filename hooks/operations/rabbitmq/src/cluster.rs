@@ -3,17 +3,18 @@
 //! A step or planner is a single function over a [`Cluster`]. Reading something that has not been queried yet returns
 //! [`Pending::Queries`], which the engine runs before it calls the function again.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use midships_client_kubernetes::inventory::Inventory;
 use midships_client_kubernetes::{Claim, ConfigMap, Pod, StatefulSet};
-use midships_client_rabbitmq::definitions::Definitions;
+use midships_client_rabbitmq::definitions::{Definitions, Id};
 use midships_client_rabbitmq::{FeatureFlag, Queue};
 use midships_engine::step::{Problem, Seen, Unanswered};
 use midships_model::rabbitmq::MAX_REPLICAS;
 
 use crate::agent::{Mode, Report, Server};
-use crate::{Activity, Answer, Names, Query, Read, StreamReplica, health};
+use crate::{Activity, Answer, Inspection, Names, Query, Read, StreamReplica, health};
 
 pub(crate) type Observation = Seen<Query, Answer>;
 
@@ -192,13 +193,34 @@ impl<'a> Cluster<'a> {
         report.is_some_and(|report| !report.has_data())
     }
 
+    /// Why a pod is not serving, and the remedy.
+    pub(crate) fn explain(&self, report: &Report) -> String {
+        let node = self.names.node(report.ordinal);
+        let servers = self
+            .reports
+            .values()
+            .filter_map(|peer| peer.server.as_ref());
+        let view = servers
+            .flat_map(|server| &server.members)
+            .find(|member| member.name == node);
+        let why = health::silence(report, self.pod(report.ordinal), view);
+        format!(
+            "pod {} is not serving: {why}",
+            self.names.pod(report.ordinal)
+        )
+    }
+
+    /// Runs a query that does not need the management API.
+    pub(crate) fn inspect(&self, ordinal: u32, inspection: Inspection) -> Result<&'a [String]> {
+        let query = Query::Pod(ordinal, Read::Inspect(inspection));
+        Ok(read!(self.seen, query, Names))
+    }
+
     /// The running server of one pod.
     pub(crate) fn broker(&self, ordinal: u32) -> Result<Broker<'a>> {
         let report = self.report(ordinal)?;
         let server = report.server.as_ref();
-        let server = server.ok_or_else(|| {
-            self.waiting_for(ordinal, &format!("is not serving: {}", report.status))
-        })?;
+        let server = server.ok_or_else(|| Pending::Wait(self.explain(report)))?;
         Ok(Broker {
             seen: self.seen,
             ordinal,
@@ -222,12 +244,17 @@ impl<'a> Cluster<'a> {
                 .established()
                 .is_some_and(|server| server.has_majority() || is_last_pair(server))
         });
-        match usable.first() {
-            Some(ordinal) => self.broker(*ordinal),
-            None => Err(Pending::Wait(
-                "no majority of the nodes is running".to_owned(),
-            )),
+        if let Some(ordinal) = usable.first() {
+            return self.broker(*ordinal);
         }
+        let silent = self.reports.values().find(|report| report.server.is_none());
+        let cause = silent.map_or_else(
+            || "check that the pods are running and can reach each other".to_owned(),
+            |report| self.explain(report),
+        );
+        Err(Pending::Wait(format!(
+            "no majority of the nodes is running; {cause}"
+        )))
     }
 
     /// Waits until every desired node lists exactly the desired nodes, all running.
@@ -276,8 +303,28 @@ impl<'a> Broker<'a> {
         Ok(read!(self.seen, self.query(Read::Depths), Queues))
     }
 
-    pub(crate) fn definitions(self) -> Result<&'a Definitions> {
-        Ok(read!(self.seen, self.query(Read::Definitions), Definitions))
+    pub(crate) fn busy_queues(self) -> Result<&'a [Queue]> {
+        let query = self.query(Read::Inspect(Inspection::BusyQueues));
+        Ok(read!(self.seen, query, Queues))
+    }
+
+    fn definitions(self, selection: Inspection) -> Result<&'a Definitions> {
+        let query = self.query(Read::Inspect(selection));
+        Ok(read!(self.seen, query, Definitions))
+    }
+
+    /// The virtual hosts, and the hook's own permissions and parameters.
+    pub(crate) fn bookkeeping(self) -> Result<&'a Definitions> {
+        self.definitions(Inspection::Bookkeeping)
+    }
+
+    /// Those of some objects that exist.
+    pub(crate) fn objects(self, ids: impl IntoIterator<Item = Id>) -> Result<&'a Definitions> {
+        self.definitions(Inspection::Objects(Arc::new(ids.into_iter().collect())))
+    }
+
+    pub(crate) fn bindings(self, queues: BTreeSet<Id>) -> Result<&'a Definitions> {
+        self.definitions(Inspection::Bindings(Arc::new(queues)))
     }
 
     pub(crate) fn flags(self) -> Result<&'a [FeatureFlag]> {

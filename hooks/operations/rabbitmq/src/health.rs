@@ -2,9 +2,40 @@
 
 use std::collections::BTreeSet;
 
+use midships_client_kubernetes::Pod;
+use midships_client_rabbitmq::Node;
+
 use crate::Names;
-use crate::agent::Server;
+use crate::agent::{Report, Role, Server};
 use crate::names::{listed, short};
+
+const DRAINED: &str = "is in maintenance mode; run `rabbitmq-upgrade revive` in its pod";
+
+/// Why a node's management API does not respond, and the remedy. `view` is what another node knows about it.
+pub(crate) fn silence(report: &Report, pod: Option<&Pod>, view: Option<&Node>) -> String {
+    let status = &report.status;
+    match view {
+        _ if report.is_locked_out => "it rejects the internal user `midships`; keep `internal` in \
+            auth_backends, or run `helm rollback`"
+            .to_owned(),
+        _ if pod.is_some_and(|pod| pod.terminating) => "it is terminating".to_owned(),
+        _ if !report.is_started || report.record.role != Role::Member => status.clone(),
+        Some(node) if node.running && node.being_drained => format!("it {DRAINED}"),
+        Some(node) if node.running => {
+            "it runs, but its management API is closed; if it is not starting, run \
+            `rabbitmqctl resume_listeners` in the pod, or delete the pod"
+                .to_owned()
+        }
+        Some(_) => format!(
+            "{status}; if it was stopped with `stop_app`, run `rabbitmqctl start_app` in the pod, \
+             otherwise check its log and its network"
+        ),
+        None => format!(
+            "{status}; if it was stopped, suspended or put in maintenance mode, run `rabbitmqctl start_app`, \
+             `rabbitmqctl resume_listeners` or `rabbitmq-upgrade revive` in the pod"
+        ),
+    }
+}
 
 /// Why one node's view is not that of a complete, running and unpartitioned cluster of `replicas` nodes.
 #[must_use]
@@ -18,19 +49,20 @@ pub fn membership_problem(names: &Names, replicas: u32, server: &Server) -> Opti
     if found != expected {
         let members = listed(found.iter().map(|node| short(node)));
         return Some(format!(
-            "lists the members {members}, but the release has {replicas} nodes"
+            "lists the members {members}, but the release has {replicas} nodes; \
+             unless a scaling is in progress, check `rabbitmqctl cluster_status` in each pod"
         ));
     }
     server.members.iter().find_map(|member| {
         let state = if !member.running {
-            "is not running".to_owned()
+            "is not running; check its pod and the network between the pods".to_owned()
         } else if member.being_drained {
-            "is in maintenance mode".to_owned()
+            DRAINED.to_owned()
         } else if member.partitions.is_empty() {
             return None;
         } else {
             format!(
-                "is partitioned from {}",
+                "is partitioned from {}; repair the network, then delete the pods of the minority",
                 listed(member.partitions.iter().map(|node| short(node)))
             )
         };

@@ -6,6 +6,7 @@
 pub mod agent;
 pub mod cli;
 mod cluster;
+pub mod compatibility;
 mod desired;
 pub mod formation;
 pub mod health;
@@ -18,4 +19,6 @@ mod vocabulary;
 
 pub use desired::Desired;
 pub use names::Names;
-pub use vocabulary::{Activity, Answer, Command, Query, Read, StreamReplica, Write};
+pub use vocabulary::{
+    Action, Activity, Answer, Command, Inspection, Query, Read, StreamReplica, Write,
+};

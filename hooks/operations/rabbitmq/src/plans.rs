@@ -51,7 +51,10 @@ impl Context<'_> {
         let cluster = &self.cluster;
         self.run == Run::Before
             && cluster.broker(ordinal).is_err()
-            && cluster.inventory.is_failing(&cluster.names.pod(ordinal))
+            && (cluster.inventory.is_failing(&cluster.names.pod(ordinal))
+                || cluster
+                    .report(ordinal)
+                    .is_ok_and(|report| report.is_locked_out))
     }
 
     /// Whether any node may ever have accepted a message.

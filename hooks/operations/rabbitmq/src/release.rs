@@ -19,6 +19,7 @@ type Planner = fn(&Context<'_>) -> Plan;
 const BEFORE: &[(&str, Planner)] = &[
     ("check_immutable_fields", storage::check_immutable),
     ("check_version", version::check_version),
+    ("check_inter_node_tls", rollout::check_inter_node_tls),
     ("check_topology", definitions::check_topology),
     ("limit_joins", membership::limit_joins),
     ("force_recovery", recovery::force_recovery),
@@ -34,8 +35,12 @@ const BEFORE: &[(&str, Planner)] = &[
 
 const AFTER: &[(&str, Planner)] = &[
     ("check_version", version::check_version),
+    ("check_inter_node_tls", rollout::check_inter_node_tls),
     ("replace_pods", rollout::replace_pods),
     ("await_agents", rollout::await_agents),
+    // After a reinstall, only the agents know which version wrote the data.
+    ("check_version", version::check_version),
+    ("replace_unmanaged_pods", rollout::replace_unmanaged_pods),
     ("limit_joins", membership::limit_joins),
     ("force_recovery", recovery::force_recovery),
     ("rotate_cookie", rollout::rotate_cookie),
@@ -50,6 +55,7 @@ const AFTER: &[(&str, Planner)] = &[
     ("await_cluster", rollout::await_cluster),
     ("enable_khepri", version::enable_khepri),
     // Definitions may need a plugin that the restart enabled.
+    ("import_definitions", definitions::import_definitions),
     ("declare_topology", definitions::declare_topology),
     ("grow_queues", membership::grow_queues),
     ("rebalance_leaders", membership::rebalance_leaders),

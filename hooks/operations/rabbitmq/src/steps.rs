@@ -6,6 +6,7 @@ pub(crate) mod classic;
 pub(crate) mod condition;
 pub(crate) mod credentials;
 pub(crate) mod definitions;
+pub(crate) mod lockout;
 pub(crate) mod membership;
 pub(crate) mod recovery;
 pub(crate) mod replicas;
@@ -52,6 +53,7 @@ goals! {
     credentials::CookieAdopted,
     definitions::DefinitionsApplied,
     definitions::FlagsEnabled,
+    lockout::UnmanagedPodReplaced,
     membership::JoinsLimited,
     membership::NodeForgotten,
     membership::NodeRemoved,
@@ -69,7 +71,7 @@ goals! {
 }
 
 /// The most rounds of queries in one observation.
-pub(crate) const ROUNDS: u32 = 12;
+pub(crate) const ROUNDS: u32 = 20;
 
 /// A step of a RabbitMQ operation.
 #[derive(Clone, Debug, Serialize, Deserialize)]

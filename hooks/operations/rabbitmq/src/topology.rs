@@ -12,6 +12,25 @@ use crate::Write;
 /// Replaces a password or URI in a definition: whether the cluster has the value from the Secret.
 pub const MATCHES_SECRET: &str = "matches_secret";
 
+/// The global parameter that holds the digest of the imported `topology.definitions` file. Declaring it imports the file.
+pub const IMPORTED: &str = "midships-definitions";
+
+pub(crate) fn imported(values: &Values) -> Definitions {
+    let entry = || {
+        (
+            Id::Parameter(IMPORTED.to_owned()),
+            json!({MATCHES_SECRET: true}),
+        )
+    };
+    values
+        .topology
+        .definitions
+        .is_set()
+        .then(entry)
+        .into_iter()
+        .collect()
+}
+
 /// The permissions to configure, write and read everything.
 #[must_use]
 pub fn full_access() -> Value {
@@ -43,6 +62,7 @@ pub(crate) fn users(values: &Values) -> Definitions {
 pub(crate) fn declared(values: &Values) -> Definitions {
     let topology = &values.topology;
     let mut all = users(values);
+    all.extend(imported(values));
     let vhosts = topology.vhosts.iter().map(|one| {
         (
             one.name.as_str(),
@@ -69,6 +89,17 @@ pub(crate) fn declared(values: &Values) -> Definitions {
             json!({"value": settings, MATCHES_SECRET: true}),
         );
     }
+    for one in &topology.topic_permissions {
+        let id = Id::TopicPermission(one.vhost.clone(), one.user.clone(), one.exchange.clone());
+        all.insert(
+            id,
+            json!({"exchange": one.exchange, "write": one.write, "read": one.read}),
+        );
+    }
+    for one in &topology.shovels {
+        let fields = json!({"value": one.settings(), MATCHES_SECRET: true});
+        all.insert(Id::Shovel(one.vhost.clone(), one.name.clone()), fields);
+    }
     for one in &topology.policies {
         let fields = json!({
             "pattern": one.pattern, "apply-to": one.apply_to, "priority": one.priority, "definition": one.definition,
@@ -83,8 +114,8 @@ pub(crate) fn declared(values: &Values) -> Definitions {
         all.insert(Id::Exchange(one.vhost.clone(), one.name.clone()), fields);
     }
     for one in &topology.queues {
-        let mut fields = json!({"durable": true, "auto_delete": false, "arguments": one.arguments});
-        fields["arguments"]["x-queue-type"] = one.kind.name().into();
+        let fields =
+            json!({"durable": true, "auto_delete": false, "arguments": one.all_arguments()});
         all.insert(Id::Queue(one.vhost.clone(), one.name.clone()), fields);
     }
     for one in &topology.bindings {
@@ -92,7 +123,7 @@ pub(crate) fn declared(values: &Values) -> Definitions {
             "vhost": one.vhost, "source": one.source, "destination": one.destination,
             "destination_type": one.destination_type.name(), "routing_key": one.routing_key, "arguments": one.arguments,
         });
-        all.extend(Id::of("bindings", &fields).map(|id| (id, fields)));
+        all.extend(Id::of("bindings", &fields).map(|id| (id, Value::Null)));
     }
     all
 }
@@ -101,6 +132,8 @@ pub(crate) fn declared(values: &Values) -> Definitions {
 pub(crate) fn difference(id: &Id, wanted: &Value, found: &Value) -> Option<String> {
     wanted.as_object()?.iter().find_map(|(key, wanted)| {
         let mut found = match id {
+            // Its identity covers all its fields.
+            Id::Binding(_) => return None,
             Id::Vhost(_) => found["metadata"][key].clone(),
             _ => found[key].clone(),
         };
@@ -143,6 +176,7 @@ impl Ledger {
     /// The list is stored as a string, because the server does not preserve all JSON values.
     pub(crate) fn write(self, entries: impl IntoIterator<Item = impl Serialize>) -> Write {
         let entries: Vec<_> = entries.into_iter().collect();
-        Write::Declare(self.id(), json!({"value": json!(entries).to_string()}))
+        let text = serde_json::to_string(&entries).unwrap_or_default();
+        Write::Declare(self.id(), json!({"value": text}))
     }
 }

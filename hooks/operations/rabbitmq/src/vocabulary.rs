@@ -1,5 +1,8 @@
 //! The queries and commands of the RabbitMQ operations. Pods are addressed by ordinal.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
 use midships_client_kubernetes::growth::Room;
 use midships_client_kubernetes::inventory::{Change, Inventory};
 use midships_client_kubernetes::{self as kubernetes, ConfigMap};
@@ -45,6 +48,45 @@ pub enum Read {
     Voters(String, String),
     /// The running replicas of a stream: virtual host and name.
     StreamReplicas(String, String),
+    /// Any other query.
+    Inspect(Inspection),
+}
+
+/// A further query to one pod. The response is [`Answer::Names`] unless noted.
+#[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
+#[non_exhaustive]
+pub enum Inspection {
+    /// The virtual hosts, and the hook's own permissions and parameters, as [`Answer::Definitions`].
+    Bookkeeping,
+    /// Those of these objects that exist, without secrets, as [`Answer::Definitions`].
+    Objects(Arc<BTreeSet<Id>>),
+    /// The bindings to these queues, as [`Answer::Definitions`].
+    Bindings(Arc<BTreeSet<Id>>),
+    /// The classic queues that clients are using, as [`Answer::Queues`].
+    BusyQueues,
+    /// The node's mirrored queues that have no synchronized mirror.
+    UnsynchronizedQueues,
+    /// The number of MQTT retained messages on the node, unless there are none.
+    RetainedMessages,
+    /// Why the node must not stop, according to the CLI tools, which need no login.
+    StopObstacles,
+    /// The pod of each attempt by this process to restore the internal user.
+    AccessAttempts,
+}
+
+/// A further write.
+#[derive(Clone, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Action {
+    /// Reports queues that lose their messages, in Events and in the release's status.
+    RecordLoss {
+        /// The pod that had them.
+        pod: String,
+        /// What happened to that pod.
+        cause: &'static str,
+        /// The queues.
+        queues: Vec<Id>,
+    },
 }
 
 /// What this process has started. Server commands can outlast the engine's time limit, so they continue in the background.
@@ -114,7 +156,7 @@ pub enum Write {
     Declare(Id, Value),
     /// Deletes a definition.
     Delete(Id),
-    /// Deletes a classic queue unless it has messages: virtual host and name.
+    /// Deletes a classic queue unless it has messages or consumers: virtual host and name.
     DeleteIfEmpty(String, String),
     /// Adds a quorum queue replica: virtual host, queue and node.
     AddReplica(String, String, String),
@@ -124,6 +166,8 @@ pub enum Write {
     EnableFlag(String),
     /// Starts rebalancing queue leaders.
     Rebalance,
+    /// Any other write.
+    Act(Action),
 }
 
 impl Write {

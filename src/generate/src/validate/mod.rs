@@ -3,6 +3,7 @@
 pub(crate) mod advisories;
 mod ignored;
 mod nearest;
+mod rabbitmq;
 mod refusals;
 mod unit;
 

@@ -214,6 +214,18 @@ const ALERTS: &[Alert] = &[
         summary: "Unroutable messages were dropped",
         description: "Messages that matched no binding were dropped in the last 5 minutes.",
     },
+    Alert {
+        name: "DeliveryLimitDrops",
+        severity: Warning,
+        duration: "0s",
+        requires: "",
+        trigger: When(
+            r#"sum(increase(rabbitmq_global_messages_dead_lettered_delivery_limit_total{@servers@,dead_letter_strategy="disabled"}[5m])) > 0"#,
+        ),
+        summary: "Messages were dropped at the delivery limit",
+        description: "A quorum queue without a dead-letter exchange dropped redelivered messages \
+            in the last 5 minutes.",
+    },
 ];
 
 const OVERVIEW: &[Stat] = &[

@@ -25,7 +25,9 @@ pub(super) const REPLACEMENTS: &[(&str, &str)] = &[
     ("disk_free_limit.relative", "tuning.diskFreeLimit"),
     ("listeners.ssl.default", "tls.secretName"),
     ("listeners.tcp", "tls.enforced"),
-    ("load_definitions", "topology"),
+    ("load_definitions", "topology.definitions"),
+    ("management.load_definitions", "topology.definitions"),
+    ("management.path_prefix", "management.pathPrefix"),
     ("ssl_options.certfile", "tls.secretName"),
     ("ssl_options.fail_if_no_peer_cert", "tls.verifyClients"),
     ("ssl_options.verify", "tls.verifyClients"),
@@ -61,3 +63,12 @@ pub const SECTIONS: &str = "\
     stream sysmon_handler tcp_listen_options total_memory_available_override_value tracing \
     trust_store vhost_max vhost_restart_strategy vm_memory_calculation_strategy \
     vm_memory_high_watermark vm_memory_high_watermark_paging_ratio web_mqtt web_stomp";
+
+/// The deprecated features that RabbitMQ 4.3 denies unless they are permitted.
+pub const DEPRECATED_FEATURES: &[&str] = &[
+    "amqp_address_v1",
+    "amqp_filter_set_bug",
+    "global_qos",
+    "queue_master_locator",
+    "transient_nonexcl_queues",
+];

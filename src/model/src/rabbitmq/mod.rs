@@ -51,6 +51,7 @@ impl ChartValues for Values {
 pub fn describe_pattern(pattern: &str) -> Option<&'static str> {
     Some(match pattern {
         configuration::KEY_PATTERN => "a rabbitmq.conf key such as log.console.level",
+        server::PATH_PREFIX_PATTERN => "empty, or a URL path such as /rabbitmq",
         plugins::PLUGIN_PATTERN => "a plugin name such as rabbitmq_mqtt",
         topology::ENTITY_PATTERN => "a non-empty name on one line, without surrounding spaces",
         topology::REGEX_PATTERN => "a regular expression such as .* or ^orders",

@@ -2,6 +2,7 @@
 
 use super::topology::Topology;
 use super::values::Values;
+use super::version::Version;
 use crate::fields::StorageMode;
 use crate::risk::Assessment;
 use crate::risk::RiskKind::{DataLoss, Downtime, Precondition};
@@ -36,6 +37,16 @@ fn version(old: &Values, new: &Values, assessment: &mut Assessment) {
             (
                 "A cluster created before 4.2 must also set featureFlags.khepri to true.",
                 "在 4.2 之前创建的集群还须将 featureFlags.khepri 设为 true。",
+            ),
+        );
+    }
+    if new.version >= Version::V4_3 && !new.tuning.permit_deprecated_features {
+        assessment.warn(
+            Downtime,
+            &["version", "tuning.permitDeprecatedFeatures"],
+            (
+                "Older Celery and Spring AMQP clients need tuning.permitDeprecatedFeatures.",
+                "较旧的 Celery 和 Spring AMQP 客户端需要启用 tuning.permitDeprecatedFeatures。",
             ),
         );
     }
@@ -91,8 +102,8 @@ fn membership(old: &Values, new: &Values, assessment: &mut Assessment) {
             (
                 Precondition,
                 (
-                    "Classic queues on the removed nodes must be empty.",
-                    "被移除节点上的经典队列必须为空。",
+                    "Classic queues on the removed nodes must be empty and unused.",
+                    "被移除节点上的经典队列必须为空且未被使用。",
                 ),
             )
         };

@@ -92,10 +92,10 @@ impl Default for Cookie {
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Tls {
-    /// Secret with `tls.crt`, `tls.key` and `ca.crt`. Enables TLS for AMQP (5671), the management UI (15671) and protocol
+    /// Secret with `tls.crt`, `tls.key` and optionally `ca.crt`. Enables TLS for AMQP (5671), the management UI (15671) and protocol
     /// plugins. Leave empty to disable TLS.
     #[schemars(title = "TLS Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
-    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "TLS Secret", "x-help-zh" = "包含 tls.crt、tls.key 和 ca.crt 的 Secret，为 AMQP（5671）、管理界面（15671）和协议插件启用 TLS。留空表示不使用 TLS。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-widget" = "secret", "x-title-zh" = "TLS Secret", "x-help-zh" = "包含 tls.crt、tls.key 和可选的 ca.crt 的 Secret，为 AMQP（5671）、管理界面（15671）和协议插件启用 TLS。留空表示不使用 TLS。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub secret_name: String,
     /// Close the plaintext messaging ports and remove the plaintext management port from the Service. Move clients to TLS first.
     #[schemars(title = "Require TLS")]
@@ -105,4 +105,10 @@ pub struct Tls {
     #[schemars(title = "Require client certificates")]
     #[schemars(extend("x-title-zh" = "要求客户端证书", "x-help-zh" = "要求使用 TLS 的消息客户端出示由 ca.crt 中的 CA 签发的证书（双向 TLS）。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub verify_clients: bool,
+    /// Encrypt traffic between nodes with mutual TLS. The Secret needs `ca.crt`, and a certificate for server and client
+    /// authentication.
+    #[serde(default)]
+    #[schemars(title = "Inter-node TLS")]
+    #[schemars(extend("x-title-zh" = "节点间 TLS", "x-help-zh" = "使用双向 TLS 加密节点间流量。Secret 须包含 ca.crt，且证书须可用于服务端和客户端认证。", "x-level" = "advanced", "x-mutability" = "create-only", "x-since" = "0.2.0"))]
+    pub inter_node: bool,
 }

@@ -7,13 +7,15 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::configuration::KEY_PATTERN;
+use super::topology::password_key;
 use crate::fields::configuration::ConfigurationValue;
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::HOST_OR_EMPTY_PATTERN;
 use crate::fields::{
-    AccessMode, Bytes, NAME_OR_EMPTY_PATTERN, Pod, Resources, Retention, StorageMode,
+    AccessMode, Bytes, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, Pod, Resources, Retention, StorageMode,
     annotations_schema,
 };
+use crate::redis::authentication::SECRET_KEY_PATTERN;
 use crate::redis::server::ServerImage;
 
 /// The RabbitMQ container and its pod.
@@ -62,6 +64,49 @@ pub struct Tuning {
     #[schemars(title = "advanced.config")]
     #[schemars(extend("x-title-zh" = "advanced.config", "x-help-zh" = "advanced.config 的内容，用于 rabbitmq.conf 无法表达的配置。不做校验。", "x-level" = "expert", "x-mutability" = "restart"))]
     pub advanced_config: String,
+    /// `rabbitmq.conf` settings whose values come from Secrets, such as an LDAP password or an OAuth 2 client secret.
+    #[serde(default)]
+    #[schemars(title = "Configuration from Secrets")]
+    #[schemars(extend("x-title-zh" = "来自 Secret 的配置", "x-help-zh" = "取值来自 Secret 的 rabbitmq.conf 设置，如 LDAP 密码或 OAuth 2 客户端密钥。", "x-level" = "expert", "x-mutability" = "restart", "x-since" = "0.2.0"))]
+    pub secret_configuration: Vec<SecretSetting>,
+    /// Permit the deprecated features that RabbitMQ 4.3 denies by default. Older Celery, Spring AMQP and AMQP 1.0 clients need them.
+    #[serde(default)]
+    #[schemars(title = "Permit deprecated features")]
+    #[schemars(extend("x-title-zh" = "允许已弃用的功能", "x-help-zh" = "允许 RabbitMQ 4.3 默认禁用的已弃用功能。较旧的 Celery、Spring AMQP 和 AMQP 1.0 客户端需要这些功能。", "x-level" = "advanced", "x-mutability" = "restart", "x-since" = "0.2.0"))]
+    pub permit_deprecated_features: bool,
+}
+
+/// A `rabbitmq.conf` setting whose value is in a Secret.
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct SecretSetting {
+    /// The `rabbitmq.conf` key, such as `auth_ldap.dn_lookup_bind.password`.
+    #[schemars(title = "Setting", regex(pattern = KEY_PATTERN))]
+    #[schemars(extend("x-title-zh" = "配置项", "x-help-zh" = "rabbitmq.conf 的键，如 auth_ldap.dn_lookup_bind.password。"))]
+    pub key: String,
+    /// Existing Secret that holds the value.
+    #[schemars(title = "Secret", regex(pattern = NAME_PATTERN), length(max = 253))]
+    #[schemars(extend("x-title-zh" = "Secret", "x-help-zh" = "存有该值的 Secret。"))]
+    pub secret_name: String,
+    /// Key in the Secret.
+    #[serde(default = "password_key")]
+    #[schemars(title = "Secret key", regex(pattern = SECRET_KEY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-title-zh" = "Secret 键名", "x-help-zh" = "Secret 中的键。"))]
+    pub secret_key: String,
+}
+
+pub(super) const PATH_PREFIX_PATTERN: &str = "^(/[A-Za-z0-9_-][A-Za-z0-9_.-]*)*/?$";
+
+/// The management UI and HTTP API.
+#[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Management {
+    /// URL path under which the management UI and HTTP API are served, such as `/rabbitmq`. It is also the path of the Ingress.
+    #[schemars(title = "Path prefix", regex(pattern = PATH_PREFIX_PATTERN), length(max = 255))]
+    #[schemars(extend("x-title-zh" = "路径前缀", "x-help-zh" = "管理界面和 HTTP API 的 URL 路径，如 /rabbitmq。同时也是 Ingress 的路径。", "x-level" = "advanced", "x-mutability" = "restart", "x-since" = "0.2.0"))]
+    pub path_prefix: String,
 }
 
 fn configuration_schema(_: &mut SchemaGenerator) -> Schema {

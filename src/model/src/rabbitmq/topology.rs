@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::arguments;
-use crate::fields::{NAME_PATTERN, Passed};
+use crate::fields::{NAME_OR_EMPTY_PATTERN, NAME_PATTERN, Passed};
 use crate::redis::authentication::{PASSWORD_KEY, SECRET_KEY_PATTERN};
 
 /// The virtual host that exists without being declared.
@@ -18,7 +18,7 @@ fn default_vhost() -> String {
     DEFAULT_VHOST.to_owned()
 }
 
-fn password_key() -> String {
+pub(super) fn password_key() -> String {
     PASSWORD_KEY.to_owned()
 }
 
@@ -71,6 +71,22 @@ pub struct Topology {
     #[schemars(title = "Federation upstreams")]
     #[schemars(extend("x-title-zh" = "联邦上游", "x-help-zh" = "从中接收消息的远程集群，由策略选用。需要在 plugins 中启用 rabbitmq_federation。移除条目会删除该上游。", "x-level" = "expert", "x-mutability" = "online"))]
     pub federation_upstreams: Vec<FederationUpstream>,
+    /// Routing keys that declared users may use on topic exchanges. Removing an entry lifts the restriction.
+    #[serde(default)]
+    #[schemars(title = "Topic permissions")]
+    #[schemars(extend("x-title-zh" = "主题权限", "x-help-zh" = "已声明用户在主题交换机上可使用的路由键。移除条目会取消该限制。", "x-level" = "expert", "x-mutability" = "online", "x-since" = "0.2.0"))]
+    pub topic_permissions: Vec<TopicPermission>,
+    /// Shovels, which move the messages of a queue within or between clusters. Requires `rabbitmq_shovel` in `plugins`. Removing an
+    /// entry deletes the shovel.
+    #[serde(default)]
+    #[schemars(title = "Shovels")]
+    #[schemars(extend("x-title-zh" = "Shovel", "x-help-zh" = "在集群内或集群间转移队列消息的 Shovel。需要在 plugins 中启用 rabbitmq_shovel。移除条目会删除该 Shovel。", "x-level" = "expert", "x-mutability" = "online", "x-since" = "0.2.0"))]
+    pub shovels: Vec<Shovel>,
+    /// A file in the format of `rabbitmqctl export_definitions`. An upgrade imports it if its content has changed.
+    #[serde(default)]
+    #[schemars(title = "Definitions file")]
+    #[schemars(extend("x-title-zh" = "定义文件", "x-help-zh" = "rabbitmqctl export_definitions 格式的文件。内容变化后，升级时会将其导入。"))]
+    pub definitions: DefinitionsFile,
 }
 
 /// The type of a queue.
@@ -131,9 +147,10 @@ pub struct User {
     #[schemars(title = "Name", regex(pattern = ENTITY_PATTERN), length(max = 255))]
     #[schemars(extend("x-title-zh" = "名称", "x-help-zh" = "用户的名称。"))]
     pub name: String,
-    /// Existing Secret that holds the password.
-    #[schemars(title = "Secret", regex(pattern = NAME_PATTERN), length(max = 253))]
-    #[schemars(extend("x-title-zh" = "Secret", "x-help-zh" = "存有密码的 Secret。"))]
+    /// Existing Secret that holds the password. Required unless the user is passwordless.
+    #[serde(default)]
+    #[schemars(title = "Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-title-zh" = "Secret", "x-help-zh" = "存有密码的 Secret。除无密码用户外必填。"))]
     pub secret_name: String,
     /// Key in the Secret.
     #[serde(default = "password_key")]
@@ -145,6 +162,11 @@ pub struct User {
     #[schemars(title = "Tags", inner(regex(pattern = SECRET_KEY_PATTERN)))]
     #[schemars(extend("x-title-zh" = "标签", "x-help-zh" = "管理权限：management、policymaker、monitoring 或 administrator。收发消息无需标签。"))]
     pub tags: Vec<String>,
+    /// Disable password logins, for a user who authenticates with a client certificate or LDAP.
+    #[serde(default)]
+    #[schemars(title = "Passwordless")]
+    #[schemars(extend("x-title-zh" = "无密码", "x-help-zh" = "禁用密码登录，适用于通过客户端证书或 LDAP 认证的用户。"))]
+    pub passwordless: bool,
 }
 
 /// The permissions of a user in a virtual host.
@@ -284,6 +306,38 @@ pub enum ExchangeType {
     #[serde(rename = "x-random")]
     #[schemars(extend("x-help-zh" = "随机路由，需要 rabbitmq_random_exchange"))]
     Random,
+    /// Delay messages; requires `rabbitmq_delayed_message_exchange`.
+    #[serde(rename = "x-delayed-message")]
+    #[schemars(extend("x-help-zh" = "延迟投递消息，需要 rabbitmq_delayed_message_exchange"))]
+    DelayedMessage,
+    /// Replay recent messages to new bindings; requires `rabbitmq_recent_history_exchange`.
+    #[serde(rename = "x-recent-history")]
+    #[schemars(extend("x-help-zh" = "向新绑定重放最近的消息，需要 rabbitmq_recent_history_exchange"))]
+    RecentHistory,
+    /// Route by JMS selector; requires `rabbitmq_jms_topic_exchange`.
+    #[serde(rename = "x-jms-topic")]
+    #[schemars(extend("x-help-zh" = "按 JMS 选择器路由，需要 rabbitmq_jms_topic_exchange"))]
+    JmsTopic,
+    /// Cache the last message per routing key; requires `rabbitmq_lvc_exchange`.
+    #[serde(rename = "x-lvc")]
+    #[schemars(extend("x-help-zh" = "缓存每个路由键的最新消息，需要 rabbitmq_lvc_exchange"))]
+    LastValue,
+    /// Route by a pattern in the message's routing key; requires `rabbitmq_rtopic_exchange`.
+    #[serde(rename = "x-rtopic")]
+    #[schemars(extend("x-help-zh" = "按消息路由键中的模式路由，需要 rabbitmq_rtopic_exchange"))]
+    ReverseTopic,
+    /// Drop duplicates; requires `rabbitmq_message_deduplication`.
+    #[serde(rename = "x-message-deduplication")]
+    #[schemars(extend("x-help-zh" = "丢弃重复消息，需要 rabbitmq_message_deduplication"))]
+    Deduplication,
+    /// Partition by hash modulo; requires `rabbitmq_sharding` before 4.3.
+    #[serde(rename = "x-modulus-hash")]
+    #[schemars(extend("x-help-zh" = "按哈希取模分区，4.3 之前需要 rabbitmq_sharding"))]
+    ModulusHash,
+    /// Route to a random queue on the same node; requires 4.0 or later.
+    #[serde(rename = "x-local-random")]
+    #[schemars(extend("x-help-zh" = "路由到同一节点上的随机队列，需要 4.0 或更高版本"))]
+    LocalRandom,
 }
 
 impl ExchangeType {
@@ -297,6 +351,14 @@ impl ExchangeType {
             Self::Headers => "headers",
             Self::ConsistentHash => "x-consistent-hash",
             Self::Random => "x-random",
+            Self::DelayedMessage => "x-delayed-message",
+            Self::RecentHistory => "x-recent-history",
+            Self::JmsTopic => "x-jms-topic",
+            Self::LastValue => "x-lvc",
+            Self::ReverseTopic => "x-rtopic",
+            Self::Deduplication => "x-message-deduplication",
+            Self::ModulusHash => "x-modulus-hash",
+            Self::LocalRandom => "x-local-random",
         }
     }
 }
@@ -364,6 +426,47 @@ pub struct Queue {
     #[schemars(title = "Arguments", schema_with = "arguments::schema")]
     #[schemars(extend("x-title-zh" = "参数", "x-help-zh" = "可选参数，如 x-message-ttl。"))]
     pub arguments: Passed,
+    /// Redeliveries after which a quorum queue dead-letters or drops a message (`x-delivery-limit`). -1 means no limit. 0 keeps the
+    /// default, which is 20 from RabbitMQ 4.0.
+    #[serde(default)]
+    #[schemars(title = "Delivery limit", range(min = -1, max = 1_000_000))]
+    #[schemars(extend("x-title-zh" = "投递次数上限", "x-help-zh" = "仲裁队列重新投递多少次后将消息转为死信或丢弃（x-delivery-limit）。-1 表示不限。0 表示默认值，自 RabbitMQ 4.0 起为 20。"))]
+    pub delivery_limit: i32,
+    /// Declared exchange that receives rejected and expired messages, and those over the delivery limit. Without one, they are dropped.
+    #[serde(default)]
+    #[schemars(title = "Dead-letter exchange", length(max = 255))]
+    #[schemars(extend("x-title-zh" = "死信交换机", "x-help-zh" = "接收被拒绝、过期及超过投递次数上限的消息的已声明交换机。未设置时这些消息将被丢弃。"))]
+    pub dead_letter_exchange: String,
+    /// Routing key of dead-lettered messages. Without a dead-letter exchange, the name of the declared queue that receives them.
+    #[serde(default)]
+    #[schemars(title = "Dead-letter routing key", length(max = 255))]
+    #[schemars(extend("x-title-zh" = "死信路由键", "x-help-zh" = "死信消息的路由键。未设置死信交换机时，为接收死信的已声明队列的名称。"))]
+    pub dead_letter_routing_key: String,
+}
+
+impl Queue {
+    /// The arguments, including those that the other fields stand for.
+    pub fn all_arguments(&self) -> Passed {
+        let mut arguments = self.arguments.clone();
+        let mut set = |key: &str, value: serde_json::Value| arguments.insert(key.to_owned(), value);
+        set("x-queue-type", self.kind.name().into());
+        if self.delivery_limit != 0 {
+            set("x-delivery-limit", self.delivery_limit.into());
+        }
+        if !self.dead_letter_routing_key.is_empty() {
+            set(
+                "x-dead-letter-routing-key",
+                self.dead_letter_routing_key.as_str().into(),
+            );
+        }
+        if !(self.dead_letter_exchange.is_empty() && self.dead_letter_routing_key.is_empty()) {
+            set(
+                "x-dead-letter-exchange",
+                self.dead_letter_exchange.as_str().into(),
+            );
+        }
+        arguments
+    }
 }
 
 /// The kind of object that a binding routes to.
@@ -537,5 +640,143 @@ impl FederationUpstream {
             .filter(|(_, value)| *value != "" && *value != 0)
             .map(|(key, value)| (key.to_owned(), value))
             .collect()
+    }
+}
+
+/// The routing keys that a user may use on a topic exchange.
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct TopicPermission {
+    /// Name of a declared user.
+    #[schemars(title = "User", regex(pattern = ENTITY_PATTERN), length(max = 255))]
+    #[schemars(extend("x-title-zh" = "用户", "x-help-zh" = "已声明用户的名称。"))]
+    pub user: String,
+    /// `/` or a declared virtual host.
+    #[serde(default = "default_vhost")]
+    #[schemars(title = "Virtual host", regex(pattern = ENTITY_PATTERN), length(max = 255))]
+    #[schemars(extend("x-title-zh" = "虚拟主机", "x-help-zh" = "/ 或已声明的虚拟主机。"))]
+    pub vhost: String,
+    /// Name of the topic exchange, such as `amq.topic` for MQTT.
+    #[schemars(title = "Exchange", regex(pattern = ENTITY_PATTERN), length(max = 255))]
+    #[schemars(extend("x-title-zh" = "交换机", "x-help-zh" = "主题交换机的名称，如 MQTT 使用的 amq.topic。"))]
+    pub exchange: String,
+    /// Regular expression for the routing keys that the user may publish with. Empty allows none.
+    #[serde(default)]
+    #[schemars(title = "Write", regex(pattern = REGEX_PATTERN))]
+    #[schemars(extend("x-title-zh" = "写入", "x-help-zh" = "用户可用于发布的路由键的正则表达式。留空表示无。"))]
+    pub write: String,
+    /// Regular expression for the routing keys that the user may subscribe to. Empty allows none.
+    #[serde(default)]
+    #[schemars(title = "Read", regex(pattern = REGEX_PATTERN))]
+    #[schemars(extend("x-title-zh" = "读取", "x-help-zh" = "用户可订阅的路由键的正则表达式。留空表示无。"))]
+    pub read: String,
+}
+
+/// A shovel. It acknowledges a message after the destination has confirmed it.
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Shovel {
+    /// Name of the shovel.
+    #[schemars(title = "Name", regex(pattern = ENTITY_PATTERN), length(max = 255))]
+    #[schemars(extend("x-title-zh" = "名称", "x-help-zh" = "Shovel 的名称。"))]
+    pub name: String,
+    /// `/` or a declared virtual host.
+    #[serde(default = "default_vhost")]
+    #[schemars(title = "Virtual host", regex(pattern = ENTITY_PATTERN), length(max = 255))]
+    #[schemars(extend("x-title-zh" = "虚拟主机", "x-help-zh" = "/ 或已声明的虚拟主机。"))]
+    pub vhost: String,
+    /// Queue to take messages from.
+    #[schemars(title = "Source queue", regex(pattern = ENTITY_PATTERN), length(max = 255))]
+    #[schemars(extend("x-title-zh" = "源队列", "x-help-zh" = "从中取出消息的队列。"))]
+    pub source_queue: String,
+    /// Secret with the AMQP URI of the source. Leave empty for this virtual host.
+    #[serde(default)]
+    #[schemars(title = "Source Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-title-zh" = "源 Secret", "x-help-zh" = "存有源端 AMQP URI 的 Secret。留空表示本虚拟主机。"))]
+    pub source_secret_name: String,
+    /// Key in the source Secret.
+    #[serde(default = "uri_key")]
+    #[schemars(title = "Source Secret key", regex(pattern = SECRET_KEY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-title-zh" = "源 Secret 键名", "x-help-zh" = "源 Secret 中的键。"))]
+    pub source_secret_key: String,
+    /// Queue to publish to. Set either this or the destination exchange.
+    #[serde(default)]
+    #[schemars(title = "Destination queue", length(max = 255))]
+    #[schemars(extend("x-title-zh" = "目标队列", "x-help-zh" = "发布到的队列。与目标交换机二选一。"))]
+    pub destination_queue: String,
+    /// Exchange to publish to. Messages that match no binding are dropped.
+    #[serde(default)]
+    #[schemars(title = "Destination exchange", length(max = 255))]
+    #[schemars(extend("x-title-zh" = "目标交换机", "x-help-zh" = "发布到的交换机。不匹配任何绑定的消息将被丢弃。"))]
+    pub destination_exchange: String,
+    /// Routing key for the destination exchange. Leave empty to keep the original one.
+    #[serde(default)]
+    #[schemars(title = "Destination routing key", length(max = 255))]
+    #[schemars(extend("x-title-zh" = "目标路由键", "x-help-zh" = "目标交换机的路由键。留空则保留原路由键。"))]
+    pub destination_routing_key: String,
+    /// Secret with the AMQP URI of the destination. Leave empty for this virtual host.
+    #[serde(default)]
+    #[schemars(title = "Destination Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-title-zh" = "目标 Secret", "x-help-zh" = "存有目标端 AMQP URI 的 Secret。留空表示本虚拟主机。"))]
+    pub destination_secret_name: String,
+    /// Key in the destination Secret.
+    #[serde(default = "uri_key")]
+    #[schemars(title = "Destination Secret key", regex(pattern = SECRET_KEY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-title-zh" = "目标 Secret 键名", "x-help-zh" = "目标 Secret 中的键。"))]
+    pub destination_secret_key: String,
+}
+
+impl Shovel {
+    /// The value of the `shovel` runtime parameter, without its URIs.
+    pub fn settings(&self) -> Passed {
+        [
+            ("ack-mode", AckMode::OnConfirm.name()),
+            ("src-queue", &self.source_queue),
+            ("dest-queue", &self.destination_queue),
+            ("dest-exchange", &self.destination_exchange),
+            ("dest-exchange-key", &self.destination_routing_key),
+        ]
+        .into_iter()
+        .filter(|(_, value)| !value.is_empty())
+        .map(|(key, value)| (key.to_owned(), value.into()))
+        .collect()
+    }
+}
+
+/// A definitions file in a Secret or a ConfigMap.
+#[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct DefinitionsFile {
+    /// Secret that holds the file. Use a Secret if the file has users or URIs.
+    #[schemars(title = "Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-title-zh" = "Secret", "x-help-zh" = "存有该文件的 Secret。文件包含用户或 URI 时请使用 Secret。", "x-widget" = "secret", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.2.0"))]
+    pub secret_name: String,
+    /// ConfigMap that holds the file, instead of a Secret.
+    #[schemars(title = "ConfigMap", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-title-zh" = "ConfigMap", "x-help-zh" = "存有该文件的 ConfigMap，与 Secret 二选一。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.2.0"))]
+    pub config_map_name: String,
+    /// Key of the file in the Secret or ConfigMap.
+    #[schemars(title = "Key", regex(pattern = SECRET_KEY_PATTERN), length(max = 253))]
+    #[schemars(extend("x-title-zh" = "键名", "x-help-zh" = "该文件在 Secret 或 ConfigMap 中的键。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.2.0"))]
+    pub key: String,
+}
+
+impl DefinitionsFile {
+    /// Whether the values name a file.
+    pub fn is_set(&self) -> bool {
+        !(self.secret_name.is_empty() && self.config_map_name.is_empty())
+    }
+}
+
+impl Default for DefinitionsFile {
+    fn default() -> Self {
+        Self {
+            secret_name: String::new(),
+            config_map_name: String::new(),
+            key: "definitions.json".to_owned(),
+        }
     }
 }

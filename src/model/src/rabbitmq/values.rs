@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::operations::{FeatureFlags, Queues, Recovery, ScaleIn};
 use super::plugins::PLUGIN_PATTERN;
 use super::security::{Authentication, Cookie, Tls};
-use super::server::{Agent, Ingress, Metrics, Persistence, Server, Tuning, Volume};
+use super::server::{Agent, Ingress, Management, Metrics, Persistence, Server, Tuning, Volume};
 use super::topology::Topology;
 use super::version::Version;
 use crate::backup::{Backup, Restore};
@@ -132,6 +132,11 @@ pub struct Values {
     /// Access from outside the Kubernetes cluster. In-cluster clients keep using the existing Service.
     #[schemars(title = "External access", extend("x-title-zh" = "集群外访问", "x-help-zh" = "集群外的客户端如何访问服务器；集群内的客户端继续使用原来的 Service。"))]
     pub outside: Outside,
+    /// Settings of the management UI and HTTP API.
+    #[serde(default)]
+    #[schemars(title = "Management UI")]
+    #[schemars(extend("x-title-zh" = "管理界面", "x-help-zh" = "管理界面和 HTTP API 的设置。"))]
+    pub management: Management,
     /// External access to the management UI.
     #[schemars(title = "Management UI Ingress")]
     #[schemars(extend("x-title-zh" = "管理界面 Ingress", "x-help-zh" = "从集群外访问管理界面。"))]
@@ -260,6 +265,8 @@ impl Default for Values {
                 disk_free_limit: Bytes("512Mi".to_owned()),
                 configuration: BTreeMap::new(),
                 advanced_config: String::new(),
+                secret_configuration: Vec::new(),
+                permit_deprecated_features: false,
             },
             authentication: Authentication::default(),
             cookie: Cookie::default(),
@@ -280,6 +287,7 @@ impl Default for Values {
                 clients: Vec::new(),
             },
             outside: Outside::default(),
+            management: Management::default(),
             ingress: Ingress::default(),
             metrics: Metrics {
                 enabled: false,

@@ -11,7 +11,8 @@ use std::time::Duration;
 use midships_client_kubernetes::{self as kubernetes, Client};
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
-use midships_operations_rabbitmq::{Activity, Answer, Command, Query, Read, Write};
+use midships_operations_rabbitmq::cli::Cli;
+use midships_operations_rabbitmq::{Activity, Answer, Command, Inspection, Query, Read, Write};
 
 use super::background::Background;
 use super::nodes::Nodes;
@@ -25,13 +26,13 @@ type Request<T> = Background<Result<T, Unanswered>>;
 /// The RabbitMQ side of a run.
 #[derive(Debug)]
 pub struct Adapter {
-    full_name: String,
     nodes: Arc<Nodes>,
     slow_reads: RefCell<BTreeMap<(u32, Read), Request<Answer>>>,
     slow_write: RefCell<Option<Request<()>>>,
     /// The failure of a slow write, which is reported in place of the next attempt.
     late_failure: RefCell<Option<Unanswered>>,
     rebalances: Cell<u32>,
+    access_attempts: RefCell<Vec<String>>,
 }
 
 fn about(nodes: &Nodes, ordinal: u32, why: String) -> Unanswered {
@@ -42,14 +43,14 @@ fn about(nodes: &Nodes, ordinal: u32, why: String) -> Unanswered {
 }
 
 impl Adapter {
-    pub fn new(full_name: String, nodes: Nodes) -> Self {
+    pub fn new(nodes: Nodes) -> Self {
         Self {
-            full_name,
             nodes: Arc::new(nodes),
             slow_reads: RefCell::default(),
             slow_write: RefCell::default(),
             late_failure: RefCell::default(),
             rebalances: Cell::default(),
+            access_attempts: RefCell::default(),
         }
     }
 
@@ -107,6 +108,11 @@ impl Adapter {
         }
         self.rebalances
             .set(self.rebalances.get() + u32::from(writes.contains(&Write::Rebalance)));
+        if writes.contains(&Write::Cli(Cli::RestoreAccess)) {
+            self.access_attempts
+                .borrow_mut()
+                .push(self.nodes.names.pod(ordinal));
+        }
         let (nodes, kubernetes) = (Arc::clone(&self.nodes), kubernetes.clone());
         let mut request: Request<()> = Background::spawn(async move {
             for write in &writes {
@@ -128,14 +134,17 @@ impl Family for Adapter {
 
     async fn ask(&self, kubernetes: &Client, query: &Query) -> Result<Answer, Unanswered> {
         let answer = match query {
+            Query::Pod(_, Read::Inspect(Inspection::AccessAttempts)) => {
+                Ok(Answer::Names(self.access_attempts.borrow().clone()))
+            }
             Query::Pod(ordinal, read) => return self.read(kubernetes, *ordinal, read).await,
             Query::Activity => Ok(Answer::Activity(self.activity().await)),
             Query::Inventory => kubernetes
-                .inventory(&self.full_name)
+                .inventory(&self.nodes.full_name)
                 .await
                 .map(Answer::Inventory),
             Query::Applied => {
-                let name = format!("{}-after", self.full_name);
+                let name = format!("{}-after", self.nodes.full_name);
                 let answer = kubernetes.ask(&kubernetes::Query::ConfigMap { name }).await;
                 answer.map(|answer| match answer {
                     kubernetes::Answer::ConfigMap(map) => Answer::Applied(map),

@@ -16,12 +16,13 @@ use http::{HeaderMap, StatusCode, header};
 use midships_client_rabbitmq::definitions::Id;
 use midships_client_rabbitmq::{Client, Error, INTERNAL_USER, passwords};
 use midships_engine::journal::hash;
+use midships_model::rabbitmq::version::Version;
 use midships_model::rabbitmq::{AGENT_PORT, MANAGEMENT_PORT, MAX_REPLICAS};
-use midships_operations_rabbitmq::Names;
 use midships_operations_rabbitmq::agent::{Mode, Order, Record, Report, Role, Server};
 use midships_operations_rabbitmq::cli::ACCESS_FILE;
 use midships_operations_rabbitmq::formation::{Decision, Situation};
 use midships_operations_rabbitmq::topology::full_access;
+use midships_operations_rabbitmq::{Names, compatibility};
 use secrecy::{ExposeSecret, SecretString};
 use serde_json::json;
 use tokio::net::TcpListener;
@@ -350,9 +351,20 @@ impl Agent {
             peers: &peers,
         }
         .decide();
+        let decision = self.guard(decision, &own);
         self.state().is_ready = decision == Decision::Serve;
         self.state().idle_until = is_settled.then(|| Instant::now() + IDLE_INTERVAL);
         self.apply(decision, &own)
+    }
+
+    fn guard(&self, decision: Decision, own: &Report) -> Decision {
+        // The values stand in until the server container has reported its image's version.
+        let versions = [self.volume.image_version(), setting("version")];
+        let Some(image) = versions.iter().flatten().find_map(|text| Version::of(text)) else {
+            return decision;
+        };
+        let flags = self.volume.feature_flags(&own.record).ok();
+        compatibility::guard(decision, own, image, flags.as_deref())
     }
 
     fn start(&self, record: &Record, status: &str) -> io::Result<()> {

@@ -12,7 +12,7 @@ use super::credentials::{self, HOOK_PASSWORD};
 use crate::arguments::Access;
 use crate::backup_subject::Subject;
 
-/// One request imports all definitions, and each quorum queue among them holds an election.
+/// One request imports many definitions, and each quorum queue among them holds an election.
 const TIMEOUT: Duration = Duration::from_mins(5);
 
 pub(super) fn subject(file: &rabbitmq::Desired, access: &Access) -> Result<Subject, Problem> {
@@ -27,11 +27,14 @@ pub(super) fn subject(file: &rabbitmq::Desired, access: &Access) -> Result<Subje
     let client = Client::new(INTERNAL_USER, password, TIMEOUT)
         .map_err(|error| Problem::new("RabbitMQ client", error, "retry"))?;
     let names = Desired::new(file, None, String::new()).names;
-    Ok(Subject::Metadata(Box::new(Rabbitmq {
-        client,
-        addresses: (0..file.values.replicas)
-            .map(|ordinal| names.address(ordinal, MANAGEMENT_PORT))
-            .collect(),
-        plugins: file.values.plugins.clone(),
-    })))
+    Ok(Subject::Metadata(Box::new(
+        Rabbitmq {
+            client,
+            addresses: (0..file.values.replicas)
+                .map(|ordinal| names.address(ordinal, MANAGEMENT_PORT))
+                .collect(),
+            plugins: file.values.plugins.clone(),
+        }
+        .with_administrator(file.values.authentication.username.clone()),
+    )))
 }

@@ -1,14 +1,16 @@
 //! Reads and validates the mounted Secrets of a release.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::{fs, io};
 
 use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::export::Export;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_model::rabbitmq::Desired;
 use midships_model::rabbitmq::security::SecretSource;
+use midships_operations_rabbitmq::topology::IMPORTED;
 use secrecy::{ExposeSecret, SecretString};
 
 use crate::arguments::Access;
@@ -20,6 +22,13 @@ const WHOLE_SECRETS: &str = "/etc/midships-secrets";
 pub const HOOK_PASSWORD: &str = "hook-password";
 pub const ADMIN_PASSWORD: &str = "password";
 pub const COOKIE: &str = "cookie";
+const DEFINITIONS: &str = "definitions";
+
+/// The parts of a definition that come from a Secret. A user or a file has only one.
+pub const WHOLE: &str = "";
+pub const URI: &str = "uri";
+pub const SOURCE_URI: &str = "src-uri";
+pub const DESTINATION_URI: &str = "dest-uri";
 
 pub fn directory(access: &Access) -> &Path {
     access
@@ -46,14 +55,15 @@ pub fn has_keys(directory: &Path) -> bool {
     entries.any(|entry| !entry.file_name().to_string_lossy().starts_with(".."))
 }
 
-/// One key of a Secret.
+/// One key of a Secret or ConfigMap.
 struct Source {
     field: String,
-    secret: String,
+    /// The kind and name of the object.
+    object: String,
     key: String,
     file: String,
-    /// The user or upstream that it belongs to.
-    owner: Option<Id>,
+    /// The definition that it belongs to, and which part it is.
+    owner: Option<(Id, &'static str)>,
 }
 
 impl Source {
@@ -62,82 +72,106 @@ impl Source {
             values, full_name, ..
         }: &Desired,
     ) -> Vec<Self> {
-        let named = |field: &str, secret: &str, key: &str, file: &str, owner| Self {
-            field: field.to_owned(),
-            secret: secret.to_owned(),
-            key: key.to_owned(),
-            file: file.to_owned(),
-            owner,
-        };
-        let generated = |field, suffix: &str, file, owner| {
-            named(
-                field,
-                &format!("{full_name}-{suffix}"),
-                "password",
-                file,
+        let mut sources = Vec::new();
+        let mut add = |field: &str, name: &str, key: &str, file: &str, owner| {
+            let kind = if field.ends_with("configMapName") {
+                "ConfigMap"
+            } else {
+                "Secret"
+            };
+            sources.extend((!name.is_empty()).then(|| Self {
+                field: field.to_owned(),
+                object: format!("{kind} {name}"),
+                key: key.to_owned(),
+                file: file.to_owned(),
                 owner,
-            )
+            }));
         };
-        let (admin, cookie) = (&values.authentication, &values.cookie);
-        let owner = Some(Id::User(admin.username.clone()));
-        let mut sources = vec![
-            generated("hook", "hook", HOOK_PASSWORD, None),
-            match cookie.source {
-                SecretSource::Generated => generated("cookie.source", COOKIE, COOKIE, None),
-                SecretSource::Secret => named(
-                    "cookie.secretName",
-                    &cookie.secret_name,
-                    &cookie.secret_key,
-                    COOKIE,
-                    None,
-                ),
-            },
-            match admin.source {
-                SecretSource::Generated => generated(
-                    "authentication.source",
-                    ADMIN_PASSWORD,
-                    ADMIN_PASSWORD,
-                    owner,
-                ),
-                SecretSource::Secret => named(
-                    "authentication.secretName",
-                    &admin.secret_name,
-                    &admin.secret_key,
-                    ADMIN_PASSWORD,
-                    owner,
-                ),
-            },
-        ];
-        for (index, user) in values.topology.users.iter().enumerate() {
-            let field = format!("topology.users[{index}].secretName");
-            let owner = Some(Id::User(user.name.clone()));
-            sources.push(named(
-                &field,
-                &user.secret_name,
-                &user.secret_key,
-                &format!("user-{index}"),
-                owner,
-            ));
+        add(
+            "hook",
+            &format!("{full_name}-hook"),
+            "password",
+            HOOK_PASSWORD,
+            None,
+        );
+        let (admin, cookie, topology) = (&values.authentication, &values.cookie, &values.topology);
+        let user = |name: &String| Some((Id::User(name.clone()), WHOLE));
+        for (group, source, (name, key), file, owner) in [
+            (
+                "cookie",
+                cookie.source,
+                (&cookie.secret_name, &cookie.secret_key),
+                COOKIE,
+                None,
+            ),
+            (
+                "authentication",
+                admin.source,
+                (&admin.secret_name, &admin.secret_key),
+                ADMIN_PASSWORD,
+                user(&admin.username),
+            ),
+        ] {
+            if source == SecretSource::Generated {
+                let name = format!("{full_name}-{file}");
+                add(&format!("{group}.source"), &name, "password", file, owner);
+            } else {
+                add(&format!("{group}.secretName"), name, key, file, owner);
+            }
         }
-        for (index, upstream) in values.topology.federation_upstreams.iter().enumerate() {
+        for (index, one) in values.tuning.secret_configuration.iter().enumerate() {
+            let field = format!("tuning.secretConfiguration[{index}].secretName");
+            let file = format!("setting-{index}");
+            add(&field, &one.secret_name, &one.secret_key, &file, None);
+        }
+        for (index, one) in topology.users.iter().enumerate() {
+            let field = format!("topology.users[{index}].secretName");
+            let (file, owner) = (format!("user-{index}"), user(&one.name));
+            add(&field, &one.secret_name, &one.secret_key, &file, owner);
+        }
+        for (index, one) in topology.federation_upstreams.iter().enumerate() {
             let field = format!("topology.federationUpstreams[{index}].secretName");
-            let owner = Some(Id::Upstream(upstream.vhost.clone(), upstream.name.clone()));
-            sources.push(named(
-                &field,
-                &upstream.secret_name,
-                &upstream.secret_key,
-                &format!("upstream-{index}"),
-                owner,
-            ));
+            let file = format!("upstream-{index}");
+            let owner = Some((Id::Upstream(one.vhost.clone(), one.name.clone()), URI));
+            add(&field, &one.secret_name, &one.secret_key, &file, owner);
+        }
+        for (index, one) in topology.shovels.iter().enumerate() {
+            let source = (&one.source_secret_name, &one.source_secret_key);
+            let destination = (&one.destination_secret_name, &one.destination_secret_key);
+            for (side, part, (name, key)) in [
+                ("source", SOURCE_URI, source),
+                ("destination", DESTINATION_URI, destination),
+            ] {
+                let field = format!("topology.shovels[{index}].{side}SecretName");
+                let owner = Some((Id::Shovel(one.vhost.clone(), one.name.clone()), part));
+                add(&field, name, key, &format!("{side}-{index}"), owner);
+            }
+        }
+        let file = &topology.definitions;
+        for (field, name) in [
+            ("topology.definitions.secretName", &file.secret_name),
+            ("topology.definitions.configMapName", &file.config_map_name),
+        ] {
+            let owner = Some((Id::Parameter(IMPORTED.to_owned()), WHOLE));
+            add(field, name, &file.key, DEFINITIONS, owner);
         }
         sources
+    }
+
+    fn is_mounted(&self, directory: &Path) -> bool {
+        directory.join(&self.file).exists()
     }
 
     fn flaw(&self, text: &str) -> Option<(&'static str, &'static str)> {
         const ONE_LINE: &str = "store one line without a trailing newline, \
             for example with `kubectl create secret generic --from-literal`";
         let trimmed = text.trim_end();
-        if trimmed.is_empty() {
+        if self.file == DEFINITIONS {
+            Export::parse(text.as_bytes()).is_err().then_some((
+                "is not a JSON object with definitions",
+                "store a file in the format of `rabbitmqctl export_definitions`",
+            ))
+        } else if trimmed.is_empty() {
             Some(("is empty", ONE_LINE))
         } else if self.file == COOKIE {
             let is_valid =
@@ -146,7 +180,7 @@ impl Source {
                 "is not a valid Erlang cookie",
                 "store at most 255 printable ASCII characters without spaces",
             ))
-        } else if matches!(self.owner, Some(Id::Upstream(..))) {
+        } else if matches!(self.owner, Some((Id::Upstream(..) | Id::Shovel(..), _))) {
             let is_valid = text
                 .split_whitespace()
                 .all(|uri| uri.starts_with("amqp://") || uri.starts_with("amqps://"));
@@ -162,7 +196,7 @@ impl Source {
 
     fn load(&self, directory: &Path) -> Result<SecretString, Problem> {
         let Self {
-            field, secret, key, ..
+            field, object, key, ..
         } = self;
         let problem = |why: String, remedy: &str| Problem {
             object: field.clone(),
@@ -171,19 +205,16 @@ impl Source {
         };
         let value = read(directory, &self.file).map_err(|error| match error.kind() {
             io::ErrorKind::NotFound => problem(
-                format!("Secret {secret} does not exist or has no key `{key}`"),
+                format!("{object} does not exist or has no key `{key}`"),
                 "create it in the release's namespace, or correct the name and key in the values",
             ),
             _ => problem(
-                format!("cannot read key `{key}` of Secret {secret}: {error}"),
+                format!("cannot read key `{key}` of {object}: {error}"),
                 "store one line of UTF-8 text",
             ),
         })?;
         match self.flaw(value.expose_secret()) {
-            Some((why, remedy)) => Err(problem(
-                format!("key `{key}` of Secret {secret} {why}"),
-                remedy,
-            )),
+            Some((why, remedy)) => Err(problem(format!("key `{key}` of {object} {why}"), remedy)),
             None => Ok(value),
         }
     }
@@ -192,8 +223,7 @@ impl Source {
 /// Validates the Secrets that exist before a first install. A parent chart may still create the others.
 pub fn check_new(file: &Desired, directory: &Path) -> Result<(), Problem> {
     let exists = |source: &Source| {
-        directory.join(&source.file).exists()
-            || has_keys(&Path::new(WHOLE_SECRETS).join(&source.file))
+        source.is_mounted(directory) || has_keys(&Path::new(WHOLE_SECRETS).join(&source.file))
     };
     Source::all(file)
         .into_iter()
@@ -201,27 +231,54 @@ pub fn check_new(file: &Desired, directory: &Path) -> Result<(), Problem> {
         .try_for_each(|source| source.load(directory).map(drop))
 }
 
+/// The first object that the kubelet has not mounted.
+pub fn unmounted(file: &Desired, directory: &Path) -> Option<String> {
+    let source = Source::all(file)
+        .into_iter()
+        .find(|source| !source.is_mounted(directory))?;
+    Some(format!(
+        "key `{}` of {} ({})",
+        source.key, source.object, source.field
+    ))
+}
+
 /// The validated credentials of a release.
 #[derive(Debug, Default)]
 pub struct Credentials {
     pub hook_password: SecretString,
     pub cookie_digest: String,
-    /// The passwords of users and the URIs of federation upstreams.
-    pub declared: BTreeMap<Id, SecretString>,
+    pub administrator: String,
+    pub passwordless: BTreeSet<String>,
+    declared: BTreeMap<(Id, &'static str), SecretString>,
 }
 
 impl Credentials {
-    pub fn read(file: &Desired, directory: &Path) -> Result<Self, Problem> {
-        let mut credentials = Self::default();
+    /// With `is_early`, the objects that are needed only after the apply may be missing.
+    pub fn read(file: &Desired, directory: &Path, is_early: bool) -> Result<Self, Problem> {
+        let users = file.values.topology.users.iter();
+        let mut credentials = Self {
+            administrator: file.values.authentication.username.clone(),
+            passwordless: users
+                .filter(|user| user.passwordless)
+                .map(|user| user.name.clone())
+                .collect(),
+            ..Self::default()
+        };
         for source in Source::all(file) {
-            let value = source.load(directory)?;
-            match source.owner {
-                Some(id) => drop(credentials.declared.insert(id, value)),
-                None if source.file == COOKIE => credentials.cookie_digest = cookie_digest(&value),
-                None => credentials.hook_password = value,
+            let value = source.load(directory);
+            match source.file.as_str() {
+                HOOK_PASSWORD => credentials.hook_password = value?,
+                COOKIE => credentials.cookie_digest = cookie_digest(&value?),
+                _ if is_early && !source.is_mounted(directory) => {}
+                _ => credentials.declared.extend(source.owner.zip(Some(value?))),
             }
         }
         Ok(credentials)
+    }
+
+    /// The secret part of a declared definition.
+    pub fn get(&self, id: &Id, part: &'static str) -> Option<&SecretString> {
+        self.declared.get(&(id.clone(), part))
     }
 }
 
@@ -242,16 +299,17 @@ mod tests {
         write(HOOK_PASSWORD, "a");
         write(ADMIN_PASSWORD, "b");
         write(COOKIE, "c\n");
-        let missing = Credentials::read(&file, mount.path()).unwrap_err();
+        let missing = Credentials::read(&file, mount.path(), false).unwrap_err();
         assert_eq!(missing.object, "topology.users[0].secretName");
         assert_eq!(check_new(&file, mount.path()), Ok(()));
+        assert!(Credentials::read(&file, mount.path(), true).is_ok());
 
         write("user-0", "hunter2\n");
         let why = check_new(&file, mount.path()).unwrap_err().why;
         assert!(why.contains("newline") && !why.contains("hunter2"), "{why}");
 
         write("user-0", "hunter2");
-        let credentials = Credentials::read(&file, mount.path()).unwrap();
+        let credentials = Credentials::read(&file, mount.path(), false).unwrap();
         assert_eq!(credentials.cookie_digest, cookie_digest(&"c".into()));
     }
 }

@@ -3,17 +3,16 @@
 use std::time::Duration;
 
 use midships_client_kubernetes as kubernetes;
-use midships_client_rabbitmq::definitions::{Definitions, Id};
 use midships_client_rabbitmq::{Client, Error, INTERNAL_USER, passwords};
 use midships_model::rabbitmq::{AGENT_PORT, MANAGEMENT_PORT};
 use midships_operations_rabbitmq::agent::{Report, Server};
-use midships_operations_rabbitmq::cli::Cli;
-use midships_operations_rabbitmq::topology::MATCHES_SECRET;
-use midships_operations_rabbitmq::{Answer, Names, Read, Write};
-use secrecy::{ExposeSecret, SecretString};
+use midships_operations_rabbitmq::cli::{self, Cli};
+use midships_operations_rabbitmq::{Action, Answer, Inspection, Names, Read, Write, health};
 use serde_json::{Value, json};
 
 use super::credentials::Credentials;
+use super::declaration::{declare, without_secrets};
+use super::loss;
 
 /// A node responds slowly while it tries to reach a member that is down.
 pub const READ_TIMEOUT: Duration = Duration::from_secs(30);
@@ -54,29 +53,25 @@ pub async fn report(client: &Client, names: &Names, ordinal: u32) -> Result<Repo
 /// The pods of one release.
 #[derive(Debug)]
 pub struct Nodes {
+    pub full_name: String,
     pub names: Names,
     reader: Client,
     writer: Client,
     credentials: Credentials,
 }
 
-fn uris(secret: &SecretString) -> Value {
-    match secret
-        .expose_secret()
-        .split_whitespace()
-        .collect::<Vec<_>>()
-        .as_slice()
-    {
-        [single] => json!(single),
-        several => json!(several),
+fn unsupported() -> Error {
+    Error::Invalid {
+        why: "the request is not implemented; this is a bug".to_owned(),
     }
 }
 
 impl Nodes {
-    pub fn new(names: Names, credentials: Credentials) -> Result<Self, Error> {
+    pub fn new(full_name: String, names: Names, credentials: Credentials) -> Result<Self, Error> {
         let client =
             |timeout| Client::new(INTERNAL_USER, credentials.hook_password.clone(), timeout);
         Ok(Self {
+            full_name,
             names,
             reader: client(READ_TIMEOUT)?,
             writer: client(WRITE_TIMEOUT)?,
@@ -92,14 +87,24 @@ impl Nodes {
     ) -> Result<Answer, Error> {
         let (client, address) = (&self.reader, &self.names.address(ordinal, MANAGEMENT_PORT));
         Ok(match read {
-            Read::Report => Answer::Report(Box::new(report(client, &self.names, ordinal).await?)),
+            Read::Report => Answer::Report(Box::new(self.verified_report(ordinal, address).await?)),
+            Read::Inspect(inspection) => {
+                Box::pin(self.inspect(kubernetes, ordinal, inspection)).await?
+            }
             Read::Queues => Answer::Queues(client.queue_placement(address).await?),
             Read::Depths => Answer::Queues(client.classic_queue_depths(address).await?),
-            Read::Definitions => {
-                Answer::Definitions(self.without_secrets(client.definitions(address).await?))
-            }
+            Read::Definitions => Answer::Definitions(without_secrets(
+                &self.credentials,
+                client.definitions(address).await?,
+            )),
             Read::Flags => Answer::Flags(client.feature_flags(address).await?),
-            Read::Deprecated => Answer::Names(client.deprecated_features_in_use(address).await?),
+            Read::Deprecated => Answer::Names(
+                [
+                    client.deprecated_features_in_use(address).await?,
+                    client.deprecated_client_features(address).await?,
+                ]
+                .concat(),
+            ),
             Read::Critical => Answer::Names(client.quorum_critical(address).await?),
             Read::Voters(vhost, queue) => {
                 Answer::Names(client.voters(address, vhost, queue).await?)
@@ -109,7 +114,7 @@ impl Nodes {
                     .run(
                         kubernetes,
                         ordinal,
-                        &Cli::StreamStatus(vhost.clone(), stream.clone()),
+                        Cli::StreamStatus(vhost.clone(), stream.clone()).arguments(),
                     )
                     .await?;
                 let rows: Vec<Value> = serde_json::from_str(&output)?;
@@ -140,8 +145,20 @@ impl Nodes {
                 )
                 .await
                 .map(drop),
-            Write::Cli(command) => self.run(kubernetes, ordinal, command).await.map(drop),
-            Write::Declare(id, fields) => self.declare(address, id, fields.clone()).await,
+            Write::Cli(command) => self
+                .run(kubernetes, ordinal, command.arguments())
+                .await
+                .map(drop),
+            Write::Declare(id, fields) => {
+                declare(client, &self.credentials, address, id, fields.clone()).await
+            }
+            Write::Act(Action::RecordLoss { pod, cause, queues }) => {
+                let recorded = loss::record(kubernetes, &self.full_name, pod, cause, queues).await;
+                recorded.map_err(|error| Error::Unreachable {
+                    why: error.to_string(),
+                })
+            }
+            Write::Act(_) => Err(unsupported()),
             Write::Delete(id) => client.delete(address, id).await,
             Write::DeleteIfEmpty(vhost, queue) => {
                 client.delete_empty_queue(address, vhost, queue).await
@@ -157,58 +174,78 @@ impl Nodes {
         }
     }
 
-    async fn declare(&self, address: &str, id: &Id, mut fields: Value) -> Result<(), Error> {
-        match (id, self.credentials.declared.get(id)) {
-            (Id::User(_), Some(password)) => passwords::set(&mut fields, password),
-            (Id::Upstream(..), Some(uri)) => fields["value"]["uri"] = uris(uri),
-            _ => {}
+    /// The agent logs in over loopback, so a setting can admit it and still shut the hook out.
+    async fn verified_report(&self, ordinal: u32, address: &str) -> Result<Report, Error> {
+        let mut report = report(&self.reader, &self.names, ordinal).await?;
+        if report.server.is_some()
+            && let Err(error) = self.reader.get::<Value>(address, &["whoami"], &[]).await
+        {
+            (report.server, report.is_locked_out) = (None, error.status() == Some(401));
         }
-        if let Some(fields) = fields.as_object_mut() {
-            fields.remove(MATCHES_SECRET);
-        }
-        self.writer
-            .declare(address, id, &fields)
-            .await
-            .map_err(|error| Error::Invalid {
-                why: match (id, error.status()) {
-                    // The server's message can quote the URI with its password.
-                    (Id::Upstream(..), Some(status)) => {
-                        format!("{id}: HTTP {status}; check its settings and the URI in its Secret")
-                    }
-                    _ => format!("{id}: {error}"),
-                },
-            })
+        Ok(report)
     }
 
-    /// Replaces password hashes and URIs with whether they match their Secrets.
-    fn without_secrets(&self, mut definitions: Definitions) -> Definitions {
-        for (id, fields) in &mut definitions {
-            let secret = self.credentials.declared.get(id);
-            match id {
-                Id::User(_) => {
-                    let matches =
-                        secret.is_some_and(|password| passwords::matches(fields, password));
-                    *fields = json!({"tags": fields["tags"], MATCHES_SECRET: matches});
-                }
-                Id::Upstream(..) => {
-                    let uri = fields["value"]
-                        .as_object_mut()
-                        .and_then(|settings| settings.remove("uri"));
-                    fields[MATCHES_SECRET] = Value::Bool(uri == secret.map(uris));
-                }
-                _ => {}
+    async fn inspect(
+        &self,
+        kubernetes: &kubernetes::Client,
+        ordinal: u32,
+        inspection: &Inspection,
+    ) -> Result<Answer, Error> {
+        let (client, address) = (&self.reader, &self.names.address(ordinal, MANAGEMENT_PORT));
+        let run = |words: [&str; 3]| self.run(kubernetes, ordinal, words.map(str::to_owned).into());
+        Ok(match inspection {
+            Inspection::Bookkeeping => Answer::Definitions(client.bookkeeping(address).await?),
+            Inspection::Objects(ids) => Answer::Definitions(without_secrets(
+                &self.credentials,
+                client.objects(address, ids).await?,
+            )),
+            Inspection::Bindings(queues) => {
+                Answer::Definitions(client.bindings_to(address, queues, |_| true).await?)
             }
-        }
-        definitions
+            Inspection::BusyQueues => Answer::Queues(client.busy_queues(address).await?),
+            Inspection::UnsynchronizedQueues => {
+                Answer::Names(client.mirror_sync_critical(address).await?)
+            }
+            Inspection::RetainedMessages => {
+                let count: u64 = serde_json::from_str(
+                    &run(["rabbitmqctl", "eval", cli::COUNT_RETAINED]).await?,
+                )?;
+                Answer::Names(Vec::from_iter((count > 0).then(|| count.to_string())))
+            }
+            Inspection::StopObstacles => {
+                let count: u64 = serde_json::from_str(
+                    &run(["rabbitmqctl", "eval", cli::COUNT_CRITICAL]).await?,
+                )?;
+                let obstacle = format!("{count} queues or Raft groups depend on this node");
+                Answer::Names(Vec::from_iter((count > 0).then_some(obstacle)))
+            }
+            _ => return Err(unsupported()),
+        })
+    }
+
+    /// Describes what needs attention, although it does not fail an upgrade.
+    pub async fn warnings(&self) -> Vec<String> {
+        let address = &self.names.address(0, MANAGEMENT_PORT);
+        let server = server(&self.reader, address).await.unwrap_or_default();
+        let alarm = health::alarm(&server).map(|alarm| format!("the cluster {alarm}"));
+        let guest = self
+            .reader
+            .get(address, &["users", "guest"], &[])
+            .await
+            .unwrap_or_default();
+        let guest = passwords::matches(&guest, &"guest".into()).then(|| {
+            "the user guest has its default password and can log in from anywhere; run `rabbitmqctl delete_user guest`".to_owned()
+        });
+        alarm.into_iter().chain(guest).collect()
     }
 
     async fn run(
         &self,
         kubernetes: &kubernetes::Client,
         ordinal: u32,
-        command: &Cli,
+        arguments: Vec<String>,
     ) -> Result<String, Error> {
-        let (pod, arguments) = (self.names.pod(ordinal), command.arguments());
+        let pod = self.names.pod(ordinal);
         let output = kubernetes
             .exec(&pod, CONTAINER, &arguments, WRITE_TIMEOUT)
             .await;

@@ -85,6 +85,19 @@ impl Volume {
             )
     }
 
+    pub fn image_version(&self) -> io::Result<String> {
+        fs::read_to_string(self.run.join("version"))
+    }
+
+    /// The server's list of enabled feature flags, as an Erlang term.
+    pub fn feature_flags(&self, record: &Record) -> io::Result<String> {
+        fs::read_to_string(
+            self.data
+                .join(DATABASE)
+                .join(format!("{}-feature_flags", record.node)),
+        )
+    }
+
     pub fn cookie(&self) -> io::Result<SecretString> {
         credentials::read(&self.data, COOKIE)
     }

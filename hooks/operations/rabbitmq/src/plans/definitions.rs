@@ -10,6 +10,9 @@ use crate::steps::credentials::AccessGranted;
 use crate::steps::definitions::DefinitionsApplied;
 use crate::topology::{self, Ledger, difference, is_pruned};
 
+/// How many definitions one step handles, so that it fits into the journal even with the longest names.
+const STEP_SIZE: usize = 100;
+
 pub(crate) fn grant_access(context: &Context<'_>) -> Plan {
     let cluster = &context.cluster;
     // Repairs grant the permissions that they need, so a new virtual host alone is nothing to heal.
@@ -24,21 +27,23 @@ pub(crate) fn check_topology(context: &Context<'_>) -> Plan {
     let Ok(entry) = context.cluster.entry() else {
         return NOTHING;
     };
-    for (id, wanted) in topology::declared(&context.desired.values) {
+    let mut declared = topology::declared(&context.desired.values);
+    declared.retain(|id, _| matches!(id, Id::Queue(..) | Id::Exchange(..)));
+    let existing = entry.objects(declared.keys().cloned())?;
+    for (id, wanted) in declared {
         let field = match id {
             Id::Queue(..) => "topology.queues",
-            Id::Exchange(..) => "topology.exchanges",
-            _ => continue,
+            _ => "topology.exchanges",
         };
-        if let Some(why) = entry
-            .definitions()?
+        if let Some(why) = existing
             .get(&id)
             .and_then(|found| difference(&id, &wanted, found))
         {
             return refuse(
                 field,
                 format!("{id} exists and is immutable: {why}"),
-                "restore the entry and use a policy, or declare it under a new name",
+                "restore the entry and use a policy, or declare it under a new name; the keys in \
+                 `topology.policies` omit the prefix x-, as in delivery-limit or dead-letter-exchange",
             );
         }
     }
@@ -47,10 +52,14 @@ pub(crate) fn check_topology(context: &Context<'_>) -> Plan {
 
 /// Plans only what differs, which keeps the journal small.
 fn apply(context: &Context<'_>, mut wanted: Definitions, prunes: bool) -> Plan {
-    let found = context.cluster.entry()?.definitions()?;
-    let owned: BTreeSet<Id> = Ledger::OWNED.read(found).into_iter().collect();
+    let entry = context.cluster.entry()?;
+    let found = entry.objects(wanted.keys().cloned())?;
+    let owned: BTreeSet<Id> = Ledger::OWNED
+        .read(entry.bookkeeping()?)
+        .into_iter()
+        .collect();
     let administrator = &context.desired.values.authentication.username;
-    let removed = owned
+    let removed: Vec<Id> = owned
         .iter()
         .filter(|id| prunes && is_pruned(id) && !wanted.contains_key(id))
         // A virtual host outlives its entry, so the administrator must still be able to reach its messages.
@@ -63,10 +72,28 @@ fn apply(context: &Context<'_>, mut wanted: Definitions, prunes: bool) -> Plan {
                 .get(id)
                 .is_none_or(|found| difference(id, fields, found).is_some())
     });
-    context.ensure(DefinitionsApplied {
-        declared: wanted.into_iter().collect(),
-        removed,
-    })
+    let wanted = Vec::from_iter(wanted);
+    let declarations = wanted
+        .chunks(STEP_SIZE)
+        .map(|some| (some.to_vec(), Vec::new()));
+    let deletions = removed
+        .rchunks(STEP_SIZE)
+        .map(|some| (Vec::new(), some.to_vec()));
+    let steps = declarations.chain(deletions).enumerate();
+    Ok(steps
+        .map(|(part, (declared, removed))| {
+            DefinitionsApplied {
+                declared,
+                removed,
+                part,
+            }
+            .into()
+        })
+        .collect())
+}
+
+pub(crate) fn import_definitions(context: &Context<'_>) -> Plan {
+    apply(context, topology::imported(&context.desired.values), false)
 }
 
 pub(crate) fn rotate_passwords(context: &Context<'_>) -> Plan {

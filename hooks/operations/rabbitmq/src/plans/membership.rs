@@ -3,6 +3,7 @@
 use midships_model::rabbitmq::MAX_REPLICAS;
 
 use super::{Context, NOTHING, Plan, Run};
+use crate::Inspection;
 use crate::agent::{Mode, Report};
 use crate::cluster::{Pending, refuse};
 use crate::names::{listed, short};
@@ -46,7 +47,7 @@ fn remove_without_majority(context: &Context<'_>) -> Plan {
         if !cluster.matching(|report| report.is_locked_out).is_empty() {
             return refuse(
                 "replicas",
-                "a scale-in cannot be checked, because the chart's internal user was deleted or changed",
+                "a scale-in cannot be checked, because the nodes reject the chart's internal user",
                 "upgrade with the current `replicas` to restore the user, then scale in",
             );
         }
@@ -105,6 +106,7 @@ pub(crate) fn remove_nodes(context: &Context<'_>) -> Plan {
                 .is_none_or(|ordinal| !stopped.contains(&ordinal))
         });
         classic::check_empty(cluster, &unchecked)?;
+        check_retained(context, &unchecked)?;
     }
     let growth = ReplicasAdded::of(&desired.values);
     let mut steps = vec![
@@ -128,6 +130,45 @@ pub(crate) fn remove_nodes(context: &Context<'_>) -> Plan {
     }
     steps.push(QueuesRestored {}.into());
     Ok(steps)
+}
+
+/// MQTT retained messages exist only on the node that received them.
+fn check_retained(
+    Context {
+        desired,
+        cluster,
+        run,
+    }: &Context<'_>,
+    nodes: &[String],
+) -> Result<(), Pending> {
+    if !desired
+        .values
+        .plugins
+        .iter()
+        .any(|plugin| plugin.contains("_mqtt"))
+    {
+        return Ok(());
+    }
+    for node in nodes.iter().filter(|node| !cluster.is_blank(node)) {
+        let count = match cluster.names.ordinal(node) {
+            Some(ordinal) if cluster.entry()?.server.sees(node) => cluster
+                .inspect(ordinal, Inspection::RetainedMessages)?
+                .first()
+                .map(String::as_str),
+            _ => (*run == Run::Before).then_some("an unknown number of"),
+        };
+        if let Some(count) = count {
+            return refuse(
+                "replicas",
+                format!(
+                    "the scale-in would delete {count} MQTT retained messages on {}",
+                    short(node)
+                ),
+                "publish them again on a remaining node, then set `scaleIn.discardMessages=true`",
+            );
+        }
+    }
+    Ok(())
 }
 
 /// Refuses a scale-in that could not finish. Nodes that lost their data do not count as down, because they are replaced first.

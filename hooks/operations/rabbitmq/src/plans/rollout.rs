@@ -3,8 +3,8 @@
 use super::{Context, NOTHING, Plan, Run};
 use crate::agent::Report;
 use crate::cluster::{Result, refuse};
-use crate::health;
 use crate::steps::credentials::CookieAdopted;
+use crate::steps::lockout::UnmanagedPodReplaced;
 use crate::steps::replicas::ReplicasAdded;
 use crate::steps::restart::{DeadPodsReplaced, NodeRestarted, outdated};
 
@@ -12,6 +12,44 @@ pub(crate) fn replace_pods(context: &Context<'_>) -> Plan {
     context.ensure(DeadPodsReplaced {
         is_scheduled: context.run == Run::Scheduled,
     })
+}
+
+pub(crate) fn replace_unmanaged_pods(Context { cluster, .. }: &Context<'_>) -> Plan {
+    let mut pods = outdated(cluster)?;
+    pods.retain(|(ordinal, pod)| {
+        cluster
+            .report(*ordinal)
+            .is_ok_and(|report| report.is_locked_out || (pod.ready && report.server.is_none()))
+    });
+    pods.sort_by_key(|(_, pod)| pod.ready);
+    Ok(pods
+        .into_iter()
+        .map(|(ordinal, _)| UnmanagedPodReplaced { ordinal }.into())
+        .collect())
+}
+
+/// Nodes with and without inter-node TLS cannot communicate, so a rolling restart cannot change it.
+pub(crate) fn check_inter_node_tls(
+    Context {
+        desired, cluster, ..
+    }: &Context<'_>,
+) -> Plan {
+    let (pods, wanted) = (cluster.pods(), desired.values.tls.inter_node);
+    let differing = pods.iter().filter(|pod| {
+        pod.ready && pod.environment.contains_key("MIDSHIPS_INTER_NODE_TLS") != wanted
+    });
+    if 2 * differing.count() <= pods.len() || (pods.len(), cluster.replicas) == (1, 1) {
+        return NOTHING;
+    }
+    refuse(
+        "tls.interNode",
+        "nodes with and without inter-node TLS cannot form a cluster",
+        format!(
+            "set it back to {}; to change it with downtime, uninstall with \
+             `persistence.storage.onUninstall=Retain` and install again",
+            !wanted
+        ),
+    )
 }
 
 /// Only its agent can tell whether a pod still has its data.
@@ -105,14 +143,12 @@ pub(crate) fn await_cluster(context: &Context<'_>) -> Plan {
     NOTHING
 }
 
+/// Alarms are not checked: they depend on the load, and must not fail an upgrade or a rollback.
 pub(crate) fn verify_cluster(Context { cluster, .. }: &Context<'_>) -> Plan {
     cluster.agreed()?;
     for ordinal in 0..cluster.replicas {
-        if let Some(alarm) = health::alarm(cluster.broker(ordinal)?.server) {
-            return Err(cluster.waiting_for(ordinal, &alarm));
-        }
         if !cluster.pod(ordinal).is_some_and(|pod| pod.ready) {
-            return Err(cluster.waiting_for(ordinal, "is not ready"));
+            return Err(cluster.waiting_for(ordinal, "is not ready; if its listeners were suspended, run `rabbitmqctl resume_listeners` in it"));
         }
     }
     NOTHING

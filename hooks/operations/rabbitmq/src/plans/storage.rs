@@ -20,12 +20,17 @@ pub(crate) fn check_immutable(context: &Context<'_>) -> Plan {
             format!("set `{field}` to {old:?}, or install a new release and migrate the messages"),
         )
     };
+    // A reinstall may have applied a domain that the volumes do not have.
+    let is_original_domain = !cluster
+        .matching(|report| report.record.node == cluster.names.node(report.ordinal))
+        .is_empty();
     for (field, wanted) in [
         ("clusterDomain", &values.cluster_domain),
         ("authentication.username", &values.authentication.username),
     ] {
         if let Some(old) = context.applied_value(field)?
             && old != *wanted
+            && !(field == "clusterDomain" && is_original_domain)
             && context.has_served()
         {
             return changed(field, &old);

@@ -13,9 +13,11 @@ use crate::steps::definitions::FlagsEnabled;
 const KHEPRI: &str = "khepri_db";
 
 /// Detectable deprecated features, the series that stops supporting each by default, and whether it can still be permitted there.
-const DROPPED: [(&str, Version, bool); 3] = [
+const DROPPED: [(&str, Version, bool); 5] = [
     ("classic_queue_mirroring", Version::V4_0, false),
     ("ram_node_type", Version::V4_3, false),
+    ("global_qos", Version::V4_3, true),
+    ("queue_master_locator", Version::V4_3, true),
     ("transient_nonexcl_queues", Version::V4_3, true),
 ];
 
@@ -37,7 +39,9 @@ fn check_path(current: Version, target: Version) -> Result<()> {
         refuse(
             "version",
             format!("RabbitMQ cannot upgrade from {from} to {to} directly"),
-            format!("upgrade to \"4.2\" first, then to \"{to}\" with `featureFlags.khepri=true`"),
+            format!(
+                "with \"{from}\" running, upgrade to \"4.2\" first, then to \"{to}\" with `featureFlags.khepri=true`"
+            ),
         )
     }
 }
@@ -68,7 +72,9 @@ pub(crate) fn check_version(context: &Context<'_>) -> Plan {
 fn check_deprecated(entry: Broker<'_>, current: Version, values: &Values) -> Result<()> {
     for (feature, since, can_be_permitted) in DROPPED {
         let setting = format!("deprecated_features.permit.{feature}");
-        let is_decided = can_be_permitted && values.tuning.configuration.contains_key(&setting);
+        let is_decided = can_be_permitted
+            && (values.tuning.permit_deprecated_features
+                || values.tuning.configuration.contains_key(&setting));
         if current >= since || values.version < since || is_decided {
             continue;
         }
@@ -78,9 +84,9 @@ fn check_deprecated(entry: Broker<'_>, current: Version, values: &Values) -> Res
             .any(|used| used == feature)
         {
             let alternative = if can_be_permitted {
-                format!(", or set `{setting}` to true in `tuning.configuration`")
+                ", or set `tuning.permitDeprecatedFeatures=true`, which older Celery and Spring AMQP clients need"
             } else {
-                String::new()
+                ""
             };
             return refuse(
                 "version",

@@ -1,6 +1,6 @@
 //! Protects and recreates the queues that exist only on nodes that are removed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rabbitmq::definitions::{Definitions, Id};
 use midships_client_rabbitmq::{Queue, QueueType};
@@ -15,23 +15,24 @@ use super::replicas::{BATCH, id};
 use crate::cluster::{Broker, Cluster, Result, refuse};
 use crate::names::{listed, short};
 use crate::topology::Ledger;
-use crate::{Command, Write};
+use crate::{Action, Command, Write};
 
-/// The non-replicated queues on some nodes, each with its message count if the queue responds.
-fn hosted<'a>(entry: Broker<'a>, nodes: &[String]) -> Result<Vec<(&'a Queue, Option<u64>)>> {
-    let queues = entry
-        .queues()?
+/// The non-replicated queues on some nodes, each with whether it is known to be empty and unused.
+fn hosted<'a>(entry: Broker<'a>, nodes: &[String]) -> Result<Vec<(&'a Queue, bool)>> {
+    let mut idle: BTreeSet<Id> = entry
+        .depths()?
         .iter()
-        .filter(|queue| !queue.is_replicated() && nodes.contains(&queue.node));
-    queues
-        .map(|queue| {
-            let depth = entry
-                .depths()?
-                .iter()
-                .find(|other| other.name == queue.name && other.vhost == queue.vhost);
-            Ok((queue, depth.and_then(|depth| depth.messages)))
-        })
-        .collect()
+        .filter(|queue| queue.messages == Some(0))
+        .map(id)
+        .collect();
+    for queue in entry.busy_queues()? {
+        idle.remove(&id(queue));
+    }
+    let queues = entry.queues()?.iter();
+    Ok(queues
+        .filter(|queue| !queue.is_replicated() && nodes.contains(&queue.node))
+        .map(|queue| (queue, idle.contains(&id(queue))))
+        .collect())
 }
 
 /// Refuses if removing the nodes could delete a message in a classic queue.
@@ -49,7 +50,7 @@ pub(crate) fn check_empty(cluster: &Cluster<'_>, nodes: &[String]) -> Result<()>
             && !cluster.is_blank(&queue.node)
     });
     if queues.is_empty() {
-        return Ok(());
+        return check_unused(cluster, nodes);
     }
     let described = queues.iter().map(|queue| {
         let count = queue.messages.map_or_else(
@@ -69,6 +70,55 @@ pub(crate) fn check_empty(cluster: &Cluster<'_>, nodes: &[String]) -> Result<()>
     )
 }
 
+/// A queue whose consumers keep up is empty most of the time, but loses messages and consumers when it is recreated.
+fn check_unused(cluster: &Cluster<'_>, nodes: &[String]) -> Result<()> {
+    let busy = cluster.entry()?.busy_queues()?.iter();
+    let busy: Vec<_> = busy
+        .filter(|queue| nodes.contains(&queue.node) && !cluster.is_blank(&queue.node))
+        .map(id)
+        .collect();
+    if busy.is_empty() {
+        return Ok(());
+    }
+    refuse(
+        "replicas",
+        format!(
+            "the scale-in would delete non-replicated queues that are in use: {}",
+            listed(busy)
+        ),
+        "stop their publishers and consumers or move them to quorum queues, \
+         or set `scaleIn.discardMessages=true` to lose the messages in flight",
+    )
+}
+
+/// Names the queues that lose their messages, by node. An exclusive queue ends with its connection anyway.
+pub(crate) fn record_loss<'a>(
+    entry: Broker<'_>,
+    queues: impl IntoIterator<Item = &'a Queue>,
+    cause: &'static str,
+) -> Vec<Command> {
+    let mut pods: BTreeMap<String, Vec<Id>> = BTreeMap::new();
+    for queue in queues.into_iter().filter(|queue| !queue.exclusive) {
+        pods.entry(short(&queue.node).to_owned())
+            .or_default()
+            .push(id(queue));
+    }
+    pods.into_iter()
+        .map(|(pod, queues)| {
+            Write::Act(Action::RecordLoss { pod, cause, queues }).on(entry.ordinal)
+        })
+        .collect()
+}
+
+/// Names the queues of a node that are not known to be empty and unused.
+pub(crate) fn record_discarded(entry: Broker<'_>, node: &String) -> Result<Vec<Command>> {
+    let queues = hosted(entry, std::slice::from_ref(node))?.into_iter();
+    let queues = queues
+        .filter(|(_, is_idle)| !is_idle)
+        .map(|(queue, _)| queue);
+    Ok(record_loss(entry, queues, "was removed by a scale-in"))
+}
+
 /// Whether clients expect the queue to outlive its node. Server-generated names cannot be declared.
 fn is_restorable(queue: &Queue) -> bool {
     queue.durable && !queue.exclusive && !queue.name.starts_with("amq.")
@@ -83,27 +133,17 @@ fn displaced(definitions: &Definitions) -> Definitions {
 
 /// The definitions of the restorable ones among some queues, with their bindings.
 fn definitions_of<'a>(
-    definitions: &Definitions,
+    entry: Broker<'_>,
     queues: impl IntoIterator<Item = &'a Queue>,
-) -> Definitions {
-    let queues: BTreeSet<Id> = queues
-        .into_iter()
-        .filter(|queue| is_restorable(queue))
-        .map(id)
-        .collect();
-    let selected = definitions.iter().filter(|(id, _)| match id {
-        Id::Binding(binding) => {
-            binding.to_queue
-                && queues.contains(&Id::Queue(
-                    binding.vhost.clone(),
-                    binding.destination.clone(),
-                ))
-        }
-        _ => queues.contains(id),
-    });
-    selected
-        .map(|(id, fields)| (id.clone(), fields.clone()))
-        .collect()
+) -> Result<Definitions> {
+    let queues = queues.into_iter().filter(|queue| is_restorable(queue));
+    let mut definitions = entry.objects(queues.map(id))?.clone();
+    definitions.extend(
+        entry
+            .bindings(definitions.keys().cloned().collect())?
+            .clone(),
+    );
+    Ok(definitions)
 }
 
 /// Records queues in the cluster before they are deleted, so that any later run can declare them again.
@@ -111,14 +151,13 @@ pub(crate) fn save<'a>(
     entry: Broker<'_>,
     queues: impl IntoIterator<Item = &'a Queue>,
 ) -> Result<Option<Command>> {
-    let definitions = entry.definitions()?;
-    let mut saved = displaced(definitions);
+    let mut saved = displaced(entry.bookkeeping()?);
     let known = saved.len();
-    saved.extend(definitions_of(definitions, queues));
+    saved.extend(definitions_of(entry, queues)?);
     Ok((saved.len() > known).then(|| Ledger::DISPLACED.write(saved).on(entry.ordinal)))
 }
 
-/// The empty durable classic queues of the nodes that a scale-in removes are recreated on other nodes.
+/// The empty, unused, durable classic queues of the nodes that a scale-in removes are recreated on other nodes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct ClassicQueuesMoved {
     pub(crate) nodes: Vec<String>,
@@ -132,36 +171,34 @@ impl Condition for ClassicQueuesMoved {
     fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
         let entry = cluster.entry()?;
         require!(redeclare(entry)?);
-        let definitions = entry.definitions()?;
-        let saved = displaced(definitions);
+        let saved = displaced(entry.bookkeeping()?);
         // Each queue is tried once, because a leader locator can put it back. It is then recreated after its node is gone.
         let mut queues = hosted(entry, &self.nodes)?;
-        queues.retain(|(queue, depth)| {
-            *depth == Some(0)
-                && is_restorable(queue)
-                && definitions.contains_key(&id(queue))
-                && !saved.contains_key(&id(queue))
+        queues.retain(|(queue, is_idle)| {
+            *is_idle && is_restorable(queue) && !saved.contains_key(&id(queue))
         });
         let why = format!(
             "recreating empty classic queues on the remaining nodes, {} left",
             queues.len()
         );
         queues.truncate(BATCH);
+        let definitions = definitions_of(entry, queues.iter().map(|(queue, _)| *queue))?;
         let targets = (0..cluster.replicas)
             .filter(|ordinal| entry.server.sees(&cluster.names.node(*ordinal)));
         let moves = queues
             .iter()
+            .filter(|(queue, _)| definitions.contains_key(&id(queue)))
             .zip(targets.cycle())
             .map(|((queue, _), target)| {
                 let mut writes = vec![Write::DeleteIfEmpty(
                     queue.vhost.clone(),
                     queue.name.clone(),
                 )];
-                writes.extend(
-                    definitions_of(definitions, [*queue])
-                        .into_iter()
-                        .map(|(id, fields)| Write::Declare(id, fields)),
-                );
+                let own = definitions.iter().filter(|(other, _)| match other {
+                    Id::Binding(binding) => binding.target() == id(queue),
+                    _ => **other == id(queue),
+                });
+                writes.extend(own.map(|(id, fields)| Write::Declare(id.clone(), fields.clone())));
                 Command::Pod(target, writes)
             });
         let record = save(entry, queues.iter().map(|(queue, _)| *queue))?;
@@ -175,9 +212,14 @@ impl Condition for ClassicQueuesMoved {
 
 /// Declares the recorded definitions that are missing, unless their virtual host or exchange was deleted in the meantime.
 fn redeclare(entry: Broker<'_>) -> Assessment {
-    let definitions = entry.definitions()?;
-    let has_vhost = |vhost: &String| definitions.contains_key(&Id::Vhost(vhost.clone()));
-    let mut missing = displaced(definitions);
+    let bookkeeping = entry.bookkeeping()?;
+    let has_vhost = |vhost: &String| bookkeeping.contains_key(&Id::Vhost(vhost.clone()));
+    let mut missing = displaced(bookkeeping);
+    let sources = missing.keys().filter_map(|id| match id {
+        Id::Binding(binding) => Some(Id::Exchange(binding.vhost.clone(), binding.source.clone())),
+        _ => None,
+    });
+    let definitions = entry.objects(missing.keys().cloned().chain(sources))?;
     missing.retain(|id, _| {
         let is_possible = match id {
             Id::Queue(vhost, _) => has_vhost(vhost),
@@ -211,7 +253,7 @@ impl Condition for QueuesRestored {
 
     fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
         let entry = cluster.entry()?;
-        if !entry.definitions()?.contains_key(&Ledger::DISPLACED.id()) {
+        if !entry.bookkeeping()?.contains_key(&Ledger::DISPLACED.id()) {
             return Ok(Verdict::Done);
         }
         require!(redeclare(entry)?);

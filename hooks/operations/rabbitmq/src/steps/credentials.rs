@@ -11,22 +11,26 @@ use crate::agent::{Order, Report};
 use crate::cli::Cli;
 use crate::cluster::{Broker, Cluster};
 use crate::topology::{difference, full_access};
-use crate::{Command, Write};
+use crate::{Inspection, Write};
+
+/// After so many attempts, the cause of a lock-out is the configuration, which only a restart changes.
+const ACCESS_ATTEMPTS: usize = 3;
 
 /// Recreates the internal user if it was deleted or its Secret was replaced.
-pub(crate) fn restore_user(cluster: &Cluster<'_>) -> Verdict<Command> {
-    let locked = cluster.matching(|report| report.is_locked_out);
-    act(
-        locked
-            .first()
-            .map(|ordinal| Write::Cli(Cli::RestoreAccess).on(*ordinal)),
+pub(crate) fn restore_user(cluster: &Cluster<'_>) -> Assessment {
+    let Some(&ordinal) = cluster.matching(|report| report.is_locked_out).first() else {
+        return Ok(Verdict::Done);
+    };
+    let may_help = cluster.inspect(ordinal, Inspection::AccessAttempts)?.len() < ACCESS_ATTEMPTS;
+    Ok(act(
+        may_help.then(|| Write::Cli(Cli::RestoreAccess).on(ordinal)),
         format!("restoring the user `{INTERNAL_USER}`"),
-    )
+    ))
 }
 
 /// Even an administrator needs permissions in a virtual host to change its queues.
 pub(crate) fn grant_permissions(broker: Broker<'_>) -> Assessment {
-    let definitions = broker.definitions()?;
+    let definitions = broker.bookkeeping()?;
     let needed = definitions.keys().filter_map(|id| match id {
         Id::Vhost(vhost) => Some(Id::Permission(vhost.clone(), INTERNAL_USER.to_owned())),
         _ => None,
@@ -52,8 +56,14 @@ impl Condition for AccessGranted {
     }
 
     fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
-        require!(restore_user(cluster));
-        grant_permissions(cluster.entry()?)
+        require!(restore_user(cluster)?);
+        match cluster.entry() {
+            // Waiting here would keep Helm from applying the values that end the lock-out.
+            Err(_) if !cluster.matching(|report| report.is_locked_out).is_empty() => {
+                Ok(Verdict::Done)
+            }
+            entry => grant_permissions(entry?),
+        }
     }
 }
 

@@ -18,18 +18,28 @@ use crate::topology::{Ledger, difference, is_pruned};
 pub(crate) struct DefinitionsApplied {
     pub(crate) declared: Vec<(Id, Value)>,
     pub(crate) removed: Vec<Id>,
+    /// The position among the plan's steps.
+    #[serde(default)]
+    pub(crate) part: usize,
 }
 
 impl Condition for DefinitionsApplied {
     fn name(&self) -> String {
-        "definitions_applied".to_owned()
+        match self.part {
+            0 => "definitions_applied".to_owned(),
+            part => format!("definitions_applied/{part}"),
+        }
     }
 
     fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
         let entry = cluster.entry()?;
-        let found = entry.definitions()?;
+        let ids = self.declared.iter().map(|(id, _)| id).chain(&self.removed);
+        let found = entry.objects(ids.cloned())?;
         // Ownership is recorded first and released last, so that an interrupted run leaves nothing untracked.
-        let mut owned: BTreeSet<Id> = Ledger::OWNED.read(found).into_iter().collect();
+        let mut owned: BTreeSet<Id> = Ledger::OWNED
+            .read(entry.bookkeeping()?)
+            .into_iter()
+            .collect();
         let known = owned.len();
         owned.extend(
             self.declared
@@ -97,6 +107,9 @@ impl Condition for FlagsEnabled {
         if !missing.is_empty()
             && let Some(node) = entry.members().find(|node| !entry.server.sees(node))
         {
+            if let Some(ordinal) = cluster.names.ordinal(node) {
+                cluster.broker(ordinal)?;
+            }
             return Ok(wait(format!(
                 "feature flags need all nodes, but {node} is not running"
             )));

@@ -8,9 +8,10 @@ use super::classic;
 use super::condition::{Assessment, Condition, pause, require};
 use super::credentials::restore_user;
 use super::replicas::ReplicasRemoved;
+use super::restart::explain_critical;
 use crate::agent::{Mode, Order};
 use crate::cli::Cli;
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, Pending};
 use crate::names::short;
 use crate::{Command, Read, Write};
 
@@ -84,6 +85,11 @@ impl Condition for NodeRemoved {
             classic::save(entry, hosted)?,
             "recording the node's classic queues"
         ));
+        let record = if self.discards_messages && !was_checked {
+            classic::record_discarded(entry, node)?
+        } else {
+            Vec::new()
+        };
         let is_last = entry.server.members.len() == 2;
         if is_running && let Some(ordinal) = ordinal {
             let others = entry
@@ -92,22 +98,19 @@ impl Condition for NodeRemoved {
             if !is_last && 2 * others.count() <= entry.server.members.len() {
                 return Err(cluster.waiting_for(
                     ordinal,
-                    "is needed for a majority while other nodes are down",
+                    "is needed for a majority while other nodes are down; start their pods",
                 ));
             }
             let critical = cluster.broker(ordinal)?.names(Read::Critical)?;
             if !is_last && !critical.is_empty() {
-                return Err(cluster.waiting_for(
-                    ordinal,
-                    &format!("is quorum-critical for {}", critical.join(", ")),
-                ));
+                return explain_critical(cluster, ordinal, critical);
             }
             let writes = vec![
                 Write::Order(Order::Enter(Mode::Leaving)),
                 Write::Cli(Cli::StopApp),
             ];
             return Ok(act(
-                [Command::Pod(ordinal, writes)],
+                record.into_iter().chain([Command::Pod(ordinal, writes)]),
                 format!("stopping {}", short(node)),
             ));
         }
@@ -118,7 +121,7 @@ impl Condition for NodeRemoved {
             .chain([Cli::Forget(node.clone())]);
         let command = Command::Pod(entry.ordinal, commands.map(Write::Cli).collect());
         Ok(act(
-            [command],
+            record.into_iter().chain([command]),
             format!("removing {} from the cluster", short(node)),
         ))
     }
@@ -161,15 +164,13 @@ impl Condition for NodesJoined {
     }
 
     fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
-        require!(restore_user(cluster));
+        require!(restore_user(cluster)?);
         for &ordinal in &self.ordinals {
             let report = cluster.report(ordinal)?;
             if report.established().is_none()
                 || !cluster.entry()?.server.sees(&cluster.names.node(ordinal))
             {
-                return Err(
-                    cluster.waiting_for(ordinal, &format!("is not serving: {}", report.status))
-                );
+                return Err(Pending::Wait(cluster.explain(report)));
             }
         }
         Ok(Verdict::Done)

@@ -36,7 +36,10 @@ fn purge(entry: Broker<'_>, is_lost: impl Fn(&String) -> bool) -> Assessment {
         "these queues lost their only copy and will be recreated empty: {}",
         listed(gone.iter().copied().map(id))
     );
-    require!(act(classic::save(entry, gone.iter().copied())?, why));
+    if let Some(save) = classic::save(entry, gone.iter().copied())? {
+        let record = classic::record_loss(entry, gone, "lost its data");
+        return Ok(act(record.into_iter().chain([save]), why));
+    }
     // Forgetting a member deletes its classic queues.
     let leftovers = gone
         .into_iter()
@@ -101,7 +104,10 @@ impl Condition for LostReplicasRemoved {
                 .iter()
                 .find_map(|node| cluster.names.ordinal(node));
             let Some(survivor) = survivor.filter(|_| self.is_forced) else {
-                return Err(Pending::Wait(format!("{} has no quorum", id(queue))));
+                return Err(Pending::Wait(format!(
+                    "{} has no quorum; start its nodes, or upgrade again to force a recovery",
+                    id(queue)
+                )));
             };
             if queue.kind == QueueType::Quorum {
                 let force = Write::Cli(Cli::ForceQueue(queue.vhost.clone(), queue.name.clone()));
@@ -203,7 +209,7 @@ impl Condition for MajorityForced {
         if report.record.restart {
             return Err(cluster.waiting_for(self.survivor, "is restarting"));
         }
-        require!(restore_user(cluster));
+        require!(restore_user(cluster)?);
         let Ok(broker) = cluster.broker(self.survivor) else {
             require!(pause(cluster, 15, "the survivor is starting"));
             return Ok(self.run(

@@ -155,7 +155,11 @@ impl ReplicasRemoved {
         let name = id(stream).to_string();
         let replicas = entry.stream_replicas(stream)?;
         let writer = replicas.iter().find(|replica| replica.role == "writer");
-        let writer = writer.ok_or_else(|| Pending::Wait(format!("{name} has no leader")))?;
+        let writer = writer.ok_or_else(|| {
+            Pending::Wait(format!(
+                "{name} has no leader; start its nodes, or run `rabbitmq-streams restart_stream`"
+            ))
+        })?;
         // Replicas always trail a busy writer, so they are compared with the offset that it had at first.
         let offset = cluster
             .seen
@@ -214,7 +218,7 @@ impl Condition for ReplicasRemoved {
         ));
         entry.names(voters(queues[0]))?;
         Ok(wait(format!(
-            "too few other replicas are running and up to date: {}",
+            "too few other replicas are running and up to date (see `rabbitmq-queues quorum_status`): {}",
             listed(queues.into_iter().map(id))
         )))
     }

@@ -10,11 +10,11 @@ use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition, pause, require};
 use super::replicas::ReplicasAdded;
-use crate::Read;
 use crate::cluster::{Cluster, Pending, Result};
-use crate::names::listed;
+use crate::names::{listed, short};
+use crate::{Inspection, Read};
 
-fn stage<'a>(cluster: &Cluster<'a>, ordinal: u32) -> Result<Stage<'a>> {
+pub(super) fn stage<'a>(cluster: &Cluster<'a>, ordinal: u32) -> Result<Stage<'a>> {
     let names = cluster.names;
     Ok(restart::stage(
         &names.pod(ordinal),
@@ -33,6 +33,47 @@ pub(crate) fn outdated<'a>(cluster: &Cluster<'a>) -> Result<Vec<(u32, &'a Pod)>>
         }
     }
     Ok(pods)
+}
+
+/// Waits with the reason why a node must not stop, and the remedy.
+pub(super) fn explain_critical(
+    cluster: &Cluster<'_>,
+    ordinal: u32,
+    critical: &[String],
+) -> Assessment {
+    let broker = cluster.broker(ordinal)?;
+    let mirrored = broker.names(Read::Inspect(Inspection::UnsynchronizedQueues))?;
+    let mut offline = broker.queues()?.iter().filter_map(|queue| {
+        Some((
+            queue,
+            queue
+                .members
+                .iter()
+                .find(|node| !queue.online.contains(node))?,
+        ))
+    });
+    let why = if !mirrored.is_empty() {
+        format!(
+            "has mirrored queues without a synchronized mirror; run `rabbitmqctl sync_queue` for \
+             each, or set `ha-sync-mode: automatic` in their policy: {}",
+            listed(mirrored)
+        )
+    } else if let Some((queue, node)) = offline.next() {
+        format!(
+            "has to wait for replicas that are down on {}; if they stay down, run `rabbitmqctl \
+             restart_vhost --vhost {:?}` there or delete that pod; it is quorum-critical for {}",
+            short(node),
+            queue.vhost,
+            listed(critical)
+        )
+    } else {
+        format!(
+            "has to wait for other replicas to catch up (see `rabbitmq-queues quorum_status`); \
+             it is quorum-critical for {}",
+            listed(critical)
+        )
+    };
+    Err(cluster.waiting_for(ordinal, &why))
 }
 
 /// No outdated pod is left whose server is down. Such pods count toward no quorum, so they are evicted together.
@@ -97,8 +138,7 @@ impl Condition for NodeRestarted {
         if !critical.is_empty() {
             // A queue that was declared while the previous node was down may have too few replicas.
             require!(self.growth.assess(cluster)?);
-            let why = format!("is quorum-critical for {}", listed(critical));
-            return Err(cluster.waiting_for(self.ordinal, &why));
+            return explain_critical(cluster, self.ordinal, critical);
         }
         require!(pause(
             cluster,

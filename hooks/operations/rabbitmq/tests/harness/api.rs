@@ -10,7 +10,9 @@ use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_operations_rabbitmq::cli::Cli;
-use midships_operations_rabbitmq::{Activity, Answer, Command, Query, Read, StreamReplica, Write};
+use midships_operations_rabbitmq::{
+    Action, Activity, Answer, Command, Inspection, Query, Read, StreamReplica, Write,
+};
 
 use crate::simulator::{CATCH_UP, CRASHING, PENDING, Process, Simulator, names, template};
 
@@ -108,11 +110,65 @@ impl Simulator {
         queues.collect()
     }
 
+    fn inspect(&self, ordinal: u32, inspection: &Inspection) -> Answer {
+        let select = |keep: &dyn Fn(&Id) -> bool| {
+            let kept = self.definitions.iter().filter(|(id, _)| keep(id));
+            Answer::Definitions(
+                kept.map(|(id, fields)| (id.clone(), fields.clone()))
+                    .collect(),
+            )
+        };
+        match inspection {
+            Inspection::Bookkeeping => select(&|id| match id {
+                Id::Permission(_, user) => user == "midships",
+                _ => matches!(id, Id::Vhost(_) | Id::Parameter(_)),
+            }),
+            Inspection::Objects(ids) => select(&|id| ids.contains(id)),
+            Inspection::Bindings(queues) => select(
+                &|id| matches!(id, Id::Binding(binding) if queues.contains(&binding.target())),
+            ),
+            Inspection::BusyQueues => Answer::Queues(
+                self.queue_list()
+                    .into_iter()
+                    .filter(|queue| self.busy.contains(&*queue.name))
+                    .collect(),
+            ),
+            Inspection::UnsynchronizedQueues => Answer::Names(self.unsynchronized.clone()),
+            Inspection::RetainedMessages => Answer::Names(Vec::from_iter(
+                self.retaining.get(&ordinal).map(|_| "7".to_owned()),
+            )),
+            Inspection::StopObstacles => Answer::Names(self.critical(ordinal)),
+            Inspection::AccessAttempts => Answer::Names(vec![String::new(); self.access_attempts]),
+            other => panic!("unexpected query: {other:?}"),
+        }
+    }
+
+    /// Whether stopping a node causes an outage that waiting could avoid.
+    fn is_needed(&self, ordinal: u32) -> bool {
+        let is_blank = |member| {
+            self.disks
+                .get(member)
+                .is_none_or(|disk| disk.data.is_none())
+        };
+        let blocks_repair = self.rejects_hook(ordinal) && self.members.iter().any(is_blank);
+        self.is_running(ordinal) && !self.critical(ordinal).is_empty() && !blocks_repair
+    }
+
     fn read(&mut self, ordinal: u32, read: &Read) -> Result<Answer, Unanswered> {
         ensure(
             self.is_running(ordinal) || (self.has_agent(ordinal) && *read == Read::Report),
             "connection refused",
         )?;
+        let needs_login = !matches!(
+            read,
+            Read::Report
+                | Read::Inspect(
+                    Inspection::AccessAttempts
+                        | Inspection::StopObstacles
+                        | Inspection::RetainedMessages
+                )
+        );
+        ensure(!(needs_login && self.rejects_hook(ordinal)), "HTTP 401")?;
         let flag = |name: &str| FeatureFlag {
             name: name.to_owned(),
             state: if self.disabled_flags.contains(name) {
@@ -126,7 +182,8 @@ impl Simulator {
         Ok(match read {
             Read::Report => Answer::Report(Box::new(self.report(ordinal))),
             Read::Queues | Read::Depths => Answer::Queues(self.queue_list()),
-            Read::Definitions => Answer::Definitions(self.definitions.clone()),
+            Read::Definitions => panic!("all definitions may not fit into a Job's memory"),
+            Read::Inspect(inspection) => self.inspect(ordinal, inspection),
             Read::Flags => Answer::Flags(vec![flag("khepri_db"), flag("stable")]),
             Read::Deprecated => {
                 let is_mirrored = self
@@ -137,10 +194,13 @@ impl Simulator {
                     is_mirrored
                         .then(|| "classic_queue_mirroring".to_owned())
                         .into_iter()
+                        .chain(self.deprecated.clone())
                         .collect(),
                 )
             }
-            Read::Critical => Answer::Names(self.critical(ordinal)),
+            Read::Critical => {
+                Answer::Names([self.critical(ordinal), self.unsynchronized.clone()].concat())
+            }
             Read::Voters(_, name) => Answer::Names(nodes(self.voters(&self.queues[name]))),
             Read::StreamReplicas(_, name) => {
                 let stream = &self.queues[name];
@@ -218,7 +278,7 @@ impl Simulator {
         match command {
             Cli::StopApp => {
                 self.forbid(
-                    !self.critical(ordinal).is_empty(),
+                    self.is_needed(ordinal),
                     "a quorum-critical node was stopped",
                 );
                 self.pods.get_mut(&ordinal).unwrap().process = Process::AppStopped;
@@ -246,7 +306,10 @@ impl Simulator {
             Cli::AddStreamReplica(_, name, node) => self.add_replica(name, node)?,
             Cli::RemoveStreamReplica(_, name, node) => self.remove_replica(name, node)?,
             Cli::DemoteStreamLeader(_, name) => drop(self.demoted.insert(name.clone())),
-            Cli::RestoreAccess => self.is_locked_out = false,
+            Cli::RestoreAccess => {
+                self.is_locked_out = false;
+                self.access_attempts += 1;
+            }
             Cli::ForceMetadata if !self.disabled_flags.contains("khepri_db") => {
                 self.members = [ordinal].into();
             }
@@ -307,6 +370,8 @@ impl Simulator {
             Write::AddReplica(_, name, node) => self.add_replica(name, node)?,
             Write::RemoveReplica(_, name, node) => self.remove_replica(name, node)?,
             Write::EnableFlag(name) => self.disabled_flags.retain(|flag| flag != name),
+            Write::Act(Action::RecordLoss { queues, .. }) => self.reported.extend(queues.clone()),
+            Write::Act(other) => panic!("unexpected write: {other:?}"),
             Write::Rebalance => {
                 self.rebalances += 1;
                 for (index, queue) in self
@@ -331,7 +396,7 @@ impl Simulator {
                     .find(|(_, pod)| pod.uid.to_string() == evicted.uid)
                 {
                     self.forbid(
-                        self.is_running(ordinal) && !self.critical(ordinal).is_empty(),
+                        self.is_needed(ordinal),
                         "a quorum-critical node was evicted",
                     );
                     self.pods.remove(&ordinal);
@@ -393,6 +458,7 @@ impl Simulation for Simulator {
             definitions,
             disabled_flags,
             is_locked_out,
+            reported,
             ..
         } = &rested;
         let queues = rested
@@ -404,7 +470,7 @@ impl Simulation for Simulator {
             .values()
             .map(|disk| (&disk.cookie, disk.mebibytes, disk.record.join_limit));
         format!(
-            "{members:?} {definitions:?} {disabled_flags:?} {:?} {:?} {:?} {:?}",
+            "{members:?} {definitions:?} {disabled_flags:?} {reported:?} {:?} {:?} {:?} {:?}",
             (is_locked_out, rested.set.is_some(), rested.rebalances > 0),
             queues.collect::<Vec<_>>(),
             disks.collect::<Vec<_>>(),

@@ -14,7 +14,7 @@ use midships_operations_rabbitmq::release;
 use serde_json::{from_value, json};
 
 use crate::helm::Release;
-use crate::simulator::CRASHING;
+use crate::simulator::{CRASHING, LOCKING};
 
 /// `cannot_act` lists the steps that only wait, or that have nothing to do in this case.
 fn exercise(release: &Release, phase: Phase, name: &str, cannot_act: &[&str]) {
@@ -129,4 +129,14 @@ fn failed_pods_and_volumes() {
     exercise(&release, After, "replace_pods", &[]);
     release.values.persistence.storage.size = Bytes("16Gi".to_owned());
     exercise(&release, Before, "grow_volumes", &[]);
+}
+
+#[test]
+fn lock_out() {
+    let mut release = Release::running(3, V4_3);
+    release.values.server.image.tag.push_str(LOCKING);
+    release.reinstall();
+    release.values.server.image.tag.clear();
+    release.apply();
+    exercise(&release, After, "replace_unmanaged_pods", &[]);
 }

@@ -132,6 +132,7 @@ impl Release {
 
     pub fn job(&mut self, phase: Phase) -> Result<(), String> {
         self.revision += 1;
+        locked(&self.ground).simulation.access_attempts = 0;
         let identity = format!("job-{}", self.revision);
         let mut world = SimulatedWorld::new(&self.ground, &identity);
         if let Some(at) = self.kill_after {
@@ -156,6 +157,16 @@ impl Release {
         self.apply();
         self.wait(1);
         self.job(Phase::After)
+    }
+
+    /// Uninstalls, keeping the volumes, and installs without hooks.
+    pub fn reinstall(&self) {
+        self.edit(|cluster| {
+            cluster.set = None;
+            cluster.pods.clear();
+        });
+        self.apply();
+        self.wait(12);
     }
 
     /// Runs an upgrade that must be refused before anything changes, and returns the message.

@@ -9,3 +9,4 @@ mod helm;
 mod operations;
 mod recovery;
 mod simulator;
+mod workloads;

@@ -1,10 +1,11 @@
 //! The recovery property: after any sequence of mistakes and faults, good values restore the cluster and its messages.
 
 use fastrand::Rng;
+use midships_model::rabbitmq::Values;
 use midships_model::rabbitmq::version::Version::{V3_13, V4_3};
 
 use crate::helm::Release;
-use crate::simulator::{CRASHING, PENDING, Simulator};
+use crate::simulator::{CRASHING, LOCKING, PENDING, Simulator};
 
 /// Whether every queue keeps a copy on each possible survivor, or its quorum, if a node loses its volume.
 fn can_lose(cluster: &Simulator, lost: u32) -> bool {
@@ -24,7 +25,7 @@ fn can_lose(cluster: &Simulator, lost: u32) -> bool {
 fn disturb(release: &mut Release, random: &mut Rng) {
     let applied = release.values.clone();
     let ordinal = random.u32(0..applied.replicas);
-    let event = random.u32(0..9);
+    let event = random.u32(0..12);
     println!("event {event} on pod {ordinal}");
     match event {
         0 | 1 if can_lose(&release.cluster(), ordinal) => {
@@ -33,8 +34,17 @@ fn disturb(release: &mut Release, random: &mut Rng) {
         2 => release.edit(|cluster| cluster.pods.clear()),
         3 => release.edit(|cluster| cluster.unreachable.insert(ordinal)),
         4 => drop(release.heal()),
+        5 => release.edit(|cluster| cluster.alarms.insert(ordinal)),
+        6 => release.edit(|cluster| cluster.is_locked_out = true),
+        7 => {
+            // The Helm commands that follow have the right version again.
+            release.values.version = [V3_13, V4_3][random.usize(0..2)];
+            ["good", LOCKING][random.usize(0..2)].clone_into(&mut release.values.server.image.tag);
+            release.reinstall();
+            release.values.version = applied.version;
+        }
         _ => {
-            let tag = ["", "good", CRASHING, PENDING][random.usize(0..4)];
+            let tag = ["", "good", CRASHING, PENDING, LOCKING][random.usize(0..5)];
             release.values.replicas = 2 * random.u32(0..3) + 1;
             tag.clone_into(&mut release.values.server.image.tag);
             release.kill_after = random.bool().then(|| random.usize(50..450));
@@ -44,7 +54,10 @@ fn disturb(release: &mut Release, random: &mut Rng) {
                 release.values.replicas
             );
             release.kill_after = None;
-            release.values = release.cluster().set.unwrap_or(applied);
+            release.values = Values {
+                version: applied.version,
+                ..release.cluster().set.unwrap_or(applied)
+            };
         }
     }
 }

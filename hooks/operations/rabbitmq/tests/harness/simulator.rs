@@ -8,15 +8,17 @@ use midships_engine::simulation::BEGINNING;
 use midships_engine::step::Moment;
 use midships_model::rabbitmq::Values;
 use midships_model::rabbitmq::version::Version;
-use midships_operations_rabbitmq::Names;
 use midships_operations_rabbitmq::agent::{Mode, Record, Report, Role, Server};
 use midships_operations_rabbitmq::formation::{Decision, Situation};
+use midships_operations_rabbitmq::{Names, compatibility};
 use serde_json::json;
 
 /// An image tag whose server never starts.
 pub const CRASHING: &str = "crashing";
 /// An image tag that stands for a pod that is never scheduled.
 pub const PENDING: &str = "pending";
+/// An image tag that stands for a configuration that rejects the internal user.
+pub const LOCKING: &str = "locking";
 /// Seconds until a server has booted, and until a replica has caught up. The second is longer, so readiness alone is unsafe.
 const BOOT: u64 = 2;
 pub const CATCH_UP: u64 = 6;
@@ -94,6 +96,19 @@ pub struct Simulator {
     pub disabled_flags: BTreeSet<&'static str>,
     pub is_locked_out: bool,
     pub rebalances: u32,
+    pub access_attempts: usize,
+    /// The nodes with a memory alarm.
+    pub alarms: BTreeSet<u32>,
+    /// The queues that have consumers.
+    pub busy: BTreeSet<&'static str>,
+    /// The nodes with MQTT retained messages.
+    pub retaining: BTreeSet<u32>,
+    /// The mirrored queues without a synchronized mirror.
+    pub unsynchronized: Vec<String>,
+    /// The deprecated features that clients use.
+    pub deprecated: Vec<String>,
+    /// The queues that the hook has reported as emptied.
+    pub reported: BTreeSet<Id>,
     pub violation: Option<String>,
     /// Whether nothing changes until the next command or fault, which lets time pass cheaply.
     pub is_quiet: bool,
@@ -120,6 +135,11 @@ impl Simulator {
 
     pub fn is_ready(&self, ordinal: u32) -> bool {
         self.is_running(ordinal) && self.pods[&ordinal].admits_clients
+    }
+
+    pub fn rejects_hook(&self, ordinal: u32) -> bool {
+        self.is_running(ordinal)
+            && (self.is_locked_out || self.pods[&ordinal].template.1 == LOCKING)
     }
 
     fn shares_cookie(&self, one: u32, other: u32) -> bool {
@@ -168,10 +188,11 @@ impl Simulator {
         let node = |&other: &u32| Node {
             name: names.node(other),
             running: self.is_running(other) && self.shares_cookie(ordinal, other),
+            mem_alarm: self.alarms.contains(&other),
             ..Node::default()
         };
-        let is_running = self.is_running(ordinal);
-        let server = (is_running && !self.is_locked_out).then(|| Server {
+        let is_locked_out = self.rejects_hook(ordinal);
+        let server = (self.is_running(ordinal) && !is_locked_out).then(|| Server {
             version: format!("{}.1", pod.template.0.name()),
             members: self.members.iter().map(node).collect(),
         });
@@ -183,7 +204,7 @@ impl Simulator {
             ordinal,
             record: disk.record.clone(),
             server,
-            is_locked_out: is_running && self.is_locked_out,
+            is_locked_out,
             is_started: pod.process != Process::Stopped,
             cookie: disk.cookie.clone(),
             secret_cookie: self.secret_cookie.clone(),
@@ -249,6 +270,13 @@ impl Simulator {
                 peers: &reports,
             }
             .decide();
+            let flags = if self.disabled_flags.contains("khepri_db") {
+                "[]."
+            } else {
+                "[khepri_db]."
+            };
+            let decision =
+                compatibility::guard(decision, &own, self.pods[&ordinal].template.0, Some(flags));
             reports.insert(ordinal, own);
             self.apply(ordinal, decision);
         }

@@ -8,11 +8,11 @@ use crate::rules::Rule;
 use crate::rules::shared::{accepted, one_if, refused, refused_keys};
 
 /// Whether a custom image or a volume can provide plugins, and keys, that the official image lacks.
-fn is_extended(values: &Values) -> bool {
+pub(super) fn is_extended(values: &Values) -> bool {
     !values.server.image.repository.is_empty() || !values.server.pod.volume_mounts.is_empty()
 }
 
-fn is_under(key: &str, prefixes: &str) -> bool {
+pub(super) fn is_under(key: &str, prefixes: &str) -> bool {
     prefixes.split(' ').any(|prefix| is_within(key, prefix))
 }
 

@@ -1,7 +1,9 @@
 //! The rule table of the `rabbitmq` chart. Each rule exists in Rust and as a Helm template, and its examples test both.
 
+mod access;
 mod cluster;
 mod configuration;
+mod routing;
 mod topology;
 mod zones;
 
@@ -79,6 +81,14 @@ pub(super) const RULES: &[Rule<Values>] = &[
     topology::POLICY_KEYS_ARE_VALID,
     topology::UPSTREAMS_ARE_DECLARED,
     topology::TOPOLOGY_PLUGINS_ARE_ENABLED,
+    routing::DELIVERY_LIMIT_APPLIES,
+    routing::DEAD_LETTERS_HAVE_A_TARGET,
+    routing::SHOVELS_HAVE_A_DESTINATION,
+    access::HOOK_CAN_LOG_IN,
+    access::SECRET_SETTINGS_ARE_VALID,
+    access::USERS_HAVE_ONE_LOGIN,
+    access::DEFINITIONS_HAVE_ONE_SOURCE,
+    access::INTER_NODE_TLS_HAS_CERTIFICATES,
     shared::tls_has_certificates(
         |subject| {
             let tls = &subject.values.tls;

@@ -56,6 +56,8 @@ const NAMED: &[&str] = &[
     "exchanges",
     "queues",
     "federationUpstreams",
+    "topicPermissions",
+    "shovels",
 ];
 const IN_A_VHOST: &[&str] = &[
     "permissions",
@@ -64,10 +66,14 @@ const IN_A_VHOST: &[&str] = &[
     "queues",
     "bindings",
     "federationUpstreams",
+    "topicPermissions",
+    "shovels",
 ];
+const WITH_A_USER: &[&str] = &["permissions", "topicPermissions"];
+const WITH_A_PLUGIN: &[&str] = &["exchanges", "policies", "federationUpstreams", "shovels"];
 const WITH_ARGUMENTS: &[&str] = &["policies", "queues"];
 
-fn exists(topology: &Topology, kind: DestinationType, vhost: &str, name: &str) -> bool {
+pub(super) fn exists(topology: &Topology, kind: DestinationType, vhost: &str, name: &str) -> bool {
     match kind {
         DestinationType::Queue => topology
             .queues
@@ -94,20 +100,26 @@ pub(super) const TOPOLOGY_ENTRIES_ARE_UNIQUE: Rule<Values> = Rule {
         let mut seen = BTreeSet::new();
         entries(subject.values, NAMED)
             .filter_map(|entry| {
-                let field = if entry.list == "permissions" {
+                let field = if matches!(entry.list, "permissions" | "topicPermissions") {
                     "user"
                 } else {
                     "name"
                 };
-                let key = [entry.list, entry.text("vhost"), entry.text(field)].map(str::to_owned);
+                let exchange = if field == "user" {
+                    entry.text("exchange")
+                } else {
+                    ""
+                };
+                let key = [entry.list, entry.text("vhost"), entry.text(field), exchange]
+                    .map(str::to_owned);
                 (!seen.insert(key)).then(|| entry.violation(field))
             })
             .collect()
     },
     template: r#"{{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "<< section >>" "permissions") }}
+{{- $field := ternary "user" "name" (eq "<< section >>" "permissions" "topicPermissions") }}
 {{- range $index, $entry := .Values.topology.<< section >> }}
-{{- $key := list (default "/" .vhost) (get $entry $field) | toJson }}
+{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
 {{- if hasKey $seen $key }}
 topology.<< section >>[{{ $index }}].{{ $field }}|{{ get $entry $field }}
 {{- end }}
@@ -164,19 +176,19 @@ pub(super) const USERS_ARE_DECLARED: Rule<Values> = Rule {
         entry",
     check: |subject| {
         let users = &subject.values.topology.users;
-        entries(subject.values, &["permissions"])
+        entries(subject.values, WITH_A_USER)
             .filter(|entry| users.iter().all(|user| user.name != entry.text("user")))
             .map(|entry| entry.violation("user"))
             .collect()
     },
     template: r"{{- $declared := dict }}
 {{- range .Values.topology.users }}{{ $_ := set $declared .name true }}{{ end }}
-{{- range $index, $_ := .Values.topology.permissions }}
+{{- range $index, $_ := .Values.topology.<< section >> }}
 {{- if not (hasKey $declared .user) }}
-topology.permissions[{{ $index }}].user|{{ .user }}
+topology.<< section >>[{{ $index }}].user|{{ .user }}
 {{- end }}
 {{- end }}",
-    sections: &[""],
+    sections: WITH_A_USER,
     examples: &[
         accepted(
             r#"{"topology":{"users":[{"name":"a","secretName":"a"}],
@@ -471,31 +483,43 @@ pub(super) const TOPOLOGY_PLUGINS_ARE_ENABLED: Rule<Values> = Rule {
     hint: "add the named plugin to plugins",
     check: |subject| {
         let plugins = &subject.values.plugins;
-        entries(
-            subject.values,
-            &["exchanges", "policies", "federationUpstreams"],
-        )
-        .filter_map(|entry| {
-            let federates = entry.list == "federationUpstreams"
-                || entry.fields["definition"]
-                    .get("federation-upstream-set")
-                    .is_some();
-            let needed = if federates {
-                "rabbitmq_federation".to_owned()
-            } else {
-                let kind = entry.text("type").strip_prefix("x-")?;
-                format!("rabbitmq_{}_exchange", kind.replace('-', "_"))
-            };
-            let is_enabled = plugins.iter().any(|plugin| plugin.starts_with(&needed));
-            let found = format!("an entry that needs {needed}");
-            (!is_enabled).then(|| Violation::new(entry.path(), found))
-        })
-        .collect()
+        entries(subject.values, WITH_A_PLUGIN)
+            .filter_map(|entry| {
+                let federates = entry.list == "federationUpstreams"
+                    || entry.fields["definition"]
+                        .get("federation-upstream-set")
+                        .is_some();
+                let needed = if federates {
+                    "rabbitmq_federation".to_owned()
+                } else if entry.list == "shovels" {
+                    "rabbitmq_shovel".to_owned()
+                } else {
+                    match entry.text("type").strip_prefix("x-")? {
+                        "modulus-hash" if subject.values.version < Version::V4_3 => {
+                            "rabbitmq_sharding".to_owned()
+                        }
+                        "modulus-hash" | "local-random" => return None,
+                        "message-deduplication" => "rabbitmq_message_deduplication".to_owned(),
+                        kind => format!("rabbitmq_{}_exchange", kind.replace('-', "_")),
+                    }
+                };
+                let is_enabled = plugins.iter().any(|plugin| plugin.starts_with(&needed));
+                let found = format!("an entry that needs {needed}");
+                (!is_enabled).then(|| Violation::new(entry.path(), found))
+            })
+            .collect()
     },
     template: r#"{{- range $index, $_ := .Values.topology.<< section >> }}
 {{- $needed := "" }}
 {{- if or (eq "<< section >>" "federationUpstreams") (hasKey (default (dict) .definition) "federation-upstream-set") }}
 {{- $needed = "rabbitmq_federation" }}
+{{- else if eq "<< section >>" "shovels" }}
+{{- $needed = "rabbitmq_shovel" }}
+{{- else if and (eq (default "" .type) "x-modulus-hash") (semverCompare "<4.3" $.Values.version) }}
+{{- $needed = "rabbitmq_sharding" }}
+{{- else if eq (default "" .type) "x-modulus-hash" "x-local-random" }}
+{{- else if eq (default "" .type) "x-message-deduplication" }}
+{{- $needed = "rabbitmq_message_deduplication" }}
 {{- else if hasPrefix "x-" (default "" .type) }}
 {{- $needed = printf "rabbitmq_%s_exchange" (trimPrefix "x-" .type | replace "-" "_") }}
 {{- end }}
@@ -503,11 +527,21 @@ pub(super) const TOPOLOGY_PLUGINS_ARE_ENABLED: Rule<Values> = Rule {
 topology.<< section >>[{{ $index }}]|an entry that needs {{ $needed }}
 {{- end }}
 {{- end }}"#,
-    sections: &["exchanges", "policies", "federationUpstreams"],
+    sections: WITH_A_PLUGIN,
     examples: &[
         accepted(
             r#"{"plugins":["rabbitmq_consistent_hash_exchange"],
                 "topology":{"exchanges":[{"name":"a","type":"x-consistent-hash"}]}}"#,
+        ),
+        accepted(
+            r#"{"plugins":["rabbitmq_delayed_message_exchange"],"server":{"image":{"repository":"a"}},
+            "topology":{"exchanges":[{"name":"a","type":"x-delayed-message"},
+            {"name":"b","type":"x-modulus-hash"}]}}"#,
+        ),
+        refused(
+            r#"{"version":"4.2","topology":{"exchanges":[{"name":"a","type":"x-modulus-hash"}],
+            "shovels":[{"name":"a","sourceQueue":"a","destinationQueue":"b"}]}}"#,
+            &["topology.exchanges[0]", "topology.shovels[0]"],
         ),
         refused(
             r#"{"topology":{"exchanges":[{"name":"a","type":"x-random"}],

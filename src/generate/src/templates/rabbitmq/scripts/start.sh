@@ -10,6 +10,25 @@ listen_on_ipv6() {
   fi
 }
 
+# A certificate from a public CA comes without ca.crt. The server needs some file there, even if it verifies no client.
+replace_missing_ca() {
+  rm -f "$run/conf.d/ca.conf"
+  if [ ! -s /etc/rabbitmq-tls/ca.crt ] && grep -q '^ssl_options.verify = verify_none' /etc/rabbitmq/rabbitmq.conf; then
+    sed -n -E 's,^((ssl_options|[a-z_]*\.ssl)\.cacertfile = /etc/rabbitmq-tls/)ca\.crt$,\1tls.crt,p' \
+      /etc/rabbitmq/rabbitmq.conf >"$run/conf.d/ca.conf"
+  fi
+}
+
+# Some container runtimes leave a soft limit of 1,024 open files.
+# shellcheck disable=SC3045
+raise_file_limit() {
+  wanted="${ERL_MAX_PORTS:-131072}"
+  [ "$(ulimit -S -n)" -ge "$wanted" ] || ulimit -S -n "$wanted" || ulimit -S -n "$(ulimit -H -n)"
+}
+
+raise_file_limit 2>/dev/null
+# The agent compares this with the version that wrote the data.
+printf %s "${RABBITMQ_VERSION:-}" >"$run/version"
 trap 'terminating=1' TERM INT
 terminating=
 while rm -f "$run/running"; [ -z "$terminating" ]; do
@@ -18,6 +37,7 @@ while rm -f "$run/running"; [ -z "$terminating" ]; do
   : >"$run/running"
   [ -e "$run/start" ] || continue
   case "${MIDSHIPS_POD_IP:-}" in *:*) listen_on_ipv6 >"$run/conf.d/ipv6.conf" ;; esac
+  replace_missing_ca
   docker-entrypoint.sh rabbitmq-server &
   server=$!
   while [ -e "$run/start" ] && [ -z "$terminating" ]; do

@@ -89,7 +89,22 @@ projected:
 {{- define "rabbitmq.hookSecrets" -}}
 {{- $files := include "rabbitmq.credentials" . | fromYaml }}
 {{- range $index, $_ := .Values.topology.users }}
+{{- if .secretName }}
 {{- $_ := set $files (print "user-" $index) (list .secretName (default "<< passwordKey >>" .secretKey)) }}
+{{- end }}
+{{- end }}
+{{- range $index, $_ := .Values.tuning.secretConfiguration }}
+{{- $_ := set $files (print "setting-" $index) (list .secretName (default "<< passwordKey >>" .secretKey)) }}
+{{- end }}
+{{- range $index, $_ := .Values.topology.shovels }}
+<% for side in ["source", "destination"] %>
+{{- if .<< side >>SecretName }}
+{{- $_ := set $files (print "<< side >>-" $index) (list .<< side >>SecretName (default "uri" .<< side >>SecretKey)) }}
+{{- end }}
+<% endfor %>
+{{- end }}
+{{- with .Values.topology.definitions.secretName }}
+{{- $_ := set $files "definitions" (list . $.Values.topology.definitions.key) }}
 {{- end }}
 {{- range $index, $_ := .Values.topology.federationUpstreams }}
 {{- $_ := set $files (print "upstream-" $index) (list .secretName (default "uri" .secretKey)) }}
@@ -99,4 +114,12 @@ projected:
 
 {{- define "rabbitmq.hookCredentials" -}}
 {{- include "rabbitmq.projectedSecrets" (dict "files" (include "rabbitmq.hookSecrets" . | fromJson) "optional" true) }}
+    {{- with .Values.topology.definitions.configMapName }}
+    - configMap:
+        name: {{ quote . }}
+        optional: true
+        items:
+          - key: {{ quote $.Values.topology.definitions.key }}
+            path: definitions
+    {{- end }}
 {{- end }}

@@ -23,6 +23,13 @@ raft.wal_max_size_bytes: {{ div $watermark 8 | min 536870912 }}
 management.tcp.port: << managementPort >>
 {{- if has .Values.version (list<% for version in mnesiaVersions %> "<< version >>"<% endfor %>) }}
 cluster_partition_handling: pause_minority
+{{- else if .Values.tuning.permitDeprecatedFeatures }}
+<% for feature in deprecatedFeatures %>
+deprecated_features.permit.<< feature >>: true
+<% endfor %>
+{{- end }}
+{{- with trimSuffix "/" .Values.management.pathPrefix }}
+management.path_prefix: {{ quote . }}
 {{- end }}
 {{- if .Values.tls.enforced }}
 listeners.tcp: none
@@ -60,6 +67,7 @@ stream.advertised_host: $(MIDSHIPS_POD_NAME).{{ include "rabbitmq.nodeDomain" . 
 {{- define "rabbitmq.configuration" -}}
 {{- $settings := include "rabbitmq.settings" . | fromYaml }}
 {{- range $key, $value := .Values.tuning.configuration }}{{ $_ := set $settings $key $value }}{{ end }}
+{{- range $index, $_ := .Values.tuning.secretConfiguration }}{{ $_ := set $settings .key (printf "$(MIDSHIPS_SETTING_%d)" $index) }}{{ end }}
 {{- $plugins := append .Values.plugins "rabbitmq_management" }}
 {{- if .Values.metrics.enabled }}{{ $plugins = append $plugins "rabbitmq_prometheus" }}{{ end -}}
 enabled_plugins: |
@@ -82,6 +90,18 @@ data:
   {{- include "rabbitmq.configuration" . | nindent 2 }}
   inetrc-ipv6: |
     {inet6, true}.
+<# All nodes share one certificate, so its CA and the cookie identify them, not their host names. #>
+  inter-node-tls.config: |
+    [
+<% for side, option in [("server", "{fail_if_no_peer_cert, true}]},"), ("client", "{server_name_indication, disable}]}")] %>
+      {<< side >>, [
+        {cacertfile, "/etc/rabbitmq-tls/<< tls.authorities >>"},
+        {certfile, "/etc/rabbitmq-tls/<< tls.certificate >>"},
+        {keyfile, "/etc/rabbitmq-tls/<< tls.privateKey >>"},
+        {verify, verify_peer},
+        << option >>
+<% endfor %>
+    ].
 <% for file, script in [("rabbitmq-env.conf", "environment.sh"), ("start.sh", "start.sh"), ("drain.sh", "drain.sh")] %>
   << file >>: |
     {{- .Files.Get "scripts/<< script >>" | trim | replace "\n\n" "\n" | nindent 4 }}
@@ -94,3 +114,4 @@ kind: ConfigMap
 data:
   replicas: {{ .Values.replicas | quote }}
   username: {{ .Values.authentication.username | quote }}
+  version: {{ .Values.version | quote }}

@@ -53,7 +53,14 @@ rules:
     resourceNames: ["{{ $name }}-server"]
     verbs: [delete]
 <% endif %>
+  # To record the queues that lost their messages.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-agent"]
+    verbs: [patch]
 << bound(phase, needs) >>
+  # Whether extra manifests, a parent chart or a GitOps application may create Secrets in the same apply.
+  creates-secrets: {{ or (not (empty .Values.extraManifests)) (contains "/charts/" .Template.BasePath) (not .midships.isLive) | quote }}
 ---
 apiVersion: batch/v1
 kind: Job

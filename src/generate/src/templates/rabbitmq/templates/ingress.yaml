@@ -20,7 +20,7 @@ spec:
     - host: {{ lower .Values.ingress.host | quote }}
       http:
         paths:
-          - path: /
+          - path: {{ trimSuffix "/" .Values.management.pathPrefix | default "/" }}
             pathType: Prefix
             backend:
               service:

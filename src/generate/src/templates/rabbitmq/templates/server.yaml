@@ -54,6 +54,17 @@
               value: /var/lib/rabbitmq/mnesia
             - name: RABBITMQ_CONFIG_FILES
               value: /run/midships/conf.d
+            {{- if .Values.tls.interNode }}
+            - name: MIDSHIPS_INTER_NODE_TLS
+              value: "true"
+            {{- end }}
+            {{- range $index, $_ := .Values.tuning.secretConfiguration }}
+            - name: MIDSHIPS_SETTING_{{ $index }}
+              valueFrom:
+                secretKeyRef:
+                  name: {{ .secretName | quote }}
+                  key: {{ default "<< passwordKey >>" .secretKey | quote }}
+            {{- end }}
             {{- with .Values.server.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -153,7 +164,10 @@
         - name: certificates
           secret:
             secretName: {{ . | quote }}
+<# The whole Secret is mounted because ca.crt is optional. An older hook would restart the pods for that difference. #>
+            {{- if $.midships.hasOldValues }}
 << tls_keys(12) >>
+            {{- end }}
         {{- end }}
         {{- with .Values.server.pod.volumes }}
         {{- toYaml . | nindent 8 }}

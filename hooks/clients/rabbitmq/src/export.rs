@@ -1,0 +1,288 @@
+//! Exports and imports of all definitions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use reqwest::Method;
+use serde::Serialize;
+use serde_json::value::RawValue;
+use serde_json::{Map, Value, json};
+
+use crate::client::send;
+use crate::definitions::{Id, remove_internal};
+use crate::{Client, Error, passwords};
+
+/// Entries per request. The server limits the size of a body, and each quorum queue holds an election.
+const QUEUES: usize = 250;
+const BINDINGS: usize = 2_000;
+const GUEST: &str = "guest";
+
+/// A definitions file. Its bindings stay unparsed, because there can be very many.
+#[derive(Debug, Serialize)]
+#[non_exhaustive]
+pub struct Export<'a> {
+    /// An object with everything except the bindings.
+    #[serde(flatten)]
+    pub sections: Value,
+    /// The bindings.
+    pub bindings: Vec<&'a RawValue>,
+}
+
+/// Parses one of [`Export::bindings`].
+pub fn fields(binding: &RawValue) -> Value {
+    serde_json::from_str(binding.get()).unwrap_or_default()
+}
+
+/// Whether a user is `guest` with the well-known password, or with a hash that does not rule that out.
+pub fn is_default_guest(user: &Value) -> bool {
+    const SHA256_LENGTH: usize = 48;
+    user["name"] == GUEST
+        && match user["password_hash"].as_str() {
+            None | Some("") => user["password"] == GUEST,
+            Some(hash) => hash.len() != SHA256_LENGTH || passwords::matches(user, &GUEST.into()),
+        }
+}
+
+impl<'a> Export<'a> {
+    /// Parses a file.
+    ///
+    /// # Errors
+    /// When it is not a JSON object.
+    pub fn parse(json: &'a [u8]) -> Result<Self, serde_json::Error> {
+        let (mut sections, mut bindings) = (Map::new(), Vec::new());
+        for (name, raw) in serde_json::from_slice::<BTreeMap<String, &RawValue>>(json)? {
+            if name == "bindings" {
+                bindings = serde_json::from_str(raw.get())?;
+            } else {
+                sections.insert(name, serde_json::from_str(raw.get())?);
+            }
+        }
+        Ok(Self {
+            sections: sections.into(),
+            bindings,
+        })
+    }
+
+    /// The entries of a section other than the bindings.
+    pub fn entries(&self, section: &str) -> &[Value] {
+        self.sections[section].as_array().map_or(&[], Vec::as_slice)
+    }
+
+    /// Removes and returns the matching entries of such a section.
+    pub fn remove(&mut self, section: &str, matches: impl Fn(&Value) -> bool) -> Vec<Value> {
+        match self.sections.get_mut(section) {
+            Some(Value::Array(entries)) => entries.extract_if(.., |entry| matches(entry)).collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Gives a user full access to the file's virtual hosts, except where the file has permissions for that user.
+    pub fn grant(&mut self, user: &str) {
+        let mut permissions = self.remove("permissions", |_| true);
+        for vhost in self.entries("vhosts").iter().map(|vhost| &vhost["name"]) {
+            if !permissions
+                .iter()
+                .any(|one| one["user"] == user && one["vhost"] == *vhost)
+            {
+                permissions.push(json!({"user": user, "vhost": vhost, "configure": ".*", "write": ".*", "read": ".*"}));
+            }
+        }
+        self.sections["permissions"] = permissions.into();
+    }
+
+    /// Elsewhere, `guest` can log in only from localhost. That does not protect a pod with a service mesh sidecar.
+    fn remove_guest(&mut self) -> Option<String> {
+        self.remove("users", is_default_guest).pop()?;
+        for section in ["permissions", "topic_permissions"] {
+            self.remove(section, |permission| permission["user"] == GUEST);
+        }
+        Some("the user guest, whose default password is public".to_owned())
+    }
+
+    /// The queues and exchanges that bindings refer to, but that the file does not have.
+    fn external_ends(&self) -> BTreeSet<Id> {
+        let mut ends: BTreeSet<Id> = self.bindings.iter().flat_map(|raw| ends(raw)).collect();
+        for section in ["queues", "exchanges"] {
+            for id in self
+                .entries(section)
+                .iter()
+                .filter_map(|entry| Id::of(section, entry))
+            {
+                ends.remove(&id);
+            }
+        }
+        // Every new virtual host has the built-in exchanges.
+        ends.retain(|id| !matches!(id, Id::Exchange(_, name) if name.starts_with("amq.")));
+        ends
+    }
+}
+
+fn ends(binding: &RawValue) -> Vec<Id> {
+    match Id::of("bindings", &fields(binding)) {
+        Some(Id::Binding(binding)) => vec![
+            binding.target(),
+            Id::Exchange(binding.vhost, binding.source),
+        ],
+        _ => Vec::new(),
+    }
+}
+
+impl Client {
+    /// Exports the cluster's definitions as JSON. They include password hashes and federation URIs, but no messages.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn export_definitions(&self, address: &str) -> Result<String, Error> {
+        let mut response = send(self.request(Method::GET, address, &["definitions"])?).await?;
+        let mut body = Vec::new();
+        while let Some(chunk) = response.chunk().await? {
+            body.extend_from_slice(&chunk);
+        }
+        let mut export = Export::parse(&body)?;
+        // RabbitMQ 4.3 omits internal exchanges but keeps their bindings, which then cannot be imported.
+        let columns = "vhost,name,type,durable,auto_delete,internal,arguments";
+        let query = [("disable_stats", "true"), ("columns", columns)];
+        export.sections["exchanges"] = self.get(address, &["exchanges"], &query).await?;
+        export.remove("exchanges", |exchange| {
+            exchange["name"] == "" || has_reserved_name(exchange)
+        });
+        Ok(serde_json::to_string(&export)?)
+    }
+
+    /// Merges definitions into the cluster, except for those that [`Self::prepare_import`] removes.
+    ///
+    /// # Errors
+    /// When a request fails. The import is not atomic.
+    pub async fn import_definitions(&self, address: &str, definitions: Value) -> Result<(), Error> {
+        let text = definitions.to_string();
+        let mut export = Export::parse(text.as_bytes())?;
+        self.prepare_import(address, &mut export).await?;
+        self.import(address, export).await
+    }
+
+    /// Removes what would open the cluster, lock the hook out or fail the import. Describes what the user may miss.
+    ///
+    /// # Errors
+    /// When a request fails.
+    pub async fn prepare_import(
+        &self,
+        address: &str,
+        export: &mut Export<'_>,
+    ) -> Result<Vec<String>, Error> {
+        remove_internal(&mut export.sections);
+        let mut skipped = Vec::from_iter(export.remove_guest());
+        let version = self.overview(address).await?.rabbitmq_version;
+        let has_transient = ["3.", "4.0.", "4.1.", "4.2."]
+            .iter()
+            .any(|series| version.starts_with(series));
+        let temporary = export.remove("queues", |queue| {
+            has_reserved_name(queue) || (queue["durable"] == false && !has_transient)
+        });
+        if let Some(first) = temporary.first() {
+            skipped.push(format!(
+                "{} temporary queues, such as {}",
+                temporary.len(),
+                first["name"]
+            ));
+        }
+        // An export omits exclusive queues, but some versions keep their bindings.
+        let mut absent = export.external_ends();
+        let existing = self.objects(address, &absent).await?;
+        absent.retain(|id| !existing.contains_key(id));
+        if let Some(first) = absent.first() {
+            let total = export.bindings.len();
+            export
+                .bindings
+                .retain(|binding| !ends(binding).iter().any(|end| absent.contains(end)));
+            let count = total - export.bindings.len();
+            skipped.push(format!(
+                "{count} bindings of missing objects, such as {first}"
+            ));
+        }
+        Ok(skipped)
+    }
+
+    /// Merges prepared definitions into the cluster, in batches.
+    ///
+    /// # Errors
+    /// When a request fails. The import is not atomic.
+    pub async fn import(&self, address: &str, mut export: Export<'_>) -> Result<(), Error> {
+        let queues = export.remove("queues", |_| true);
+        // A shovel starts at once, and would drop the messages for which there is no binding yet.
+        let shovels = export.remove("parameters", |entry| entry["component"] == "shovel");
+        let path = &["definitions"];
+        self.post(address, path, &export.sections).await?;
+        for batch in queues.chunks(QUEUES) {
+            self.post(address, path, &json!({"queues": batch})).await?;
+        }
+        for batch in export.bindings.chunks(BINDINGS) {
+            self.post(address, path, &json!({"bindings": batch}))
+                .await?;
+        }
+        self.post(address, path, &json!({"parameters": shovels}))
+            .await
+            .map(drop)
+    }
+}
+
+fn has_reserved_name(entry: &Value) -> bool {
+    entry["name"]
+        .as_str()
+        .is_some_and(|name| name.starts_with("amq."))
+}
+
+/// Hides the shovel and federation URIs that the server quotes in an error, because they can contain a password.
+pub fn without_uris(message: &str) -> String {
+    let words = message.split(' ').map(|word| {
+        if word.contains("://") && word.contains('@') {
+            "URI"
+        } else {
+            word
+        }
+    });
+    words.collect::<Vec<_>>().join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn guest_is_imported_only_with_another_password() {
+        let hashed = |password: &str| {
+            let mut user = json!({"name": GUEST});
+            passwords::set(&mut user, &password.into());
+            user
+        };
+        for (user, kept) in [
+            (hashed("guest"), 0),
+            (json!({"name": GUEST, "password": "guest"}), 0),
+            (json!({"name": GUEST, "password_hash": "bWQ1"}), 0),
+            (hashed("changed"), 1),
+        ] {
+            let text = json!({"users": [user], "permissions": [{"user": GUEST}]}).to_string();
+            let mut export = Export::parse(text.as_bytes()).unwrap();
+            export.remove_guest();
+            assert_eq!(
+                ["users", "permissions"].map(|name| export.entries(name).len()),
+                [kept; 2],
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_binding_to_an_exclusive_queue_has_an_external_end() {
+        let binding = |queue| json!({"vhost": "/", "source": "amq.topic", "destination": queue, "destination_type": "queue"});
+        let file = json!({"queues": [{"vhost": "/", "name": "work"}], "bindings": [binding("work"), binding("reply")]});
+        let text = file.to_string();
+        let export = Export::parse(text.as_bytes()).unwrap();
+        assert_eq!(
+            export.external_ends(),
+            [Id::Queue("/".into(), "reply".into())].into()
+        );
+        assert_eq!(
+            serde_json::from_slice::<Value>(&serde_json::to_vec(&export).unwrap()).unwrap(),
+            file
+        );
+    }
+}

@@ -1,0 +1,126 @@
+//! Adds secrets to the definitions that are sent to a node, and removes them from those that are read.
+
+use midships_client_rabbitmq::definitions::{Definitions, Id};
+use midships_client_rabbitmq::export::{Export, without_uris};
+use midships_client_rabbitmq::{Client, Error, INTERNAL_USER, passwords};
+use midships_engine::journal::hash;
+use midships_operations_rabbitmq::topology::MATCHES_SECRET;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use secrecy::ExposeSecret;
+use serde_json::{Value, json};
+
+use super::credentials::{Credentials, DESTINATION_URI, SOURCE_URI, URI, WHOLE};
+use crate::clock::Clock;
+use crate::log;
+
+/// The URIs of a runtime parameter, by key. A shovel's end without a Secret is its own virtual host.
+fn uris(credentials: &Credentials, id: &Id) -> Vec<(&'static str, Value)> {
+    let (vhost, keys) = match id {
+        Id::Upstream(vhost, _) => (vhost, &[URI][..]),
+        Id::Shovel(vhost, _) => (vhost, &[SOURCE_URI, DESTINATION_URI][..]),
+        _ => return Vec::new(),
+    };
+    let local = format!("amqp:///{}", utf8_percent_encode(vhost, NON_ALPHANUMERIC));
+    let uri = |key| {
+        let text = credentials
+            .get(id, key)
+            .map_or(&*local, ExposeSecret::expose_secret);
+        match text.split_whitespace().collect::<Vec<_>>().as_slice() {
+            [single] => json!(single),
+            several => json!(several),
+        }
+    };
+    keys.iter().map(|&key| (key, uri(key))).collect()
+}
+
+/// Replaces password hashes, URIs and digests with whether they match their Secrets.
+pub fn without_secrets(credentials: &Credentials, mut definitions: Definitions) -> Definitions {
+    for (id, fields) in &mut definitions {
+        match (id, credentials.get(id, WHOLE)) {
+            (Id::User(_), password) => {
+                let matches = password.map_or(fields["password_hash"] == "", |password| {
+                    passwords::matches(fields, password)
+                });
+                *fields = json!({"tags": fields["tags"], MATCHES_SECRET: matches});
+            }
+            (Id::Parameter(_), Some(file)) => {
+                *fields = json!({MATCHES_SECRET: fields["value"] == hash(file.expose_secret())});
+            }
+            (Id::Upstream(..) | Id::Shovel(..), _) => {
+                let mut matches = true;
+                for (key, uri) in uris(credentials, id) {
+                    matches &= fields["value"]
+                        .as_object_mut()
+                        .and_then(|settings| settings.remove(key))
+                        == Some(uri);
+                }
+                fields[MATCHES_SECRET] = matches.into();
+            }
+            _ => {}
+        }
+    }
+    definitions
+}
+
+/// Creates or updates a definition.
+pub async fn declare(
+    client: &Client,
+    credentials: &Credentials,
+    address: &str,
+    id: &Id,
+    mut fields: Value,
+) -> Result<(), Error> {
+    match (id, credentials.get(id, WHOLE)) {
+        (Id::User(_), Some(password)) => passwords::set(&mut fields, password),
+        (Id::User(name), None) if credentials.passwordless.contains(name) => {
+            fields["password_hash"] = "".into()
+        }
+        (Id::Parameter(_), Some(file)) => {
+            let imported = import(client, credentials, address, file.expose_secret()).await;
+            imported.map_err(|error| Error::Invalid {
+                why: format!("topology.definitions: {}", without_uris(&error.to_string())),
+            })?;
+            fields["value"] = hash(file.expose_secret()).into();
+        }
+        _ => {}
+    }
+    for (key, uri) in uris(credentials, id) {
+        fields["value"][key] = uri;
+    }
+    if let Some(fields) = fields.as_object_mut() {
+        fields.remove(MATCHES_SECRET);
+    }
+    client
+        .declare(address, id, &fields)
+        .await
+        .map_err(|error| Error::Invalid {
+            why: match (id, error.status()) {
+                // The server's message can quote the URI with its password.
+                (Id::Upstream(..) | Id::Shovel(..), Some(status)) => {
+                    format!("{id}: HTTP {status}; check its settings and the URI in its Secret")
+                }
+                _ => format!("{id}: {error}"),
+            },
+        })
+}
+
+async fn import(
+    client: &Client,
+    credentials: &Credentials,
+    address: &str,
+    file: &str,
+) -> Result<(), Error> {
+    let mut export = Export::parse(file.as_bytes())?;
+    export.remove("users", |user| {
+        Id::of("users", user).is_some_and(|id| credentials.get(&id, WHOLE).is_some())
+    });
+    export.grant(&credentials.administrator);
+    export.grant(INTERNAL_USER);
+    for skipped in client.prepare_import(address, &mut export).await? {
+        log::line(
+            Clock::start().now(),
+            &format!("WARNING: topology.definitions: skipped {skipped}"),
+        );
+    }
+    client.import(address, export).await
+}

@@ -1,0 +1,79 @@
+//! Keeps a server from starting on data that its version would damage. The agent applies this, so it needs no hook.
+
+use midships_model::rabbitmq::version::Version;
+
+use crate::agent::{Record, Report, Role};
+use crate::formation::Decision;
+
+/// Holds a server of the series `image` back if it cannot use its volume.
+///
+/// `flags` is the content of the file in which the server lists its enabled feature flags, if that exists.
+pub fn guard(decision: Decision, own: &Report, image: Version, flags: Option<&str>) -> Decision {
+    let starts = own.server.is_none() && matches!(decision, Decision::Serve | Decision::Run(_));
+    obstacle(&own.record, image, flags)
+        .filter(|_| starts)
+        .map_or(decision, Decision::Hold)
+}
+
+/// The series that wrote the data. Without a record, the feature flags give a lower bound.
+fn writer(record: &Record, flags: Option<&str>) -> Option<Version> {
+    Version::of(&record.version).or_else(|| {
+        let flags = flags.filter(|_| record.role == Role::Member && record.cluster.is_empty())?;
+        let is_enabled =
+            |series: &Version| flags.contains(&format!("rabbitmq_{}.0", series.name()));
+        Some(
+            Version::ALL
+                .into_iter()
+                .rfind(is_enabled)
+                .unwrap_or(Version::V3_13),
+        )
+    })
+}
+
+fn obstacle(record: &Record, image: Version, flags: Option<&str>) -> Option<String> {
+    let written = writer(record, flags).filter(|written| *written != image)?;
+    let why = match flags.map(|flags| flags.contains("khepri_db")) {
+        _ if image < written => "downgrades are not supported",
+        _ if !written.upgrades_to(image) => "the upgrade must go through 4.2",
+        Some(false) if !image.supports_mnesia() => "it must be migrated to Khepri first",
+        Some(true) if written == Version::V3_13 => "it is in the experimental Khepri format",
+        _ => return None,
+    };
+    let (written, image) = (written.name(), image.name());
+    Some(format!(
+        "RabbitMQ {image} must not start on data that was written by {written}, because {why}; \
+         the data is unchanged, so upgrade with `version` \"{written}\""
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Version::{V3_13, V4_1, V4_2, V4_3};
+    use super::*;
+
+    #[test]
+    fn only_supported_upgrades_start() {
+        for (version, flags, image, starts) in [
+            ("3.13.7", "[]", V4_2, true),
+            ("3.13.7", "[]", V4_3, false),
+            ("3.13.7", "[khepri_db]", V4_2, false),
+            ("3.13.7", "[khepri_db]", V3_13, true),
+            ("4.2.5", "[]", V4_3, false),
+            ("4.2.5", "[khepri_db]", V4_3, true),
+            ("4.2.5", "[]", V4_1, false),
+            ("", "[]", V4_3, false),
+            ("", "['rabbitmq_4.1.0','rabbitmq_4.2.0']", V4_1, false),
+        ] {
+            let record = Record {
+                role: Role::Member,
+                version: version.to_owned(),
+                ..Record::default()
+            };
+            assert_eq!(
+                obstacle(&record, image, Some(flags)).is_none(),
+                starts,
+                "{version} {flags} {image:?}"
+            );
+        }
+    }
+}
