@@ -9,6 +9,7 @@ from typing import Any
 from .bed import output
 from .chart_release import ChartRelease
 from .object_store import ObjectStore, backup_command, listed_backups
+from .rabbitmq_clients import connected
 from .rabbitmq_release import RabbitMQ
 from .release import Release
 from .rocketmq_client import ONE_BROKER, PUT_GROUP, PUT_TOPIC, Server
@@ -120,7 +121,10 @@ def rabbitmq(trial: Trial, namespace: str, store: ObjectStore) -> None:
         old.api(path, "PUT", body)
     old.api("bindings/shop/e/events/q/work", "POST", {"routing_key": "order.*"})
     expected = rabbitmq_state(old)
-    back_up_and_lose(old)
+    old.api("users/guest", "PUT", {"password": "guest", "tags": "administrator"})
+    subscribe = "channel.queue_bind(channel.queue_declare(exclusive=True).queue, 'events', '#')"
+    with connected(old, subscribe, old.uri(vhost="shop")):
+        back_up_and_lose(old)
 
     new = RabbitMQ(trial, namespace, name="rebuilt", values={"replicas": 1, **restoring(store, f"{namespace}/old-rocketmq")})
     result = new.apply("install")
@@ -129,6 +133,7 @@ def rabbitmq(trial: Trial, namespace: str, store: ObjectStore) -> None:
     new.upgrade(restoring(store, f"{namespace}/{old.full_name}"), restarts=False)
     trial.equal(rabbitmq_state(new), expected, "restored definitions, read with the new administrator password")
     trial.equal(new.request("whoami", login=("app", password))[0], 200, "status of a login with the restored user")
+    trial.equal(new.request("whoami", login=("guest", "guest"))[0], 401, "status of a login as guest")
     new.api("policies/shop/limit", "DELETE")
     new.upgrade(restarts=False)
     trial.equal(new.api("policies/shop"), [], "policies after an upgrade that must not restore again")

@@ -60,8 +60,9 @@ def network_policy(trial: Trial) -> None:
         ]
         policy = {"clients": allowed, "egress": {"enabled": True}}
         values = {"networkPolicy": policy, "metrics": {"enabled": True}, **backing_up(ObjectStore(trial, namespace))}
+        redis = {**values, "servers": {"replicas": 1}, "metrics": {"enabled": True, "image": {"tag": "1"}}}
         for release, component, port in (
-            (RedisRelease(trial, namespace, "Redis 8.8", "cache", {**values, "servers": {"replicas": 1}}, SENTINEL), "server", 6379),
+            (RedisRelease(trial, namespace, "Redis 8.8", "cache", redis, SENTINEL), "server", 6379),
             (RabbitMQ(trial, namespace, name="queue", values={**values, "replicas": 1}), "server", 5672),
             (Release(trial, namespace, "5.4.0", "topics", {**values, "brokers": ONE_BROKER}), "broker", 10911),
         ):
@@ -86,7 +87,7 @@ def check_traffic(trial: Trial, clients: dict[str, dict[str, Any]], server: dict
 
 def check_console(console: Console, release: ChartRelease) -> None:
     """The console gets a response from every server."""
-    path = f"/api/v1/namespaces/{release.namespace}/releases/{release.name}/topology"
+    path = f"/api/v1/namespaces/{release.namespace}/releases/{release.full_name}/topology"
     [response] = console.answers([{"path": path, "headers": bearer(token(release.trial, release.namespace, "operator"))}])
     release.trial.equal(response["status"], 200, f"status of the topology ({response['body']})")
     release.trial.check('"problems":[]' in response["body"], f"servers that the console cannot reach: {response['body']}")

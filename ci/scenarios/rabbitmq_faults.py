@@ -55,6 +55,7 @@ def lost_disk(trial: Trial) -> None:
         release.change({"selfHealing": {"enabled": True, "schedule": "* * * * *"}})
         upgrade_waiting(release)
         check_classic_queue(release)
+        release.check_loss_is_named("invoices")
         lose_disks(release, 2)
         release.check_one_cluster(600)
         until("self-healing restores the replicas", lambda: all(len(one["members"]) == 3 for one in replicated(release)), 300, every=3)

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import quote
 
-from .bed import command_result, merged, output
+from .bed import command_result, merged, output, program
 from .chart_release import ChartRelease
 from .kubernetes import lives, ready
 from .rabbitmq_load import Load
@@ -107,8 +107,9 @@ class RabbitMQ(ChartRelease):
         """Calls the management API of one node. Returns the HTTP status, 0 without a response, and the body."""
         options = ["--silent", "--noproxy", "*", "--max-time", 60, "--write-out", "%{http_code}", "--user", ":".join(login or self.login())]
         if body is not None:
-            options += ["--header", "Content-Type: application/json", "--data-binary", json.dumps(body)]
-        text = command_result([*self.bed.net("curl", *options, "--request", method, f"http://{self.host(ordinal)}:15672/api/{path}")]).stdout
+            options += ["--header", "Content-Type: application/json", "--data-binary", "@-"]
+        url = f"http://{self.host(ordinal)}:15672{self.values.get('management', {}).get('pathPrefix', '')}/api/{path}"
+        text = command_result([*self.bed.net("curl", *options, "--request", method, url)], input=json.dumps(body)).stdout
         return int(text[-3:] or 0), text[:-3]
 
     def api(self, path: str, method: str = "GET", body: object = None, ordinal: int = 0) -> Any:  # noqa: ANN401 (arbitrary JSON)
@@ -152,6 +153,16 @@ class RabbitMQ(ChartRelease):
         """Checks that an upgrade is refused without touching a pod, with a message that has all phrases."""
         message = self.refused("upgrade", change)
         self.trial.check(all(phrase in message for phrase in phrases), f"the refusal does not mention all of {phrases}: {message}")
+
+    def events(self, reason: str) -> str:
+        """The messages of the namespace's Events with a reason."""
+        return "\n".join(event["message"] for event in self.bed.api.list("events", self.namespace) if event.get("reason") == reason)
+
+    def check_loss_is_named(self, queue: str) -> None:
+        """Checks that an Event and `status` name a queue that lost its messages."""
+        status = output([*self.bed.net(program("midships-hook"), "status", "--release", self.name, "--namespace", self.namespace)])
+        for text in (self.events("MessagesLost"), status.partition("DATA LOSS")[2]):
+            self.trial.check(f'"{queue}"' in text, f"{queue} is not named in: {text}")
 
     def helm_test(self) -> None:
         """Runs `helm test`, which must pass."""

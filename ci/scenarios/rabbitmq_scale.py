@@ -75,6 +75,7 @@ def scale(trial: Trial) -> None:
         add_classic_queue(release, 4)
         release.check_refused({"replicas": 3}, "invoices", "scaleIn.discardMessages")
         release.api("queues/%2F/invoices/contents", "DELETE")
+        until("the queue is idle", lambda: not release.api("queues/%2F/invoices")["message_stats"]["publish_details"]["rate"], 30, every=2)
         scale_with_kill(release, 3, "before", "replicas_removed")
         check_classic_queue(release)
         trial.equal(lives(release.pods()), before, "UID and container restarts of the remaining pods")

@@ -19,14 +19,17 @@ OLD_COOKIE, NEW_COOKIE = "OLDCOOKIE" * 4, "NEWCOOKIE" * 4
 VALUES = {
     "authentication": {"source": "Secret", "secretName": "passwords", "secretKey": "admin"},
     "cookie": {"source": "Secret", "secretName": "cookie"},
-    "tls": {"secretName": "tls", "enforced": True, "verifyClients": True},
-    "topology": {"queues": [{"name": "orders"}], "users": [{"name": "app", "secretName": "passwords", "tags": ["management"]}]},
+    "tls": {"secretName": "tls", "enforced": True, "verifyClients": True, "interNode": True},
+    "topology": {
+        "queues": [{"name": "orders"}, {"name": "audit", "type": "stream"}],
+        "users": [{"name": "app", "secretName": "passwords", "tags": ["management"]}],
+    },
 }
 
 
 @scenario("rabbitmq-secrets")
 def secrets(trial: Trial) -> None:
-    """Mutual TLS; certificates and passwords rotate without a restart, and the cookie only after confirmation. No message is lost."""
+    """Mutual and inter-node TLS; certificates and passwords rotate without a restart, and the cookie only after confirmation."""
     with trial.bed.namespace("accept-rabbitmq-secrets") as namespace, tempfile.TemporaryDirectory() as directory:
         release = RabbitMQ(trial, namespace, values=VALUES)
         authority = Authority(Path(directory, "ca"), (release.host(),))
@@ -37,16 +40,17 @@ def secrets(trial: Trial) -> None:
         release.check_one_cluster()
         check_tls_is_required(release)
         tunnel = open_tunnel(release, authority)
-        # The kubelet and the server each take a while to notice a new certificate, so this is checked later.
+        release.check_refused({"tls": {"interNode": False}}, "tls.interNode")
+
+        load = Load(trial, release.uri(tunnel), ["orders"], ["audit"])
+        # No Helm command runs until the nodes present the new certificate.
         authority.renew(new_key=True)
         release.put_secret("tls", authority.secret())
-
-        load = Load(trial, release.uri(tunnel), ["orders"])
+        for port in (5671, 15671, 25672):
+            await_certificate(release, port, authority.serial())
         rotate_passwords(release)
         load.await_progress()
-        load.verify(release.uri(tunnel), "load during password rotation")
-        for port in (5671, 15671):
-            await_certificate(release, port, authority.serial())
+        load.verify(release.uri(tunnel), "load during certificate and password rotation")
 
         load = Load(trial, release.uri(tunnel), ["orders"])
         rotate_cookie(release)

@@ -41,7 +41,8 @@ def survive(trial: Trial, namespace: str, mode: str, version: str, source: str) 
     """The standby's copy survives the loss, a restart and an upgrade. Its backup then repairs the primary."""
     trial.bed.api.create("secrets", namespace, {"metadata": {"name": "shared"}, "stringData": {"password": "shared-by-both-sites"}})
     create_volume(trial, namespace)
-    values = {"persistence": {"mode": mode}, "authentication": {"source": source, "secretName": "shared"}}
+    storage = {"mode": "EmptyDir" if mode == "None" else "StorageClass"}
+    values = {"persistence": {"mode": mode, "storage": storage}, "authentication": {"source": source, "secretName": "shared"}}
     primary, standby = (RedisRelease(trial, namespace, version, name, values) for name in ("east", "west"))
     primary.install()
     expected = contents(primary, fill=100)

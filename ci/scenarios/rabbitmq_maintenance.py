@@ -1,0 +1,101 @@
+"""RabbitMQ: Helm during alarms, lock-outs and maintenance."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+
+from . import rabbitmq_clients as clients
+from .bed import output
+from .chart_release import Helm
+from .rabbitmq_release import RabbitMQ, declared
+from .rabbitmq_scale import add_classic_queue
+from .trial import Trial, scenario, until
+
+# Runs in a server pod. Sends an MQTT 3.1.1 CONNECT as the user `m` and a retained PUBLISH, and reads both acknowledgements.
+RETAIN = r"""exec 3<>/dev/tcp/127.0.0.1/1883
+printf '\x10\x13\0\4MQTT\4\xc2\0\0\0\1c\0\1m\0\1m' >&3 && head -c 4 <&3 >/dev/null
+printf '\x33\6\0\1t\0\1x' >&3 && head -c 4 <&3 >/dev/null"""
+
+
+def finish(release: RabbitMQ, helm: Helm) -> None:
+    """Waits for a Helm command, which must succeed."""
+    result = helm.finish()
+    release.trial.check(result.returncode == 0, f"Helm failed: {result.stderr[-3000:]}")
+
+
+def await_log(release: RabbitMQ, phrase: str, seconds: int) -> None:
+    """Waits until a Job logs a phrase."""
+    since = datetime.now(UTC)
+    until(f"a Job logs {phrase!r}", lambda: phrase in release.hook_logs(since), seconds, every=2)
+
+
+@scenario("rabbitmq-alarm")
+def alarm(trial: Trial) -> None:
+    """Upgrades and rollbacks work during memory and disk alarms, and a rollback ends a lock-out. No message is lost."""
+    with trial.bed.namespace("accept-rabbitmq-alarm") as namespace:
+        release = RabbitMQ(trial, namespace, values=declared(["orders"]))
+        release.install()
+        load = release.load(["orders"])
+        release.run(0, "rabbitmqctl", "set_vm_memory_high_watermark", "absolute", "10MB")
+        release.run(1, "rabbitmqctl", "set_disk_free_limit", "100000GB")
+        until("two nodes have an alarm", lambda: sorted(release.members(2).values()) == [False, False, True], 60, every=2)
+        release.upgrade(declared(["orders", "refunds"]), restarts=False)
+        trial.check("which blocks publishers" in release.events("ConfigurationWarning"), "no Event names the alarm")
+        finish(release, Helm.rollback(release, 1))
+        release.upgrade({"server": {"resources": {"limits": {"memory": "1200Mi"}}}}, restarts=True)
+        release.check_one_cluster()
+        load.await_progress()
+
+        release.check_refused({"tuning": {"configuration": {"auth_backends.1": "ldap"}}}, "auth_backends.2: internal")
+        good = release.last_deployed()
+        helm = release.begin("upgrade", {"tuning": {"advancedConfig": "[{rabbit, [{auth_backends, [rabbit_auth_backend_dummy]}]}]."}})
+        await_log(release, "rejects the internal user", 240)
+        helm.kill()
+        finish(release, Helm.rollback(release, good))
+        release.check_one_cluster()
+        load.await_progress()
+        load.verify()
+
+
+@scenario("rabbitmq-node-drain", needs_power=True, alone=True)
+def node_drain(trial: Trial) -> None:
+    """Each Kubernetes node is drained under load. A Job names the remedy for each manual state, and a scale-in loses nothing silently."""
+    with trial.bed.namespace("accept-rabbitmq-drain") as namespace:
+        release = RabbitMQ(trial, namespace, name="drained", values={**declared(["orders"], ["audit"]), "plugins": ["rabbitmq_mqtt"]})
+        release.install()
+        load = release.load(["orders"], ["audit"])
+        options = ["--delete-emptydir-data", "--timeout=400s", f"--pod-selector=midships/cluster={release.full_name}"]
+        for node in sorted({pod["spec"]["nodeName"] for pod in release.pods()}):
+            try:
+                output([*trial.bed.kubectl, "drain", node, *options])
+                load.await_progress()
+            finally:
+                output([*trial.bed.kubectl, "uncordon", node])
+            release.check_one_cluster(240)
+        for tool, command, remedy in (
+            ("rabbitmq-upgrade", "drain", "revive"),
+            ("rabbitmqctl", "suspend_listeners", "resume_listeners"),
+            ("rabbitmqctl", "stop_app", "start_app"),
+        ):
+            release.run(1, tool, command)
+            helm = release.begin("upgrade")
+            await_log(release, f"run `{tool} {remedy}`", 90)
+            release.run(1, tool, remedy)
+            finish(release, helm)
+        scale_in_while_in_use(release)
+        load.await_progress()
+        load.verify()
+
+
+def scale_in_while_in_use(release: RabbitMQ) -> None:
+    """Retained messages and an empty queue with a consumer each need confirmation, and the queue is named afterwards."""
+    release.api("users/m", "PUT", {"password": "m", "tags": ""})
+    release.api("permissions/%2F/m", "PUT", {"configure": ".*", "write": ".*", "read": ".*"})
+    release.run(2, "bash", "-c", RETAIN)
+    release.check_refused({"replicas": 1}, "1 MQTT retained messages")
+    add_classic_queue(release, 2)
+    with clients.connected(release, "channel.basic_consume('invoices', no_ack=True, callback=id)", release.uri(release.host(0))):
+        until("the statistics show the consumer", lambda: release.api("queues/%2F/invoices").get("consumers"), 30, every=2)
+        release.check_refused({"replicas": 1}, "in use", "invoices")
+        release.succeed("upgrade", {"replicas": 1, "scaleIn": {"discardMessages": True}})
+    release.check_loss_is_named("invoices")
