@@ -3,7 +3,7 @@
 use std::fmt;
 
 const LAST_SHARED: u16 = 11;
-const LAST_REDIS: u16 = 14;
+const LAST_REDIS: u16 = 15;
 const FIRST_VALKEY: u16 = 80;
 
 /// An RDB version.
@@ -11,6 +11,8 @@ const FIRST_VALKEY: u16 = 80;
 pub struct Format(pub u16);
 
 impl Format {
+    pub(crate) const LATEST_REDIS: Self = Self(LAST_REDIS);
+
     pub(crate) fn of_header(header: [u8; 9]) -> Option<Self> {
         let digits = header
             .strip_prefix(b"REDIS")
@@ -23,8 +25,38 @@ impl Format {
         self.0 >= FIRST_VALKEY
     }
 
-    pub(crate) fn is_known(self) -> bool {
+    /// Whether this crate reads files of this version.
+    #[must_use]
+    pub fn is_known(self) -> bool {
         self.0 <= LAST_REDIS || self.0 == FIRST_VALKEY
+    }
+
+    /// Whether servers of this version let hash fields expire.
+    #[must_use]
+    pub fn has_field_expiry(self) -> bool {
+        self.0 > LAST_SHARED
+    }
+
+    /// Whether servers of this version share field names between hashes.
+    #[must_use]
+    pub fn has_templates(self) -> bool {
+        self.reads(Self(15))
+    }
+
+    /// Whether a server of this version can `RESTORE` a value of this type, unchanged, from a file of version `file`.
+    #[must_use]
+    pub fn restores(self, file: Self, kind: u8) -> bool {
+        self.reads(Self(match kind {
+            0..=15 => return true,
+            16..=19 => 10,
+            20 | 21 => LAST_SHARED,
+            _ if file.is_valkey() => FIRST_VALKEY,
+            22..=25 => 12,
+            26 => 13,
+            27 | 28 => 14,
+            // References to hash templates mean nothing outside their file.
+            _ => return false,
+        }))
     }
 
     /// Whether a server that writes this version reads `other`.
@@ -43,6 +75,7 @@ impl fmt::Display for Format {
             12 => " (Redis 7.4 to 8.4)",
             13 => " (Redis 8.6)",
             14 => " (Redis 8.8)",
+            15 => " (Redis 8.10)",
             80 => " (Valkey 9)",
             _ => "",
         };

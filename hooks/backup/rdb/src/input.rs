@@ -23,9 +23,13 @@ pub(crate) struct Input<'a> {
 
 impl<'a> Input<'a> {
     pub fn new(source: &'a mut dyn Read) -> Self {
+        Self::with_capacity(source, BUFFER)
+    }
+
+    pub fn with_capacity(source: &'a mut dyn Read, capacity: usize) -> Self {
         Self {
             source,
-            buffer: vec![0; BUFFER].into(),
+            buffer: vec![0; capacity].into(),
             position: 0,
             end: 0,
             passed: 0,
@@ -67,6 +71,12 @@ impl<'a> Input<'a> {
         }
     }
 
+    /// The next bytes, without consuming them: at least `count`, unless the source ends.
+    pub fn peek(&mut self, count: usize) -> Result<&[u8]> {
+        while self.end - self.position < count && self.refill()? {}
+        Ok(&self.buffer[self.position..self.end])
+    }
+
     /// A cursor that also writes the bytes that it consumes to `copy`.
     pub fn cursor<'c>(&'c mut self, copy: Option<&'c mut dyn Write>) -> Cursor<'c, 'a> {
         Cursor {
@@ -77,7 +87,7 @@ impl<'a> Input<'a> {
     }
 }
 
-enum Encoding {
+pub(crate) enum Encoding {
     Plain(u64),
     Integer(i32),
     Compressed { stored: u64, length: u64 },
@@ -91,6 +101,10 @@ pub(crate) struct Cursor<'c, 'a> {
 }
 
 impl Cursor<'_, '_> {
+    pub fn offset(&self) -> u64 {
+        self.input.offset()
+    }
+
     pub fn invalid(&self, what: &'static str) -> Error {
         Error::Invalid {
             offset: self.input.offset(),
@@ -183,7 +197,7 @@ impl Cursor<'_, '_> {
         })
     }
 
-    fn encoding(&mut self) -> Result<Encoding> {
+    pub fn encoding(&mut self) -> Result<Encoding> {
         Ok(match self.byte()? {
             0xc0 => Encoding::Integer(i8::from_le_bytes(self.array()?).into()),
             0xc1 => Encoding::Integer(i16::from_le_bytes(self.array()?).into()),
@@ -228,7 +242,7 @@ impl Cursor<'_, '_> {
         }
     }
 
-    fn append(&mut self, length: u64, output: &mut Vec<u8>) -> Result<()> {
+    pub fn append(&mut self, length: u64, output: &mut Vec<u8>) -> Result<()> {
         self.bounded(length)?;
         self.consume(length, |bytes| output.extend_from_slice(bytes))
     }

@@ -1,19 +1,29 @@
-//! Reads the RDB files of Redis 2.2 to 8.8 and Valkey up to 9.1 as a stream.
+//! Reads the RDB files of Redis 2.2 to 8.10 and Valkey up to 9.1 as a stream.
 //!
-//! The reader finds the boundaries of values and passes their bytes on unchanged, which is all that `RESTORE` needs. No length in
-//! the file decides the size of an allocation: only names and function code are held in memory, up to [`MAX_STRING`] bytes.
+//! The reader finds the boundaries of values and passes their bytes on unchanged, which is all that `RESTORE` needs. On request, it
+//! decodes a value into [`Element`]s, or converts it for another version. No length in the file decides the size of an allocation.
 
+mod convert;
+mod decode;
+mod element;
 mod error;
 mod format;
 mod input;
 mod lzf;
+mod output;
+mod packed;
 mod payload;
 mod reader;
+mod stream;
+mod templates;
+mod text;
 mod value;
 
+pub use convert::Converted;
+pub use element::{Element, Shape, Sink, Skeleton};
 pub use error::Error;
 pub use format::Format;
 pub use input::MAX_STRING;
 pub use payload::Payload;
-pub use reader::{Item, Key, Reader};
+pub use reader::{Item, Key, Origin, Reader};
 pub use value::{Value, allocation};

@@ -12,17 +12,22 @@ pub(crate) fn decompress(mut input: &[u8], length: usize, output: &mut Vec<u8>) 
                 run += usize::from(*input.split_off_first()?);
             }
             let distance = (low << 8) + usize::from(*input.split_off_first()?) + 1;
-            let start = output.len().checked_sub(distance)?;
-            let end = output.len() + run + 2;
-            // A match may overlap its own output.
-            while output.len() < end {
-                let count = (output.len() - start).min(end - output.len());
-                output.extend_from_within(start..start + count);
-            }
+            repeat(output, distance, run + 2)?;
         }
         if output.len() > length {
             return None;
         }
     }
     (output.len() == length).then_some(())
+}
+
+/// Appends a match, which may overlap its own output.
+pub(crate) fn repeat(output: &mut Vec<u8>, distance: usize, length: usize) -> Option<()> {
+    let start = output.len().checked_sub(distance)?;
+    let end = output.len() + length;
+    while output.len() < end {
+        let count = (output.len() - start).min(end - output.len());
+        output.extend_from_within(start..start + count);
+    }
+    Some(())
 }

@@ -2,11 +2,17 @@
 
 use std::io::{Read, Write};
 
+use crate::convert::{self, Converted};
+use crate::decode::Decoder;
+use crate::element::Sink;
 use crate::error::{Error, Result};
 use crate::format::Format;
-use crate::input::Input;
+use crate::input::{Cursor, Input};
+use crate::templates::Templates;
 use crate::value::{self, Value};
 
+const HASH_TEMPLATE: u8 = 242;
+const KEY_METADATA: u8 = 243;
 const VALKEY_SLOT_IMPORT: u8 = 243;
 const SLOT_INFO: u8 = 244;
 const FUNCTION: u8 = 245;
@@ -19,6 +25,8 @@ const EXPIRY_MILLISECONDS: u8 = 252;
 const EXPIRY_SECONDS: u8 = 253;
 const SELECT: u8 = 254;
 const END: u8 = 255;
+/// The length of the hexadecimal marker that ends a diskless transfer.
+const MARKER: usize = 40;
 
 /// The attributes of a key. [`Reader::name`] has its name.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -46,6 +54,37 @@ pub enum Item {
     ModuleData(String),
 }
 
+/// What a file records about how it was written.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct Origin {
+    /// When the snapshot started, in Unix seconds.
+    pub created: Option<i64>,
+    /// Whether it is the base of a multi-part AOF, whose later writes are in other files.
+    pub is_aof_base: bool,
+    /// Whether modules attached optional metadata to keys. The reader skips it.
+    pub has_key_metadata: bool,
+}
+
+impl Origin {
+    fn read_field(&mut self, input: &mut Cursor) -> Result<()> {
+        let (mut name, mut value) = (Vec::new(), Vec::new());
+        input.string(&mut name)?;
+        match &name[..] {
+            b"ctime" => {
+                input.string(&mut value)?;
+                self.created = String::from_utf8_lossy(&value).parse().ok();
+            }
+            b"aof-base" => {
+                input.string(&mut value)?;
+                self.is_aof_base = value == b"1";
+            }
+            _ => drop(input.skip_string()?),
+        }
+        Ok(())
+    }
+}
+
 /// Reads one file from start to end.
 pub struct Reader<'a> {
     input: Input<'a>,
@@ -55,6 +94,8 @@ pub struct Reader<'a> {
     /// The type of the value that comes next.
     pending: Option<u8>,
     checksum: Option<u64>,
+    origin: Origin,
+    templates: Templates,
 }
 
 impl<'a> Reader<'a> {
@@ -72,6 +113,8 @@ impl<'a> Reader<'a> {
             name: Vec::new(),
             pending: None,
             checksum: None,
+            origin: Origin::default(),
+            templates: Templates::default(),
         })
     }
 
@@ -79,6 +122,12 @@ impl<'a> Reader<'a> {
     #[must_use]
     pub fn format(&self) -> Format {
         self.format
+    }
+
+    /// What has been read about the file so far.
+    #[must_use]
+    pub fn origin(&self) -> Origin {
+        self.origin
     }
 
     /// The name of the current key.
@@ -123,9 +172,11 @@ impl<'a> Reader<'a> {
                 FREQUENCY => key.frequency = Some(input.byte()?),
                 RESIZE => input.skip_lengths(2)?,
                 SLOT_INFO => input.skip_lengths(3)?,
-                AUXILIARY => {
-                    input.skip_string()?;
-                    input.skip_string()?;
+                AUXILIARY => self.origin.read_field(&mut input)?,
+                HASH_TEMPLATE if format.has_templates() => self.templates.read(&mut input)?,
+                KEY_METADATA if format.reads(Format(13)) => {
+                    value::key_metadata(&mut input)?;
+                    self.origin.has_key_metadata = true;
                 }
                 MODULE_DATA => return Ok(Some(Item::ModuleData(value::module(&mut input)?.0))),
                 FUNCTION => {
@@ -161,7 +212,7 @@ impl<'a> Reader<'a> {
             .pending
             .take()
             .ok_or_else(|| input.invalid("no value follows"))?;
-        let value = value::walk(&mut input, self.format, kind)?;
+        let value = value::walk(&mut input, self.format, &self.templates, kind)?;
         input.flush()?;
         Ok(Value {
             bytes: self.input.offset() - start,
@@ -179,6 +230,61 @@ impl<'a> Reader<'a> {
             Some(0) => input.string(output),
             _ => Err(input.invalid("no string follows")),
         }
+    }
+
+    /// Consumes the current key's value, and passes its elements to `sink`. A stream's skeleton is serialized for `target`.
+    ///
+    /// # Errors
+    /// When the value is damaged or has no [`crate::Shape`], or `sink` fails. [`Error::Unsupported`] names what `target` lacks.
+    pub fn decode(&mut self, target: Format, sink: Sink) -> Result<()> {
+        let mut input = self.input.cursor(None);
+        let kind = self
+            .pending
+            .take()
+            .ok_or_else(|| input.invalid("no value follows"))?;
+        Decoder {
+            format: self.format,
+            target,
+            templates: &self.templates,
+            kind,
+        }
+        .run(&mut input, sink)
+    }
+
+    /// Converts a serialized value of this file that `target` cannot [restore](Format::restores). The whole value is decoded in
+    /// memory. Returns `None` for a hash whose fields have all expired by `now`, in Unix milliseconds.
+    ///
+    /// # Errors
+    /// When the value is damaged. [`Error::Unsupported`] names what `target` lacks.
+    pub fn convert(
+        &self,
+        kind: u8,
+        value: &[u8],
+        target: Format,
+        now: i64,
+    ) -> Result<Option<Converted>> {
+        convert::run(
+            Decoder {
+                format: self.format,
+                target,
+                templates: &self.templates,
+                kind,
+            },
+            value,
+            now,
+        )
+    }
+
+    /// After the last item: whether more data follows, such as the commands of an AOF. The marker that `redis-cli --rdb -` leaves
+    /// does not count.
+    ///
+    /// # Errors
+    /// When the source fails.
+    pub fn has_trailing_data(&mut self) -> Result<bool> {
+        let rest = self.input.peek(2 * MARKER)?;
+        let text = rest.trim_ascii();
+        let is_marker = text.len() == MARKER && text.iter().all(u8::is_ascii_hexdigit);
+        Ok(rest.len() >= 2 * MARKER || !(text.is_empty() || is_marker))
     }
 
     /// Reads to the end and returns the number of remaining keys.

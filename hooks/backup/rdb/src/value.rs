@@ -3,6 +3,7 @@
 use crate::error::Result;
 use crate::format::Format;
 use crate::input::Cursor;
+use crate::templates::Templates;
 
 const TIME: u64 = 8;
 const STREAM_ID: u64 = 16;
@@ -39,6 +40,8 @@ enum Layout {
     Stream(u8),
     Module,
     Array,
+    /// The ID of a hash template, and one string per field.
+    Templated,
 }
 
 #[derive(Clone, Copy)]
@@ -71,6 +74,8 @@ fn layout(format: Format, kind: u8) -> Option<Layout> {
         (26, false) => Layout::Stream(4),
         (27, false) => Layout::Stream(5),
         (28, false) => Layout::Array,
+        (30, _) if format.has_templates() => Layout::Blob,
+        (32, _) if format.has_templates() => Layout::Templated,
         _ => return None,
     })
 }
@@ -80,7 +85,12 @@ pub(crate) fn is_known(format: Format, kind: u8) -> bool {
 }
 
 /// Consumes a value. Every loop consumes input, so a false count ends at the end of the file.
-pub(crate) fn walk(input: &mut Cursor, format: Format, kind: u8) -> Result<Value> {
+pub(crate) fn walk(
+    input: &mut Cursor,
+    format: Format,
+    templates: &Templates,
+    kind: u8,
+) -> Result<Value> {
     let field_expiry = match kind {
         24 | 25 => Some(i64::from_le_bytes(input.array()?)),
         22 | 23 => Some(0),
@@ -102,6 +112,10 @@ pub(crate) fn walk(input: &mut Cursor, format: Format, kind: u8) -> Result<Value
         }
         Layout::Stream(revision) => stream(input, revision)?,
         Layout::Array => array(input)?,
+        Layout::Templated => templates
+            .referenced(input)?
+            .iter()
+            .try_fold(16, |sum, _| string(input).map(|size| sum + size + 8))?,
         Layout::Module => {
             let (name, memory) = module(input)?;
             value.module = Some(name);
@@ -207,10 +221,26 @@ pub(crate) fn module(input: &mut Cursor) -> Result<(String, u64)> {
     const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     let id = input.length()?;
     let letter = |index: u32| char::from(ALPHABET[((id >> (58 - 6 * index)) & 63) as usize]);
+    Ok(((0..9).map(letter).collect(), module_fields(input)?))
+}
+
+/// Consumes the metadata that modules attached to the next key. Only classes that servers may ignore are supported.
+pub(crate) fn key_metadata(input: &mut Cursor) -> Result<()> {
+    const MAY_BE_IGNORED: u32 = 1;
+    for _ in 0..input.length()? {
+        if u32::from_le_bytes(input.array()?) & MAY_BE_IGNORED == 0 {
+            return Err(input.unsupported("key metadata that a module requires".to_owned()));
+        }
+        module_fields(input)?;
+    }
+    Ok(())
+}
+
+fn module_fields(input: &mut Cursor) -> Result<u64> {
     let mut memory = 0;
     loop {
         memory += match input.length()? {
-            0 => return Ok(((0..9).map(letter).collect(), memory)),
+            0 => return Ok(memory),
             1 | 2 => input.length().map(|_| 8)?,
             3 => input.skip(4).map(|()| 4)?,
             4 => input.skip(8).map(|()| 8)?,

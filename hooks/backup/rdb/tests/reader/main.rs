@@ -2,6 +2,8 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that cannot continue fails")]
 
+mod decoding;
+
 use std::collections::BTreeMap;
 use std::io::{self, Read};
 
@@ -154,6 +156,12 @@ fn fuzzed_files_never_panic_and_do_not_depend_on_buffer_boundaries() {
             };
             file.splice(at..=at, inserted);
         }
+        assert_eq!(
+            decoding::words(&mut &file[..]).ok(),
+            decoding::words(&mut Trickle(&file)).ok(),
+            "seed {seed}"
+        );
+        let _ = decoding::converted(&file, Format(80));
         assert_eq!(
             payloads(&mut &file[..]).ok(),
             payloads(&mut Trickle(&file)).ok(),

@@ -1,0 +1,173 @@
+//! Serializes a small value again, in an RDB type that the target reads.
+
+use std::io;
+
+use crate::decode::Decoder;
+use crate::element::{Element, Shape};
+use crate::error::Result;
+use crate::format::Format;
+use crate::input::{Cursor, Input};
+use crate::output::{put_length, put_string};
+use crate::packed::{Entries, Packing};
+use crate::{stream, templates};
+
+/// Field names follow one by one, not as a listpack.
+const SEPARATE_FIELDS: u8 = 1;
+
+/// A value that the target's `RESTORE` accepts.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Converted {
+    /// Its RDB type.
+    pub kind: u8,
+    /// Its serialized form.
+    pub value: Vec<u8>,
+    /// See [`crate::Skeleton::drops_producers`].
+    pub drops_producers: bool,
+}
+
+#[derive(Default)]
+struct Record {
+    words: Vec<Vec<u8>>,
+    expiry: Option<i64>,
+}
+
+pub(crate) fn run(decoder: Decoder, value: &[u8], now: i64) -> Result<Option<Converted>> {
+    let mut source = value;
+    let mut input = Input::with_capacity(&mut source, value.len() + 16);
+    let input = &mut input.cursor(None);
+    match Shape::of(decoder.kind) {
+        None => Err(input.unsupported("the array type".to_owned())),
+        Some(Shape::Stream) => {
+            for _ in 0..input.length()? {
+                input.skip_string()?;
+                input.skip_string()?;
+            }
+            let nodes = split(value, input).0;
+            let whole = stream::metadata(input, decoder.kind, decoder.target, Some(nodes))?;
+            Ok(Some(Converted {
+                kind: whole.kind,
+                value: whole.value,
+                drops_producers: whole.drops_producers,
+            }))
+        }
+        _ if matches!(decoder.kind, 30 | 32) && decoder.target.has_templates() => {
+            with_own_template(decoder, input, value).map(Some)
+        }
+        Some(shape) => {
+            let mut records = records(decoder, input)?;
+            records.retain(|record| record.expiry.is_none_or(|expiry| expiry > now));
+            (!records.is_empty())
+                .then(|| serialize(input, shape, &records, decoder.target))
+                .transpose()
+        }
+    }
+}
+
+/// The consumed and the remaining bytes.
+fn split<'v>(value: &'v [u8], input: &Cursor) -> (&'v [u8], &'v [u8]) {
+    value.split_at(usize::try_from(input.offset()).unwrap_or(value.len()))
+}
+
+/// Replaces the reference to a template by its field names, so that the target shares them again.
+fn with_own_template(decoder: Decoder, input: &mut Cursor, value: &[u8]) -> Result<Converted> {
+    let (id, values) = if decoder.kind == 30 {
+        (
+            Entries::open(input, Packing::Listpack)?
+                .integer()?
+                .cast_unsigned(),
+            value,
+        )
+    } else {
+        (input.length()?, split(value, input).1)
+    };
+    let fields = decoder
+        .templates
+        .get(id)
+        .ok_or_else(|| input.invalid(templates::UNKNOWN))?;
+    let mut output = vec![SEPARATE_FIELDS];
+    put_length(&mut output, fields.len() as u64);
+    for field in fields {
+        put_string(&mut output, field);
+    }
+    output.extend_from_slice(values);
+    Ok(Converted {
+        kind: decoder.kind - 1,
+        value: output,
+        drops_producers: false,
+    })
+}
+
+fn records(decoder: Decoder, input: &mut Cursor) -> Result<Vec<Record>> {
+    let mut records: Vec<Record> = Vec::new();
+    decoder.run(input, &mut |element| {
+        match (element, records.last_mut()) {
+            (Element::Record(_), _) => records.push(Record::default()),
+            (Element::Word(word), Some(record)) => record.words.push(word.to_vec()),
+            (Element::Long(_), Some(record)) => record.words.push(Vec::new()),
+            (Element::Chunk(bytes), Some(record)) => {
+                if let Some(word) = record.words.last_mut() {
+                    word.extend_from_slice(bytes);
+                }
+            }
+            (Element::FieldExpiry(_, expiry), Some(record)) => record.expiry = Some(expiry),
+            _ => return Err(io::Error::other("the value is too large to be converted")),
+        }
+        Ok(())
+    })?;
+    Ok(records)
+}
+
+/// Uses the unpacked types, which every server reads and packs again by its own settings.
+fn serialize(
+    input: &Cursor,
+    shape: Shape,
+    records: &[Record],
+    target: Format,
+) -> Result<Converted> {
+    let earliest = records.iter().filter_map(|record| record.expiry).min();
+    let kind = match shape {
+        Shape::List => 1,
+        Shape::Set => 2,
+        Shape::SortedSet => 5,
+        Shape::Hash if earliest.is_none() => 4,
+        Shape::Hash if target.is_valkey() => 22,
+        Shape::Hash if target.has_field_expiry() => 24,
+        Shape::Hash => return Err(input.unsupported("hash field expiry".to_owned())),
+        Shape::String | Shape::Stream => return Err(input.invalid("not a collection")),
+    };
+    let (mut value, earliest) = (Vec::new(), earliest.unwrap_or(0));
+    if kind == 24 {
+        value.extend(earliest.to_le_bytes());
+    }
+    put_length(&mut value, records.len() as u64);
+    for Record { words, expiry } in records {
+        if kind == 24 {
+            put_length(
+                &mut value,
+                expiry.map_or(0, |expiry| expiry.abs_diff(earliest) + 1),
+            );
+        }
+        if let (5, [score, member]) = (kind, &words[..]) {
+            let score = String::from_utf8_lossy(score).parse::<f64>();
+            put_string(&mut value, member);
+            value.extend(
+                score
+                    .map_err(|_| input.invalid("a score is not a number"))?
+                    .to_le_bytes(),
+            );
+            continue;
+        }
+        for word in words {
+            put_string(&mut value, word);
+        }
+        if kind == 22 {
+            value.extend(expiry.unwrap_or(-1).to_le_bytes());
+        }
+    }
+    Ok(Converted {
+        kind,
+        value,
+        drops_producers: false,
+    })
+}

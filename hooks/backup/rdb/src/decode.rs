@@ -1,0 +1,170 @@
+//! Decodes a value into elements, with bounded memory.
+
+use crate::element::{Element, Shape, Sink};
+use crate::error::Result;
+use crate::format::Format;
+use crate::input::Cursor;
+use crate::packed::{Entries, Packing};
+use crate::stream;
+use crate::templates::{self, Templates};
+
+/// What the decoding of one value depends on.
+#[derive(Clone, Copy)]
+pub(crate) struct Decoder<'a> {
+    pub format: Format,
+    pub target: Format,
+    pub templates: &'a Templates,
+    pub kind: u8,
+}
+
+impl Decoder<'_> {
+    pub fn run(self, input: &mut Cursor, sink: Sink) -> Result<()> {
+        let earliest_expiry = match self.kind {
+            24 | 25 => i64::from_le_bytes(input.array()?),
+            _ => 1,
+        };
+        match self.kind {
+            0 => self.packed(input, Packing::Plain, sink),
+            10 | 12 | 13 => self.packed(input, Packing::Ziplist, sink),
+            11 => self.packed(input, Packing::Intset, sink),
+            16 | 17 | 20 | 23 | 25 => self.packed(input, Packing::Listpack, sink),
+            15 | 19 | 21 | 26 | 27 => stream::decode(input, self.kind, self.target, sink),
+            30 => self.packed_template(input, sink),
+            32 => self
+                .templates
+                .referenced(input)?
+                .iter()
+                .try_for_each(|field| {
+                    start_pair(field, sink)?;
+                    word(input, sink)
+                }),
+            1..=5 | 14 | 18 | 22 | 24 => {
+                (0..input.length()?).try_for_each(|_| self.item(input, earliest_expiry, sink))
+            }
+            kind => Err(input.unsupported(format!("values of type {kind} cannot be decoded"))),
+        }
+    }
+
+    /// One item of a counted collection.
+    fn item(self, input: &mut Cursor, earliest_expiry: i64, sink: Sink) -> Result<()> {
+        match self.kind {
+            1 | 2 => self.packed(input, Packing::Plain, sink),
+            14 => self.packed(input, Packing::Ziplist, sink),
+            18 => match input.length()? {
+                1 => self.packed(input, Packing::Plain, sink),
+                2 => self.packed(input, Packing::Listpack, sink),
+                _ => Err(input.invalid("unknown list node")),
+            },
+            3 | 5 => {
+                let member = held(input, sink)?;
+                start_pair(&score(input, self.kind)?, sink)?;
+                Ok(sink(Element::Word(&member))?)
+            }
+            4 => {
+                sink(Element::Record(2))?;
+                word(input, sink)?;
+                word(input, sink)
+            }
+            _ => {
+                let is_valkey = self.format.is_valkey();
+                let offset = if is_valkey { 0 } else { input.length()? };
+                let field = held(input, sink)?;
+                start_pair(&field, sink)?;
+                word(input, sink)?;
+                let expiry = match offset {
+                    _ if is_valkey => i64::from_le_bytes(input.array()?),
+                    0 => 0,
+                    _ => earliest_expiry.saturating_add_unsigned(offset - 1),
+                };
+                field_expiry(&field, expiry, sink)
+            }
+        }
+    }
+
+    fn packed(self, input: &mut Cursor, packing: Packing, sink: Sink) -> Result<()> {
+        let mut entries = Entries::open(input, packing)?;
+        while entries.has_more() {
+            match Shape::of(self.kind) {
+                Some(Shape::SortedSet) => {
+                    let member = entries.held(sink)?;
+                    start_pair(&entries.held(sink)?, sink)?;
+                    sink(Element::Word(&member))?;
+                }
+                Some(Shape::Hash) => {
+                    let field = entries.held(sink)?;
+                    start_pair(&field, sink)?;
+                    entries.word(sink)?;
+                    if matches!(self.kind, 23 | 25) {
+                        field_expiry(&field, entries.integer()?, sink)?;
+                    }
+                }
+                _ => {
+                    sink(Element::Record(1))?;
+                    entries.word(sink)?;
+                }
+            }
+        }
+        entries.close()
+    }
+
+    fn packed_template(self, input: &mut Cursor, sink: Sink) -> Result<()> {
+        let unknown = input.invalid(templates::UNKNOWN);
+        let mut entries = Entries::open(input, Packing::Listpack)?;
+        for field in self
+            .templates
+            .get(entries.integer()?.cast_unsigned())
+            .ok_or(unknown)?
+        {
+            start_pair(field, sink)?;
+            entries.word(sink)?;
+        }
+        entries.close()
+    }
+}
+
+fn start_pair(first: &[u8], sink: Sink) -> Result<()> {
+    sink(Element::Record(2))?;
+    Ok(sink(Element::Word(first))?)
+}
+
+/// Redis writes 0 for a field without an expiry, and Valkey writes -1.
+fn field_expiry(field: &[u8], expiry: i64, sink: Sink) -> Result<()> {
+    if expiry > 0 {
+        sink(Element::FieldExpiry(field, expiry))?;
+    }
+    Ok(())
+}
+
+fn word(input: &mut Cursor, sink: Sink) -> Result<()> {
+    let mut entries = Entries::open(input, Packing::Plain)?;
+    entries.word(sink)?;
+    entries.close()
+}
+
+fn held(input: &mut Cursor, sink: Sink) -> Result<Vec<u8>> {
+    let mut entries = Entries::open(input, Packing::Plain)?;
+    let word = entries.held(sink)?;
+    entries.close().map(|()| word)
+}
+
+/// A score as the shortest text that parses to the same number.
+fn score(input: &mut Cursor, kind: u8) -> Result<Vec<u8>> {
+    let number = if kind == 5 {
+        f64::from_le_bytes(input.array()?)
+    } else {
+        match input.byte()? {
+            253 => f64::NAN,
+            254 => f64::INFINITY,
+            255 => f64::NEG_INFINITY,
+            length => {
+                let mut text = Vec::new();
+                input.append(length.into(), &mut text)?;
+                String::from_utf8_lossy(&text).parse().unwrap_or(f64::NAN)
+            }
+        }
+    };
+    if number.is_nan() {
+        return Err(input.invalid("a score is not a number"));
+    }
+    Ok(format!("{number:e}").into_bytes())
+}

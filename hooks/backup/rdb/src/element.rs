@@ -1,0 +1,90 @@
+//! The decoded form of a value, which does not depend on the RDB version.
+
+use std::io;
+
+/// Receives the elements of a value.
+pub type Sink<'s> = &'s mut dyn FnMut(Element<'_>) -> io::Result<()>;
+
+/// A data type whose values can be decoded. The words of a record are in the order of the command that adds it.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Shape {
+    /// One record of one word.
+    String,
+    /// One word per item.
+    List,
+    /// One word per member.
+    Set,
+    /// A score and a member.
+    SortedSet,
+    /// A field and its value.
+    Hash,
+    /// An ID, then fields and values.
+    Stream,
+}
+
+impl Shape {
+    /// The shape of an RDB type. Module values, arrays and the zipmaps of Redis 2.4 have none.
+    #[must_use]
+    pub fn of(kind: u8) -> Option<Self> {
+        Some(match kind {
+            0 => Self::String,
+            1 | 10 | 14 | 18 => Self::List,
+            2 | 11 | 20 => Self::Set,
+            3 | 5 | 12 | 17 => Self::SortedSet,
+            4 | 13 | 16 | 22..=25 | 30 | 32 => Self::Hash,
+            15 | 19 | 21 | 26 | 27 => Self::Stream,
+            _ => return None,
+        })
+    }
+
+    /// The command that adds records to a key.
+    #[must_use]
+    pub fn command(self) -> &'static str {
+        match self {
+            Self::String => "SET",
+            Self::List => "RPUSH",
+            Self::Set => "SADD",
+            Self::SortedSet => "ZADD",
+            Self::Hash => "HSET",
+            Self::Stream => "XADD",
+        }
+    }
+}
+
+/// A part of a decoded value.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub enum Element<'a> {
+    /// Starts a record of this many words.
+    Record(u64),
+    /// A whole word.
+    Word(&'a [u8]),
+    /// Starts a word of this length, which follows in chunks.
+    Long(u64),
+    /// The next bytes of a long word.
+    Chunk(&'a [u8]),
+    /// The field of the preceding record, and its expiry in Unix milliseconds.
+    FieldExpiry(&'a [u8], i64),
+    /// Follows the last entry of a stream.
+    Skeleton(&'a Skeleton),
+    /// A member, a field name or a skeleton is too large to be held in memory. The decoded value is incomplete.
+    Oversized,
+}
+
+/// A stream without its entries.
+///
+/// Commands cannot recreate everything about a consumer group, such as pending entries that were trimmed. Instead, `RESTORE` the
+/// skeleton, add the entries, and finish with `XSETID`.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Skeleton {
+    /// Its RDB type.
+    pub kind: u8,
+    /// Its serialized form.
+    pub value: Vec<u8>,
+    /// The arguments of `XSETID` after the key.
+    pub counters: Vec<String>,
+    /// Whether the target has no place for the IDs by which idempotent producers detect duplicates.
+    pub drops_producers: bool,
+}
