@@ -7,7 +7,7 @@ use midships_engine::step::Problem;
 
 use crate::Result;
 use crate::codec::damaged;
-use crate::manifest::{DURING_RESTORE, FILE, Manifest, time_of};
+use crate::manifest::{BEFORE_RESTORE, DURING_RESTORE, FILE, Manifest, time_of};
 use crate::store::Store;
 
 const MAX_MANIFEST: u64 = 4 << 20;
@@ -54,6 +54,13 @@ impl<'a> Catalog<'a> {
     /// # Errors
     /// When it does not exist or is unusable.
     pub fn find(&self, wanted: &str) -> Result<Manifest> {
+        let is_undo =
+            |it: &Result<Manifest>| it.as_ref().is_ok_and(|it| it.trigger == BEFORE_RESTORE);
+        if wanted == "latest"
+            && let Some(newest) = self.backups().find(|it| !is_undo(it))
+        {
+            return newest;
+        }
         if let Some(id) = self.ids().find(|id| wanted == "latest" || wanted == *id) {
             return self.manifest(id);
         }
@@ -73,10 +80,10 @@ impl<'a> Catalog<'a> {
         ))
     }
 
-    /// Checks that `latest` is worth restoring. A release that lost its data keeps taking backups, which are empty.
+    /// Checks that `latest` is worth restoring. A release that lost its data keeps taking backups, which are nearly empty.
     ///
     /// # Errors
-    /// When the newest backup is empty and an older one is not, or when it may hold a half-restored release.
+    /// When the newest backup has less than half the items of an older one, or when it may hold a half-restored release.
     pub fn check_latest(&self) -> Result<()> {
         let newest = self.find("latest")?;
         if newest.trigger == DURING_RESTORE {
@@ -90,20 +97,30 @@ impl<'a> Catalog<'a> {
                 "name a backup ID instead of latest",
             ));
         }
-        match self.backups().flatten().find(|it| it.items() != Some(0)) {
-            Some(older) if older.id != newest.id => {
-                let why = format!(
-                    "the newest backup, {}, is empty, but {} is not",
-                    newest.id, older.id
-                );
-                Err(Problem::new(
-                    self.store,
-                    why,
-                    "name one of them instead of latest",
-                ))
-            }
-            _ => Ok(()),
-        }
+        let Some(items) = newest.items() else {
+            return Ok(());
+        };
+        let is_far_larger = |it: &Manifest| {
+            it.trigger != BEFORE_RESTORE
+                && it
+                    .items()
+                    .map_or(items == 0, |count| count.div_ceil(2) > items)
+        };
+        let Some(older) = self.backups().flatten().find(is_far_larger) else {
+            return Ok(());
+        };
+        let contrast = match older.items() {
+            Some(count) if items > 0 => format!(
+                "has only {items} of the {count} keys or definitions of {}",
+                older.id
+            ),
+            _ => format!("is empty, but {} is not", older.id),
+        };
+        Err(Problem::new(
+            self.store,
+            format!("the newest backup, {}, {contrast}", newest.id),
+            "name one of them instead of latest",
+        ))
     }
 
     fn manifest(&self, id: &str) -> Result<Manifest> {

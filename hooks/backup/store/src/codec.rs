@@ -90,30 +90,30 @@ impl Encoding {
 
 /// A writer in the chain that ends in an upload.
 pub(crate) trait Stage: Write {
-    /// Finishes this stage and those after it. Returns the stored size and SHA-256.
-    fn close(self: Box<Self>) -> io::Result<(u64, String)>;
+    /// Finishes this stage and those after it, except the upload, which it returns.
+    fn close(self: Box<Self>) -> io::Result<Upload>;
 }
 
 impl Stage for Upload {
-    fn close(self: Box<Self>) -> io::Result<(u64, String)> {
-        self.complete()
+    fn close(self: Box<Self>) -> io::Result<Upload> {
+        Ok(*self)
     }
 }
 
 impl Stage for age::stream::StreamWriter<Box<dyn Stage>> {
-    fn close(self: Box<Self>) -> io::Result<(u64, String)> {
+    fn close(self: Box<Self>) -> io::Result<Upload> {
         self.finish()?.close()
     }
 }
 
 impl Stage for zstd::Encoder<'static, Box<dyn Stage>> {
-    fn close(self: Box<Self>) -> io::Result<(u64, String)> {
+    fn close(self: Box<Self>) -> io::Result<Upload> {
         self.finish()?.close()
     }
 }
 
 impl Stage for flate2::write::GzEncoder<Box<dyn Stage>> {
-    fn close(self: Box<Self>) -> io::Result<(u64, String)> {
+    fn close(self: Box<Self>) -> io::Result<Upload> {
         self.finish()?.close()
     }
 }

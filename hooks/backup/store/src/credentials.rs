@@ -2,8 +2,9 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use jiff::{SignedDuration, Timestamp};
 use midships_engine::step::Problem;
 use object_store::aws::{AwsCredential, AwsCredentialProvider};
 use object_store::{CredentialProvider, StaticCredentialProvider};
@@ -12,8 +13,14 @@ use tokio::sync::Mutex;
 
 use crate::Result;
 
-/// STS credentials are valid for at least 15 minutes.
-const REFRESH: Duration = Duration::from_mins(10);
+/// The shortest session that STS grants, assumed if a response has no expiry.
+const SHORTEST_SESSION: SignedDuration = SignedDuration::from_mins(15);
+const REFRESH: SignedDuration = SignedDuration::from_mins(10);
+/// Keys are renewed at least this long before they expire.
+const MARGIN: SignedDuration = SignedDuration::from_mins(5);
+/// The interval between failed renewals, while the old keys are still valid.
+const COOLDOWN: SignedDuration = SignedDuration::from_secs(30);
+const RETRY_MILLISECONDS: [u64; 5] = [250, 1_000, 2_000, 4_000, 8_000];
 
 type Failure = Box<dyn std::error::Error + Send + Sync>;
 
@@ -95,7 +102,14 @@ impl Credentials {
 struct Exchange {
     role: Role,
     client: reqwest::Client,
-    cached: Mutex<Option<(Instant, Arc<AwsCredential>)>>,
+    cached: Mutex<Option<Grant>>,
+}
+
+#[derive(Debug)]
+struct Grant {
+    keys: Arc<AwsCredential>,
+    renew: Timestamp,
+    expires: Timestamp,
 }
 
 #[derive(Deserialize)]
@@ -117,10 +131,12 @@ struct Session {
     secret_access_key: String,
     #[serde(rename = "SessionToken")]
     token: String,
+    expiration: Option<String>,
 }
 
 impl Exchange {
-    async fn assume(&self) -> std::result::Result<AwsCredential, Failure> {
+    /// Retries a transient failure after each of the delays.
+    async fn assume(&self, delays: &[u64]) -> std::result::Result<Grant, Failure> {
         let Role {
             arn,
             token_file,
@@ -137,15 +153,28 @@ impl Exchange {
         ];
         // The token goes in the body, because error messages quote the URL.
         let encoded = reqwest::Url::parse_with_params(endpoint, parameters)?;
-        let request = self
-            .client
-            .post(endpoint)
-            .header("content-type", "application/x-www-form-urlencoded");
-        let response = request
-            .body(encoded.query().unwrap_or_default().to_owned())
-            .send()
-            .await?;
-        let (status, text) = (response.status(), response.text().await?);
+        let send = || async {
+            let response = self
+                .client
+                .post(endpoint)
+                .header("content-type", "application/x-www-form-urlencoded")
+                .body(encoded.query().unwrap_or_default().to_owned())
+                .send()
+                .await?;
+            reqwest::Result::Ok((response.status(), response.text().await?))
+        };
+        let mut result = send().await;
+        for delay in delays {
+            if result
+                .as_ref()
+                .is_ok_and(|(status, text)| !is_transient(*status, text))
+            {
+                break;
+            }
+            tokio::time::sleep(Duration::from_millis(*delay)).await;
+            result = send().await;
+        }
+        let (status, text) = result?;
         if !status.is_success() {
             return Err(format!(
                 "cannot assume {arn}: {status}: {}",
@@ -155,12 +184,31 @@ impl Exchange {
         }
         let response: Response = quick_xml::de::from_str(&text)?;
         let session = response.assume_role_with_web_identity_result.credentials;
-        Ok(AwsCredential {
-            key_id: session.access_key_id,
-            secret_key: session.secret_access_key,
-            token: Some(session.token),
+        let now = Timestamp::now();
+        let expires = session
+            .expiration
+            .and_then(|text| text.parse().ok())
+            .filter(|time| *time > now)
+            .unwrap_or(now + SHORTEST_SESSION);
+        Ok(Grant {
+            keys: Arc::new(AwsCredential {
+                key_id: session.access_key_id,
+                secret_key: session.secret_access_key,
+                token: Some(session.token),
+            }),
+            renew: (now + REFRESH).min(expires - MARGIN),
+            expires,
         })
     }
+}
+
+/// STS reports throttling and an unreachable identity provider with status 400.
+fn is_transient(status: reqwest::StatusCode, text: &str) -> bool {
+    status.is_server_error()
+        || status == reqwest::StatusCode::TOO_MANY_REQUESTS
+        || ["<Code>Throttling", "<Code>IDPCommunicationError"]
+            .iter()
+            .any(|code| text.contains(code))
 }
 
 #[async_trait::async_trait]
@@ -169,16 +217,25 @@ impl CredentialProvider for Exchange {
 
     async fn get_credential(&self) -> object_store::Result<Arc<AwsCredential>> {
         let mut cached = self.cached.lock().await;
-        if let Some((_, keys)) = cached.as_ref().filter(|(at, _)| at.elapsed() < REFRESH) {
-            return Ok(keys.clone());
+        let now = Timestamp::now();
+        if let Some(grant) = cached
+            .as_mut()
+            .filter(|grant| now + COOLDOWN < grant.expires)
+        {
+            if now >= grant.renew {
+                match self.assume(&[]).await {
+                    Ok(renewed) => *grant = renewed,
+                    Err(_) => grant.renew = Timestamp::now() + COOLDOWN,
+                }
+            }
+            return Ok(grant.keys.clone());
         }
-        let keys = self
-            .assume()
-            .await
-            .map_err(|source| object_store::Error::Generic {
+        let grant = self.assume(&RETRY_MILLISECONDS).await.map_err(|source| {
+            object_store::Error::Generic {
                 store: "STS",
                 source,
-            })?;
-        Ok(cached.insert((Instant::now(), Arc::new(keys))).1.clone())
+            }
+        })?;
+        Ok(cached.insert(grant).keys.clone())
     }
 }

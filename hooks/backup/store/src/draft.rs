@@ -39,6 +39,7 @@ impl Destination {
         let id = manifest::new_id(now);
         let directory = self.store.child(&id);
         let draft = Draft {
+            control,
             directory: &directory,
             encoding: &self.encoding,
         };
@@ -67,6 +68,7 @@ impl Destination {
 
 /// A backup in progress. Several threads may write objects at once.
 pub struct Draft<'a> {
+    control: &'a Control,
     directory: &'a Store,
     encoding: &'a Encoding,
 }
@@ -83,6 +85,7 @@ impl Draft<'_> {
             .encoder(Upload::new(self.directory, &file, expected_bytes));
         let stage = stage.map_err(|error| self.directory.problem(&file, &error))?;
         Ok(ObjectWriter {
+            control: self.control,
             directory: self.directory,
             name: name.to_owned(),
             file,
@@ -93,6 +96,7 @@ impl Draft<'_> {
 
 /// An object in progress. Dropping it aborts the upload.
 pub struct ObjectWriter<'a> {
+    control: &'a Control,
     directory: &'a Store,
     name: String,
     file: String,
@@ -116,13 +120,17 @@ impl ObjectWriter<'_> {
     /// When the store fails.
     pub fn finish(self) -> Result<Object> {
         let Self {
+            control,
             directory,
             name,
             file,
             stage,
         } = self;
         let failed = |error: io::Error| -> Problem { directory.problem(&file, &error) };
-        let (size_bytes, sha256) = stage.close().map_err(failed)?;
+        let (size_bytes, sha256) = stage
+            .close()
+            .and_then(|upload| upload.complete(control))
+            .map_err(failed)?;
         if directory.size(&file)? != size_bytes {
             return Err(failed(io::Error::other(
                 "the stored size differs from the upload",

@@ -12,6 +12,7 @@ pub mod metadata;
 pub mod retention;
 pub mod s3;
 pub mod source;
+mod spool;
 pub mod store;
 mod upload;
 

@@ -17,6 +17,8 @@ pub const FORMAT: u32 = 1;
 pub const FILE: &str = "manifest.json";
 /// The trigger of any backup that was taken while a restore into the release was unfinished.
 pub const DURING_RESTORE: &str = "during-restore";
+/// The trigger of the backup that precedes an overwrite. It holds the data that was meant to be replaced, so `latest` skips it.
+pub const BEFORE_RESTORE: &str = "before-restore";
 const ID_TIME: &str = "%Y%m%dT%H%M%SZ";
 
 /// A complete backup.
@@ -31,7 +33,7 @@ pub struct Manifest {
     pub created_at: String,
     /// Distinguishes releases that had the same name.
     pub installation: String,
-    /// `schedule`, `manual`, `upgrade` or [`DURING_RESTORE`].
+    /// `schedule`, `manual`, `upgrade`, [`BEFORE_RESTORE`] or [`DURING_RESTORE`].
     pub trigger: String,
     /// Whether the objects are encrypted with age.
     pub encrypted: bool,
@@ -123,6 +125,21 @@ impl Manifest {
             .iter()
             .try_fold(0_u64, |sum, it| sum.checked_add(it.items?))
     }
+}
+
+/// Describes when a source was taken, and its age.
+#[must_use]
+pub fn taken(time: Option<Timestamp>) -> String {
+    let Some(time) = time else {
+        return "taken at an unknown time".to_owned();
+    };
+    let minutes = Timestamp::now().duration_since(time).as_mins().max(0);
+    let age = match (minutes / 1_440, minutes / 60 % 24) {
+        (0, 0) => format!("{minutes}m"),
+        (0, hours) => format!("{hours}h{}m", minutes % 60),
+        (days, hours) => format!("{days}d{hours}h"),
+    };
+    format!("taken at {time:.0} ({age} ago)")
 }
 
 /// The suffix starts with the millisecond, which orders the backups of one second.

@@ -1,11 +1,13 @@
 //! Deletes old backups after a successful one.
 
+use std::collections::BTreeMap;
+
 use jiff::SignedDuration;
 use midships_engine::task::Control;
 
 use crate::Result;
 use crate::catalog::Catalog;
-use crate::manifest::{DURING_RESTORE, FILE, Manifest, time_of};
+use crate::manifest::{BEFORE_RESTORE, DURING_RESTORE, FILE, Manifest, time_of};
 use crate::store::Store;
 
 /// A directory without a manifest is abandoned after twice the longest Job timeout.
@@ -26,7 +28,8 @@ impl Retention {
     /// Applies the policy after `newest` was written.
     ///
     /// It never deletes `newest`, the newest backup that has any content, the newest that is at least half as large as the largest,
-    /// the backups of another installation, or a backup that it cannot read. Unusable backups do not count towards `keep_last`.
+    /// the backups of another installation, or a backup that it cannot read. Unusable backups, including those whose content
+    /// could not be counted, never displace a usable one.
     ///
     /// # Errors
     /// When the store fails, or `newest` cannot be read back.
@@ -41,21 +44,26 @@ impl Retention {
             .filter(|it| it.installation == newest.installation && it.id <= newest.id)
             .collect();
         // A release that lost its data keeps taking backups, and they are rarely quite empty.
-        let largest = own.iter().filter_map(Manifest::items).max().unwrap_or(0);
-        let last_good = [1, largest.div_ceil(2)].map(|least| {
-            own.iter()
-                .position(|it| it.items().is_none_or(|items| items >= least))
-        });
+        let items = |it: &Manifest| it.items().filter(|_| it.trigger != BEFORE_RESTORE);
+        let largest = own.iter().filter_map(items).max().unwrap_or(0);
+        let last_good = [1, largest.div_ceil(2)]
+            .map(|least| own.iter().position(|it| items(it) >= Some(least)));
         // Counted apart, so that a series of failing upgrades or restores does not push out the scheduled backups.
-        let (mut regular, mut before_upgrade, mut during_restore) = (0, 0, 0);
+        let mut counts: BTreeMap<&str, (u32, u32)> = BTreeMap::new();
         for (index, backup) in own.iter().enumerate() {
-            let rank = match backup.trigger.as_str() {
-                "upgrade" => &mut before_upgrade,
-                DURING_RESTORE => &mut during_restore,
-                _ => &mut regular,
+            let series = match backup.trigger.as_str() {
+                trigger @ ("upgrade" | BEFORE_RESTORE | DURING_RESTORE) => trigger,
+                _ => "regular",
             };
-            *rank += 1;
-            let is_recent = *rank <= self.keep_last.max(1) || age(&backup.id) < Some(window);
+            let (readable, all) = counts.entry(series).or_default();
+            *all += 1;
+            let rank = if backup.items().is_some() {
+                *readable += 1;
+                *readable
+            } else {
+                *all
+            };
+            let is_recent = rank <= self.keep_last.max(1) || age(&backup.id) < Some(window);
             if is_recent || last_good.contains(&Some(index)) || self.pinned.contains(&backup.id) {
                 continue;
             }

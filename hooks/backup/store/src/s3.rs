@@ -6,12 +6,19 @@
 use std::error::Error;
 use std::time::Duration;
 
-use object_store::aws::{AmazonS3, AmazonS3Builder};
-use object_store::client::{HttpClient, HttpConnector};
+use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
+use object_store::client::{
+    HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpService,
+};
 use object_store::{BackoffConfig, ClientOptions, RetryConfig};
 use reqwest::{Certificate, Url};
 
 use crate::credentials::Credentials;
+
+const READ_TIMEOUT: Duration = Duration::from_mins(1);
+/// The lowest rate at which one part may be uploaded, in bytes per second.
+const SLOWEST_UPLOAD: u64 = 16 << 10;
+const LONGEST_UPLOAD: Duration = Duration::from_hours(2);
 
 /// An S3-compatible bucket.
 #[derive(Clone, Debug)]
@@ -39,17 +46,40 @@ pub fn aws_endpoint(service: &str, region: &str) -> String {
     format!("https://{service}.{region}.amazonaws.com{suffix}")
 }
 
-#[derive(Debug)]
-struct Connector(reqwest::Client);
+/// `reqwest` counts its read timeout from the start of a request, so requests with a body need a client of their own.
+#[derive(Clone, Debug)]
+struct Connector {
+    reads: reqwest::Client,
+    uploads: reqwest::Client,
+    read_timeout: Duration,
+}
+
+#[async_trait::async_trait]
+impl HttpService for Connector {
+    async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        let sending = Duration::from_secs(request.body().content_length() as u64 / SLOWEST_UPLOAD);
+        if sending.is_zero() {
+            return self.reads.call(request).await;
+        }
+        tokio::time::timeout(self.read_timeout + sending, self.uploads.call(request))
+            .await
+            .map_err(|elapsed| HttpError::new(HttpErrorKind::Timeout, elapsed))?
+    }
+}
 
 impl HttpConnector for Connector {
     fn connect(&self, _: &ClientOptions) -> object_store::Result<HttpClient> {
-        Ok(HttpClient::new(self.0.clone()))
+        Ok(HttpClient::new(self.clone()))
     }
 }
 
 impl Bucket {
-    pub(crate) fn connect(&self) -> Result<AmazonS3, Box<dyn Error>> {
+    pub(crate) fn is_amazon(&self) -> bool {
+        let is_theirs = |host: &str| host.trim_end_matches(".cn").ends_with(".amazonaws.com");
+        Url::parse(&self.endpoint).is_ok_and(|url| url.domain().is_some_and(is_theirs))
+    }
+
+    pub(crate) fn connect(&self, checksums: bool) -> Result<AmazonS3, Box<dyn Error>> {
         let is_word = |text: &str| {
             !text.is_empty()
                 && text
@@ -69,7 +99,7 @@ impl Bucket {
                 .ok_or("virtual-host addressing needs a host name")?;
             url.set_host(Some(&format!("{}.{host}", self.name)))?;
         }
-        let client = self.http_client()?;
+        let connector = self.connector(READ_TIMEOUT)?;
         let retry = RetryConfig {
             max_retries: 8,
             backoff: BackoffConfig {
@@ -80,9 +110,13 @@ impl Bucket {
             // This counts from the start of a request, and a long download must still be resumed.
             retry_timeout: Duration::from_hours(24),
         };
-        Ok(AmazonS3Builder::new()
-            .with_credentials(self.credentials.provider(&client))
-            .with_http_connector(Connector(client))
+        let mut builder = AmazonS3Builder::new();
+        if checksums {
+            builder = builder.with_checksum_algorithm(Checksum::SHA256);
+        }
+        Ok(builder
+            .with_credentials(self.credentials.provider(&connector.reads))
+            .with_http_connector(connector)
             .with_endpoint(url.as_str().trim_end_matches('/'))
             .with_virtual_hosted_style_request(self.is_virtual_host)
             .with_bucket_name(&self.name)
@@ -93,7 +127,15 @@ impl Bucket {
             .build()?)
     }
 
-    fn http_client(&self) -> reqwest::Result<reqwest::Client> {
+    fn connector(&self, read_timeout: Duration) -> reqwest::Result<Connector> {
+        Ok(Connector {
+            reads: self.http_client(read_timeout)?,
+            uploads: self.http_client(LONGEST_UPLOAD)?,
+            read_timeout,
+        })
+    }
+
+    fn http_client(&self, read_timeout: Duration) -> reqwest::Result<reqwest::Client> {
         // This fails only if a provider is already installed.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let mut roots = Certificate::from_pem_bundle(&self.authorities)?;
@@ -108,7 +150,46 @@ impl Bucket {
             .tls_certs_only(roots)
             .redirect(reqwest::redirect::Policy::none())
             .connect_timeout(Duration::from_secs(10))
-            .read_timeout(Duration::from_mins(1))
+            .read_timeout(read_timeout)
             .build()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn bucket(endpoint: String) -> Bucket {
+        Bucket {
+            name: "backups".to_owned(),
+            endpoint,
+            region: "test".to_owned(),
+            is_virtual_host: false,
+            credentials: Credentials::from_lookup("Secret", &|_| Some("x".to_owned())).unwrap(),
+            authorities: Vec::new(),
+            proxy: None,
+        }
+    }
+
+    #[test]
+    fn only_amazon_gets_checksums_by_default() {
+        assert!(bucket(aws_endpoint("s3", "eu-central-1")).is_amazon());
+        assert!(bucket(aws_endpoint("s3", "cn-north-1")).is_amazon());
+        assert!(!bucket("https://s3.example".to_owned()).is_amazon());
+    }
+
+    #[tokio::test]
+    async fn the_timeout_grows_with_the_body() {
+        let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let bucket = bucket(format!("http://{}", silent.local_addr().unwrap()));
+        let connector = bucket.connector(Duration::from_millis(20)).unwrap();
+        let mut request = HttpRequest::new(vec![0; 16 << 10].into());
+        *request.uri_mut() = bucket.endpoint.parse().unwrap();
+        let began = std::time::Instant::now();
+        assert_eq!(
+            connector.call(request).await.unwrap_err().kind(),
+            HttpErrorKind::Timeout
+        );
+        assert!(began.elapsed() >= Duration::from_secs(1));
     }
 }

@@ -11,7 +11,7 @@ use crate::Result;
 use crate::catalog::Catalog;
 use crate::codec::{Identities, damaged};
 use crate::manifest::{Manifest, Object};
-use crate::store::Store;
+use crate::store::{Entry, Store};
 
 /// The objects to restore or verify.
 #[derive(Clone)]
@@ -77,6 +77,14 @@ impl Source {
         self.manifest
             .as_ref()
             .map_or_else(files, |it| it.id.clone())
+    }
+
+    /// Lists a directory. Its path starts where those of the objects do.
+    ///
+    /// # Errors
+    /// When it cannot be read.
+    pub fn list(&self, directory: &str) -> Result<Vec<Entry>> {
+        self.directory.child(directory).entries()
     }
 
     /// The stored size of all objects.

@@ -6,6 +6,7 @@ use std::fmt;
 use std::io::{self, Read};
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use bytes::{Buf, Bytes};
 use futures::stream::BoxStream;
@@ -19,9 +20,20 @@ use tokio::sync::Semaphore;
 
 use crate::Result;
 use crate::s3::Bucket;
+use crate::spool::Spool;
 
 /// Upload parts in flight, over all objects.
 const PARTS_IN_FLIGHT: usize = 4;
+
+/// A file or subdirectory in a listing.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Entry {
+    /// Its name, without the path.
+    pub name: String,
+    /// A file's size and modification time; `None` for a directory.
+    pub file: Option<(u64, SystemTime)>,
+}
 
 /// A directory of a storage backend.
 #[derive(Clone, Debug)]
@@ -29,6 +41,7 @@ pub struct Store {
     pub(crate) runtime: Arc<Runtime>,
     pub(crate) backend: Arc<dyn ObjectStore>,
     pub(crate) upload_slots: Arc<Semaphore>,
+    pub(crate) spool: Option<Arc<Spool>>,
     root: Path,
     name: String,
     volume: Option<PathBuf>,
@@ -61,9 +74,17 @@ impl Store {
     /// # Errors
     /// When a setting is invalid.
     pub fn s3(bucket: &Bucket) -> Result<Self> {
+        Self::s3_with_checksums(bucket, bucket.is_amazon())
+    }
+
+    /// Like [`Store::s3`], but chooses whether uploads have a SHA-256 header. Object Lock requires it, and some services reject it.
+    ///
+    /// # Errors
+    /// When a setting is invalid.
+    pub fn s3_with_checksums(bucket: &Bucket, checksums: bool) -> Result<Self> {
         let name = format!("s3://{}", bucket.name);
         let backend = bucket
-            .connect()
+            .connect(checksums)
             .map_err(|error| Problem::new(&name, describe(&*error), "correct the S3 settings"))?;
         Self::new(Arc::new(backend), name, None)
     }
@@ -77,10 +98,20 @@ impl Store {
             runtime: Arc::new(runtime.map_err(|error| Problem::new(&name, error, "retry"))?),
             backend,
             upload_slots: Arc::new(Semaphore::new(PARTS_IN_FLIGHT)),
+            spool: None,
             root: Path::default(),
             name,
             volume,
         })
+    }
+
+    /// Lets uploads put up to `limit` bytes in a local directory while the store is slower than the writer.
+    #[must_use]
+    pub fn spooling(self, directory: PathBuf, limit: u64) -> Self {
+        Self {
+            spool: Some(Arc::new(Spool::new(directory, limit))),
+            ..self
+        }
     }
 
     /// A subdirectory.
@@ -108,16 +139,43 @@ impl Store {
 
     /// The names of the subdirectories.
     pub(crate) fn directories(&self) -> Result<Vec<String>> {
+        let entries = self.entries()?.into_iter();
+        Ok(entries
+            .filter(|it| it.file.is_none())
+            .map(|it| it.name)
+            .collect())
+    }
+
+    /// The direct children.
+    pub(crate) fn entries(&self) -> Result<Vec<Entry>> {
+        if let Some(volume) = &self.volume {
+            // The backend would also open subdirectories, and `lost+found` is not readable.
+            let entry = |found: io::Result<std::fs::DirEntry>| {
+                let found = found?;
+                let metadata = found.metadata()?;
+                Ok(Entry {
+                    name: found.file_name().to_string_lossy().into_owned(),
+                    file: (!metadata.is_dir()).then_some((metadata.len(), metadata.modified()?)),
+                })
+            };
+            return std::fs::read_dir(volume.join(self.root.as_ref()))
+                .and_then(|listed| listed.map(entry).collect())
+                .map_err(|error| self.problem("", &error));
+        }
         let listed = self
             .runtime
             .block_on(self.backend.list_with_delimiter(Some(&self.root)));
-        let paths = listed
-            .map_err(|error| self.problem("", &error))?
-            .common_prefixes;
-        Ok(paths
+        let listed = listed.map_err(|error| self.problem("", &error))?;
+        let entry = |path: &Path, file| Entry {
+            name: path.filename().unwrap_or_default().to_owned(),
+            file,
+        };
+        let files = listed
+            .objects
             .iter()
-            .filter_map(Path::filename)
-            .map(str::to_owned)
+            .map(|it| entry(&it.location, Some((it.size, it.last_modified.into()))));
+        Ok(files
+            .chain(listed.common_prefixes.iter().map(|path| entry(path, None)))
             .collect())
     }
 

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot continue fails")]
 
 mod s3;
+mod uploads;
 
 use std::fs;
 use std::path::Path;
@@ -259,6 +260,81 @@ fn backups_of_damaged_data_do_not_replace_the_last_good_one() {
         in_task(|control| retention.apply(control, &own.store, &newest)).unwrap();
         assert!(good.exists(), "{trigger}");
         let latest = Catalog::read(&own.store).unwrap().check_latest();
-        assert_eq!(latest.is_ok(), trigger == "manual");
+        assert!(latest.unwrap_err().remedy.contains("instead of latest"));
     }
+}
+
+/// Creates one backup per day, with these triggers and item counts.
+fn series(path: &Path, backups: &[(&'static str, Option<u64>)]) -> Vec<Manifest> {
+    let dated = |(&(trigger, items), day): (_, u8)| {
+        let to = Destination {
+            trigger,
+            ..destination(path)
+        };
+        let produce = |draft: &Draft| {
+            let mut contents = write(draft, b"x")?;
+            contents.objects[0].items = items;
+            Ok(contents)
+        };
+        let created = in_task(|control| to.create(control, &produce)).unwrap();
+        let id = format!("202001{day}T000000Z-000000");
+        fs::rename(path.join(&created.id), path.join(&id)).unwrap();
+        Manifest { id, ..created }
+    };
+    backups.iter().zip(10..).map(dated).collect()
+}
+
+#[test]
+fn latest_asks_for_an_id_after_a_collapse() {
+    for (items, is_accepted) in [(1, false), (4_999, false), (5_000, true)] {
+        let directory = tempfile::tempdir().unwrap();
+        let backups = series(
+            directory.path(),
+            &[10_000, items, items].map(|count| ("schedule", Some(count))),
+        );
+        let checked = Catalog::read(&destination(directory.path()).store)
+            .unwrap()
+            .check_latest();
+        assert_eq!(checked.is_ok(), is_accepted, "{items}");
+        assert!(
+            checked
+                .err()
+                .is_none_or(|it| it.why.contains(&backups[0].id))
+        );
+    }
+}
+
+#[test]
+fn latest_skips_the_backup_before_an_overwrite() {
+    let directory = tempfile::tempdir().unwrap();
+    let backups = series(
+        directory.path(),
+        &[("manual", Some(5)), ("before-restore", Some(50))],
+    );
+    let store = destination(directory.path()).store;
+    let catalog = Catalog::read(&store).unwrap();
+    catalog.check_latest().unwrap();
+    assert_eq!(catalog.find("latest").unwrap(), backups[0]);
+    assert_eq!(catalog.find(&backups[1].id).unwrap(), backups[1]);
+}
+
+#[test]
+fn unreadable_backups_never_displace_readable_ones() {
+    let directory = tempfile::tempdir().unwrap();
+    let backups = series(
+        directory.path(),
+        &[Some(5), Some(5), None, None, None].map(|items| ("schedule", items)),
+    );
+    let retention = Retention {
+        keep_last: 2,
+        keep_days: 0,
+        pinned: Vec::new(),
+    };
+    in_task(|control| retention.apply(control, &destination(directory.path()).store, &backups[4]))
+        .unwrap();
+    let kept: Vec<_> = backups
+        .iter()
+        .map(|it| directory.path().join(&it.id).exists())
+        .collect();
+    assert_eq!(kept, [true, true, false, true, true]);
 }

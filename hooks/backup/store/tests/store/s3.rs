@@ -133,3 +133,32 @@ fn requests_go_through_the_proxy() {
     // Only a request to a proxy has an absolute URL.
     assert!(requests.join().unwrap()[0].starts_with(&format!("GET {proxy}/s3/backups")));
 }
+
+#[test]
+fn sts_is_retried_and_valid_keys_outlast_a_failed_renewal() {
+    let soon = jiff::Timestamp::now() + jiff::SignedDuration::from_mins(4);
+    let expiring = ASSUMED.1.replace(
+        "</Credentials>",
+        &format!("<Expiration>{soon}</Expiration></Credentials>"),
+    );
+    let down = (503, "");
+    let (endpoint, requests) =
+        mock(vec![down, (200, expiring.leak()), EMPTY, down, EMPTY, EMPTY].leak());
+    let token = tempfile::NamedTempFile::new().unwrap();
+    let role = Role {
+        arn: "arn:role".to_owned(),
+        token_file: token.path().to_owned(),
+        endpoint: endpoint.clone(),
+    };
+    let store = store(endpoint, Credentials::WebIdentity(role), None);
+    for _ in 0..3 {
+        Catalog::read(&store).unwrap();
+    }
+    let to_sts: Vec<_> = requests
+        .join()
+        .unwrap()
+        .iter()
+        .map(|it| it.starts_with("POST"))
+        .collect();
+    assert_eq!(to_sts, [true, true, false, true, false, false]);
+}
