@@ -163,9 +163,11 @@ fn store(
         ("usedMemory", Some(server.text("used_memory").to_owned())),
         ("role", Some(role.to_owned())),
     ];
+    let usage = tee.snapshot.usage;
     drop(tee.snapshot);
     let details = details
         .into_iter()
+        .chain(usage.details())
         .filter_map(|(key, value)| Some((key.to_owned(), value?)))
         .collect();
     Ok(Object {
@@ -175,7 +177,7 @@ fn store(
     })
 }
 
-/// Verifies the checksum and counts the keys. A file from a newer server is still a valid backup, only without a count.
+/// Verifies the checksum and counts the keys. A file from a newer server is still stored, but without a count.
 fn inspect(
     control: &Control,
     name: &str,

@@ -9,7 +9,9 @@ use std::time::Duration;
 
 use midships_backup::Result;
 use midships_client_redis::{Client, Credentials, Information};
+use midships_engine::journal::hexadecimal;
 use midships_engine::step::Problem;
+use ring::rand::{SecureRandom, SystemRandom};
 use secrecy::{ExposeSecret, SecretString};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -61,6 +63,15 @@ pub(crate) fn unavailable(address: &str, why: impl Display) -> Problem {
         why,
         "check that the servers are ready (`midships-hook topology`), then retry",
     )
+}
+
+/// A word that is fit for a password.
+pub(crate) fn random_word() -> io::Result<String> {
+    let mut random = [0; 16];
+    SystemRandom::new()
+        .fill(&mut random)
+        .map_err(|_| io::Error::other("no random numbers"))?;
+    Ok(hexadecimal(&random))
 }
 
 impl Connection {
@@ -151,15 +162,19 @@ impl Connection {
         Ok(self.line.trim_ascii_end())
     }
 
-    /// Reads the one-line replies to `count` pipelined commands, and returns the first error. A `RESTORE` that leaves an existing
-    /// key alone is not one.
+    /// Reads the replies to `count` pipelined commands, and returns the first error. A `RESTORE` that leaves an existing key alone
+    /// is not one. Strings in the replies must have no line breaks, and arrays at most one item.
     pub(crate) fn first_error(&mut self, count: usize) -> Result<Option<String>> {
         let mut first = None;
-        for _ in 0..count {
-            if let Some(error) = self.line()?.strip_prefix(b"-")
-                && !error.starts_with(b"BUSYKEY")
-            {
-                first.get_or_insert_with(|| String::from_utf8_lossy(error).into_owned());
+        let mut lines = count;
+        while lines > 0 {
+            lines -= 1;
+            match self.line()? {
+                [b'-', error @ ..] if !error.starts_with(b"BUSYKEY") => {
+                    first.get_or_insert_with(|| String::from_utf8_lossy(error).into_owned());
+                }
+                [b'$', b'0'..=b'9', ..] | b"*1" => lines += 1,
+                _ => {}
             }
         }
         Ok(first)

@@ -6,11 +6,13 @@
 pub mod backup;
 pub mod connection;
 pub mod drill;
+pub mod gate;
 mod pause;
 pub mod restore;
 mod snapshot;
 mod threads;
 mod topology;
+mod usage;
 
 pub use topology::Servers;
 

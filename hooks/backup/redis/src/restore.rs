@@ -1,7 +1,11 @@
 //! Restores RDB files in two passes. The first validates everything and changes no data; the second writes and can be resumed.
 
+mod aof;
 mod dry_run;
 mod inspection;
+mod large;
+mod memory;
+mod pieces;
 mod pipeline;
 mod replay;
 mod tally;
@@ -17,6 +21,8 @@ use midships_engine::task::Control;
 use serde::{Deserialize, Serialize};
 
 use self::inspection::Inspection;
+use self::memory::{Budget, Raise};
+pub use self::target::KEEP_DATA;
 use self::target::{MORE_MEMORY, Target};
 use crate::threads::{self, STREAMS, locked};
 use crate::{PRODUCTS, Servers};
@@ -46,6 +52,20 @@ pub struct Position {
     masters: String,
     /// The number of finished keys in each file.
     keys: Vec<u64>,
+    /// Whether overwriting has begun, so that a backup would no longer show the earlier data.
+    overwrites: bool,
+    /// The limits that may still be raised.
+    raised: Vec<Raise>,
+}
+
+/// Further choices for a restore.
+#[derive(Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct Options<'a> {
+    /// Write even if the source does not seem to fit.
+    pub skip_memory_check: bool,
+    /// Called after all checks, if data is about to be overwritten. An error refuses the restore.
+    pub before_overwrite: Option<&'a dyn Fn() -> Result<()>>,
 }
 
 /// The result of a restore.
@@ -81,12 +101,26 @@ impl Restore<'_> {
     /// # Errors
     /// When a check refuses it, or repeated attempts to write fail.
     pub fn run(&self, resumed: Option<Position>) -> Result<Restored> {
+        self.run_with(resumed, Options::default())
+    }
+
+    /// Like [`Restore::run`], with options.
+    ///
+    /// # Errors
+    /// When a check refuses it, or repeated attempts to write fail.
+    pub fn run_with(&self, resumed: Option<Position>, options: Options) -> Result<Restored> {
         self.source.require_product(&PRODUCTS)?;
         let (mut resumed, mut attempt) = (resumed, 1);
         loop {
-            let (target, inspection) = self.check(resumed.as_ref())?;
+            let (target, inspection, budget) = self.check(resumed.as_ref(), options)?;
             let position = Mutex::new(resumed.unwrap_or_default());
-            match self.write(&target, &inspection, &position) {
+            let written = self.write(&target, &inspection, &budget, &position);
+            if let Err(problem) = &written {
+                // The servers may be the reason for the failure. The next run cleans up too.
+                let _ = self.clean_up(&target, &inspection, problem, &mut locked(&position));
+            }
+            let reset = budget.reset(self.control, &target);
+            match written.and_then(|restored| reset.map(|()| restored)) {
                 // Another attempt on a full server would only evict more keys.
                 Err(Problem {
                     object,
@@ -106,7 +140,12 @@ impl Restore<'_> {
     }
 
     /// The first pass.
-    fn check(&self, resumed: Option<&Position>) -> Result<(Target<'_>, Inspection)> {
+    fn check(
+        &self,
+        resumed: Option<&Position>,
+        options: Options,
+    ) -> Result<(Target<'_>, Inspection, Budget)> {
+        let raised = resumed.map_or(&[][..], |position| &position.raised);
         let mut target = Target::observe(self.control, self.servers)?;
         let is_protected = self.overwrite == Overwrite::Never;
         if is_protected && resumed.is_none() {
@@ -126,8 +165,42 @@ impl Restore<'_> {
         target.keeps_keys = is_protected && resumed.is_some();
         let written = resumed.map_or(0, |position| position.keys.iter().sum::<u64>());
         let merged = (self.overwrite == Overwrite::MatchingKeys).then_some(written);
-        target.require_room(&inspection.tally, merged)?;
-        Ok((target, inspection))
+        let budget = Budget::of(&target, &inspection, merged, raised);
+        budget.require_room(self.control, &target, options.skip_memory_check)?;
+        target.is_tight = budget.raises().next().is_some();
+        let has_begun = resumed.is_some_and(|it| it.flushed || it.overwrites);
+        if let Some(before_overwrite) = options.before_overwrite
+            && !is_protected
+            && !has_begun
+            && target.has_data()?
+        {
+            before_overwrite()?;
+        }
+        Ok((target, inspection, budget))
+    }
+
+    /// Removes what a failed attempt cannot use again.
+    fn clean_up(
+        &self,
+        target: &Target,
+        inspection: &Inspection,
+        problem: &Problem,
+        position: &mut Position,
+    ) -> Result<()> {
+        // Behind a closed gate, keys cannot move to added shards. All of them are this attempt's own.
+        if problem.remedy == MORE_MEMORY && !target.has_keys() && target.is_gated() {
+            position.keys.fill(0);
+            (self.save)(position)?;
+            return target.flush();
+        }
+        self.discard_pieces(target, inspection)
+    }
+
+    fn discard_pieces(&self, target: &Target, inspection: &Inspection) -> Result<()> {
+        inspection
+            .files
+            .iter()
+            .try_for_each(|file| replay::discard_pieces(self.control, target, file))
     }
 
     /// The second pass.
@@ -135,9 +208,10 @@ impl Restore<'_> {
         &self,
         target: &Target,
         inspection: &Inspection,
+        budget: &Budget,
         position: &Mutex<Position>,
     ) -> Result<Restored> {
-        let skipped = self.prepare(target, inspection, &mut locked(position))?;
+        let skipped = self.prepare(target, inspection, budget, &mut locked(position))?;
         self.control.begin(
             &format!("restoring {}", self.source.name()),
             self.source.size_bytes(),
@@ -177,6 +251,7 @@ impl Restore<'_> {
         &self,
         target: &Target,
         inspection: &Inspection,
+        budget: &Budget,
         position: &mut Position,
     ) -> Result<Vec<u64>> {
         let is_same_source =
@@ -193,11 +268,20 @@ impl Restore<'_> {
             position.masters = target.digest();
             position.keys = vec![0; inspection.files.len()];
         }
+        position.overwrites = self.overwrite != Overwrite::Never;
+        for raise in budget.raises() {
+            if !position.raised.contains(&raise) {
+                position.raised.push(raise);
+            }
+        }
         (self.save)(position)?;
+        budget.raise(self.control, target)?;
         if must_flush {
             target.flush()?;
             position.flushed = true;
             (self.save)(position)?;
+        } else if target.has_keys() {
+            self.discard_pieces(target, inspection)?;
         }
         target.load_functions(&inspection.functions)?;
         Ok(position.keys.clone())

@@ -5,6 +5,7 @@ use midships_engine::task::Control;
 
 use crate::connection::{Connection, put_command};
 use crate::topology::{Server, Servers};
+use crate::usage::Usage;
 
 const DELAY: &str = "repl-diskless-sync-delay";
 
@@ -64,6 +65,7 @@ impl Request {
     /// Sends the request, and returns when the server forks.
     pub fn start(mut self, control: &Control) -> Result<Snapshot> {
         let databases = self.admin.connection.setting("databases");
+        let usage = Usage::of(&self.admin.connection.info()?);
         let mut request = Vec::new();
         put_command(&mut request, &["PSYNC", "?", "-1"]);
         self.stream.send(&request)?;
@@ -76,6 +78,7 @@ impl Request {
             server: self.server,
             offset,
             databases,
+            usage,
             stream: self.stream,
             end: None,
             buffer: Vec::new(),
@@ -108,6 +111,7 @@ pub(crate) struct Snapshot {
     /// The replication offset that it shows.
     pub offset: u64,
     pub databases: Option<u64>,
+    pub usage: Usage,
     stream: Connection,
     end: Option<End>,
     /// The last bytes received, which may be part of the marker.

@@ -1,5 +1,6 @@
 //! Groups the running servers into shards, from what each reports about itself.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
@@ -66,7 +67,30 @@ impl Server {
     }
 }
 
+impl Shard {
+    pub fn keys(&self) -> u64 {
+        key_counts(&self.head.info).values().sum()
+    }
+}
+
+/// Parses lines such as `db0:keys=5,expires=0`.
+pub(crate) fn key_counts(info: &Information) -> BTreeMap<u64, u64> {
+    let count = |(name, value): (&str, &str)| {
+        let keys = value.strip_prefix("keys=")?.split(',').next()?;
+        Some((name.strip_prefix("db")?.parse().ok()?, keys.parse().ok()?))
+    };
+    info.all().filter_map(count).collect()
+}
+
 impl Servers {
+    /// The number of keys on all masters.
+    ///
+    /// # Errors
+    /// When the servers are not ready.
+    pub fn keys(&self, control: &Control) -> Result<u64> {
+        Ok(self.shards(control)?.iter().map(Shard::keys).sum())
+    }
+
     pub(crate) fn connect(&self, server: &Server) -> Result<Connection> {
         Connection::open(&self.client, &server.address)
     }

@@ -48,7 +48,26 @@ pub(super) fn functions(target: &Target, libraries: &[Vec<u8>]) -> Result<()> {
     }
 }
 
-fn frame(format: Format, kind: u8, value: &[u8]) -> io::Result<Vec<u8>> {
+/// The version to convert values for. Hash templates are kept only if the target accepts a sample; otherwise they become hashes.
+pub(super) fn conversion_format(control: &Control, target: &Target) -> Result<Format> {
+    const WITHOUT_TEMPLATES: Format = Format(14);
+    if !target.format.has_templates() {
+        return Ok(target.format);
+    }
+    let mut dry_run = DryRun::new(control, target, "hash templates");
+    // One field `a` with the value 1: in a listpack after the template's ID, and as a string.
+    dry_run.add(
+        target.format,
+        29,
+        b"\x01\x01\x01a\x0b\x0b\0\0\0\x02\0\0\x01\x01\x01\xff",
+    )?;
+    dry_run.add(target.format, 31, b"\x01\x01\x01a\xc0\x01")?;
+    Ok(dry_run
+        .rejection()?
+        .map_or(target.format, |_| WITHOUT_TEMPLATES))
+}
+
+pub(super) fn frame(format: Format, kind: u8, value: &[u8]) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     let mut payload = Payload::new(&mut bytes, kind)?;
     payload.write_all(value)?;
@@ -84,7 +103,8 @@ impl<'a> DryRun<'a> {
 
     /// Queues a serialized value.
     pub fn add(&mut self, format: Format, kind: u8, value: &[u8]) -> Result<()> {
-        let bytes = frame(format, kind, value).map_err(|error| damaged(self.file, error))?;
+        let bytes = frame(self.target.footer(format), kind, value)
+            .map_err(|error| damaged(self.file, error))?;
         put_command(
             &mut self.batch,
             &[

@@ -5,24 +5,26 @@ use std::hash::{BuildHasher, RandomState};
 use std::io::{self, Read, Write};
 use std::sync::Mutex;
 
+use jiff::Timestamp;
 use midships_backup::Result;
 use midships_backup::codec::damaged;
-use midships_backup::manifest::Object;
+use midships_backup::manifest::{Object, taken};
 use midships_backup::source::Source;
 use midships_client_redis::Slots;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
-use midships_rdb::{Format, Item, Key, MAX_STRING, Payload, Reader, Value};
+use midships_rdb::{Format, Item, Key, MAX_STRING, Payload, Reader, Shape};
 
-use super::dry_run::DryRun;
-use super::tally::Tally;
+use super::aof;
+use super::dry_run::{DryRun, conversion_format};
+use super::large::{self, DROPS_PRODUCERS, LARGE, Large, LargeValues, shown, unconvertible};
+use super::tally::{Overhead, Tally};
 use super::target::{Target, library_name};
-use crate::backup::{check_count, unreadable, verify};
+use crate::backup::{check_count, unreadable};
 use crate::threads::{self, STREAMS, locked};
+use crate::usage;
 
-/// Larger values are streamed instead of buffered.
-pub(super) const LARGE: u64 = 1 << 20;
 /// How many key names of plain files are remembered to find duplicates. Later ones show in the final count.
 const REMEMBERED: usize = 900_000;
 const MAX_SAMPLES: usize = 16;
@@ -34,8 +36,12 @@ pub(super) struct File {
     pub object: Object,
     pub slots: Option<Slots>,
     pub keys: u64,
-    /// The lengths of large values, by the key's position in the file, from 1.
-    pub large: BTreeMap<u64, u64>,
+    pub large: LargeValues,
+    /// The master, database and slot of large values, including expired ones.
+    pub large_places: BTreeSet<(usize, u64, u16)>,
+    /// The version that small values are converted for.
+    pub conversion: Format,
+    created: Option<Timestamp>,
     pub checksum: Option<u64>,
     began: i64,
 }
@@ -79,7 +85,11 @@ impl Inspection {
             names: HashSet::new(),
             hasher: RandomState::new(),
         });
-        let files = threads::map(&source.objects, STREAMS, |_, object| {
+        let conversion = conversion_format(control, target)?;
+        let writer = source.manifest.as_ref().map_or(target.overhead, |it| {
+            Overhead::of((&it.contents.product, &it.contents.version))
+        });
+        let mut files = threads::map(&source.objects, STREAMS, |_, object| {
             let slots = object
                 .details
                 .get("slots")
@@ -95,6 +105,9 @@ impl Inspection {
                     slots,
                     keys: 0,
                     large: BTreeMap::new(),
+                    large_places: BTreeSet::new(),
+                    conversion,
+                    created: None,
                     checksum: None,
                     began: empty.began,
                 },
@@ -103,16 +116,27 @@ impl Inspection {
                 value: Prefix::default(),
                 samples: BTreeMap::new(),
                 dry_run: None,
+                writer,
+                estimate: 0,
+                warnings: BTreeSet::new(),
             };
             if is_plain {
                 // Damaged values can crash a server, so it sees none before the checksum is verified.
-                source.read(control, object, |content| verify(object, content))?;
+                aof::require_complete(control, source, object)?;
                 inspector.dry_run = Some(DryRun::new(control, target, &object.file));
             }
             let format = source.read(control, object, |content| inspector.read(content))?;
             inspector.finish(format)
         })?;
-        let shared = locked(&shared);
+        let keys: u64 = files.iter().map(|file| file.keys).sum();
+        let created = files.iter().filter_map(|file| file.created).min();
+        control.log(&format!(
+            "source {}: {keys} keys, {}",
+            source.name(),
+            taken(created)
+        ));
+        let mut shared = locked(&shared);
+        plan_large_values(control, source, target, &mut files, &mut shared.tally)?;
         let checksums: Vec<_> = files
             .iter()
             .map(|file| file.checksum.unwrap_or(0).to_string())
@@ -124,6 +148,31 @@ impl Inspection {
             digest: hash(&checksums.join(" ")),
         })
     }
+}
+
+fn plan_large_values(
+    control: &Control,
+    source: &Source,
+    target: &Target,
+    files: &mut [File],
+    tally: &mut Tally,
+) -> Result<()> {
+    if files.iter().all(|file| file.large.is_empty()) {
+        return Ok(());
+    }
+    control.begin("checking large values", source.size_bytes());
+    threads::map(&mut *files, STREAMS, |_, file| {
+        large::rehearse(control, source, target, &file.object, &mut file.large)
+    })?;
+    for large in files
+        .iter()
+        .flat_map(|file| file.large.values())
+        .filter(|large| large.shape.is_none())
+    {
+        let share = &mut tally.shares[large.master];
+        share.buffered = share.buffered.max(large.bytes);
+    }
+    Ok(())
 }
 
 /// Shards can differ if a library was being deployed during the backup.
@@ -168,6 +217,10 @@ struct Inspector<'a> {
     samples: BTreeMap<String, Vec<u8>>,
     /// For plain files, which no server is known to have written.
     dry_run: Option<DryRun<'a>>,
+    /// The server that wrote the file, and the estimate of all keys in it.
+    writer: Overhead,
+    estimate: u64,
+    warnings: BTreeSet<&'static str>,
 }
 
 impl Inspector<'_> {
@@ -185,15 +238,9 @@ impl Inspector<'_> {
     fn read(&mut self, content: &mut dyn Read) -> Result<Format> {
         let mut reader =
             Reader::new(content).map_err(|error| unreadable(&self.file.object, &error))?;
-        let (format, readable) = (reader.format(), self.target.format);
-        if !readable.reads(format) {
-            let why =
-                format!("{format} is newer than, or incompatible with, the target's {readable}");
-            return Err(self.refuse(
-                why,
-                "restore into the same product, in the same or a later version",
-            ));
-        }
+        let format = reader.format();
+        // The modules of Redis 8 write data even when they are unused, which must not block a move to Valkey.
+        let is_native = self.target.format.reads(format);
         while let Some(item) = reader
             .next_item()
             .map_err(|error| unreadable(&self.file.object, &error))?
@@ -201,12 +248,20 @@ impl Inspector<'_> {
             match item {
                 Item::Key(key) => self.key(&mut reader, &key)?,
                 Item::Function(code) => self.function(code)?,
-                Item::ModuleData(name) if self.target.lacks_module_type(&name) => return Err(self.missing_module(&name)),
+                Item::ModuleData(name) if is_native && self.target.lacks_module_type(&name) => return Err(self.missing_module(&name)),
                 Item::ModuleData(name) => self.control.log(&format!(
                     "WARNING: data of module type {name} outside keys, such as search indexes, is not restored"
                 )),
             }
         }
+        let origin = reader.origin();
+        if origin.has_key_metadata {
+            self.warnings
+                .insert("optional metadata that modules attached to keys is not restored");
+        }
+        self.file.created = origin
+            .created
+            .and_then(|seconds| Timestamp::from_second(seconds).ok());
         self.file.checksum = reader.checksum();
         Ok(format)
     }
@@ -229,32 +284,54 @@ impl Inspector<'_> {
         let is_plain = self.dry_run.is_some();
         self.file.keys += 1;
         self.value.0.clear();
-        let copy =
-            (is_plain || key.kind == MODULE_VALUE).then_some(&mut self.value as &mut dyn Write);
-        let value = reader
+        let is_native = self.target.format.restores(reader.format(), key.kind);
+        let copy = (is_plain || !is_native || key.kind == MODULE_VALUE)
+            .then_some(&mut self.value as &mut dyn Write);
+        let mut value = reader
             .value(copy)
             .map_err(|error| unreadable(&self.file.object, &error))?;
         let name = reader.name();
-        let Some((master, _)) = self
+        self.estimate += self.writer.memory(name, key, &value);
+        let Some((master, slot)) = self
             .target
             .route(name, self.file.slots.as_ref())
             .filter(|_| !value.is_empty)
         else {
             return Ok(());
         };
+        let is_large = (value.bytes + Payload::OVERHEAD).max(value.memory) > LARGE;
+        if is_large && self.require_database(key.database).is_ok() {
+            self.file.large_places.insert((master, key.database, slot));
+        }
         if self.file.has_expired(key) {
             self.tally.expired += 1;
             return Ok(());
         }
         self.require_database(key.database)?;
-        self.require_fit(name, &value)?;
         if is_plain {
             self.require_unique(key.database, name)?;
         }
         if let Some(module) = &value.module {
             self.sample(module, value.bytes)?;
+        }
+        if is_large {
+            let is_checked = key.kind == 0 && !is_plain && value.memory <= self.target.max_string;
+            let large = Large {
+                bytes: value.bytes,
+                master,
+                shape: Shape::of(key.kind),
+                skeleton: None,
+                is_checked,
+            };
+            self.file.large.insert(self.file.keys, large);
+        } else if !is_native {
+            let length = self.convert(reader, key)?;
+            // Without its template, each hash stores the field names.
+            if !self.file.conversion.has_templates() {
+                value.memory = value.memory.max(length);
+            }
         } else if let Some(dry_run) = &mut self.dry_run
-            && value.bytes <= LARGE
+            && key.kind != MODULE_VALUE
             && (key.kind != 0 || self.value.0.starts_with(&[COMPRESSED_STRING]))
         {
             dry_run.add(reader.format(), key.kind, &self.value.0)?;
@@ -287,22 +364,27 @@ impl Inspector<'_> {
         Ok(())
     }
 
-    fn require_fit(&mut self, name: &[u8], value: &Value) -> Result<()> {
-        if value.bytes + Payload::OVERHEAD > self.target.max_payload {
-            let why = format!(
-                "key {} has {} bytes, more than the target accepts in one command",
-                shown(name),
-                value.bytes
-            );
-            return Err(self.refuse(
-                why,
-                "raise proto-max-bulk-len and client-query-buffer-limit in tuning.configuration",
-            ));
+    /// Tries the conversion of a small value, and returns its new length.
+    fn convert(&mut self, reader: &Reader, key: &Key) -> Result<u64> {
+        let converted = reader.convert(
+            key.kind,
+            &self.value.0,
+            self.file.conversion,
+            self.file.began,
+        );
+        let Some(new) = converted.map_err(|error| {
+            unconvertible(&self.file.object, reader.name(), self.target, &error)
+        })?
+        else {
+            return Ok(0);
+        };
+        if new.drops_producers {
+            self.warnings.insert(DROPS_PRODUCERS);
         }
-        if value.bytes.max(value.memory) > LARGE {
-            self.file.large.insert(self.file.keys, value.bytes);
+        if let Some(dry_run) = &mut self.dry_run {
+            dry_run.add(self.target.format, new.kind, &new.value)?;
         }
-        Ok(())
+        Ok(new.value.len() as u64)
     }
 
     fn require_unique(&self, database: u64, name: &[u8]) -> Result<()> {
@@ -348,11 +430,14 @@ impl Inspector<'_> {
                 return Err(self.missing_module(module));
             }
         }
+        for warning in &self.warnings {
+            self.control.log(&format!("WARNING: {warning}"));
+        }
+        self.tally.calibrate(
+            usage::calibrated(&self.file.object, self.estimate),
+            self.estimate,
+        );
         locked(self.shared).tally.merge(self.tally);
         Ok(self.file)
     }
-}
-
-fn shown(name: &[u8]) -> String {
-    format!("\"{}\"", name[..name.len().min(80)].escape_ascii())
 }

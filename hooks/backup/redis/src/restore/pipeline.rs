@@ -7,8 +7,8 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_rdb::Key;
 
-use super::target::{MORE_MEMORY, Target};
-use crate::connection::{Connection, put_bulk, put_header};
+use super::target::{MORE_MEMORY, Target, await_free};
+use crate::connection::{Connection, put_bulk, put_command, put_header};
 
 /// The buffered bytes of one file over all masters.
 const BUFFERED: usize = 1 << 20;
@@ -113,7 +113,7 @@ impl<'a> Pipeline<'a> {
                 .as_bytes(),
         );
         put_header(&mut self.batch, b'$', length);
-        payload(self).map_err(|problem| self.failure.take().unwrap_or(problem))?;
+        payload(self).map_err(|problem| self.cause(problem))?;
         self.batch.extend_from_slice(b"\r\n$6\r\nABSTTL\r\n");
         if self.replaces {
             put_bulk(&mut self.batch, b"REPLACE");
@@ -127,6 +127,65 @@ impl<'a> Pipeline<'a> {
         }
         self.queued += 1;
         self.send_if_full()
+    }
+
+    /// Queues any command whose reply is a status, a number or an ID.
+    pub fn command(&mut self, words: &[&[u8]]) -> Result<()> {
+        put_command(&mut self.batch, words);
+        self.expect_reply();
+        self.send_if_full()
+    }
+
+    /// Counts a command that was written through [`Write`].
+    pub fn expect_reply(&mut self) {
+        self.queued += 1;
+    }
+
+    /// Sends a command about one key after all earlier writes, and returns whether the key existed.
+    fn on_key(&mut self, command: &str, name: &[u8]) -> Result<bool> {
+        self.settle()?;
+        let reply = self.connection.try_call(&[command.as_bytes(), name])?;
+        Ok(reply.map_err(|error| self.problem(&format!("{command} failed: {error}")))? == [b"1"])
+    }
+
+    pub fn exists(&mut self, name: &[u8]) -> Result<bool> {
+        self.on_key("EXISTS", name)
+    }
+
+    /// Deletes a key, and waits until its memory is free.
+    pub fn delete(&mut self, name: &[u8]) -> Result<()> {
+        if self.on_key("UNLINK", name)? {
+            await_free(self.control, &mut self.connection)?;
+        }
+        Ok(())
+    }
+
+    /// Gives a finished value its name, unless it has just expired.
+    pub fn rename(&mut self, temporary: &[u8], name: &[u8]) -> Result<()> {
+        self.settle()?;
+        let command = if self.replaces { "RENAME" } else { "RENAMENX" };
+        match self
+            .connection
+            .try_call(&[command.as_bytes(), temporary, name])?
+        {
+            Err(error) if error != "ERR no such key" => {
+                Err(self.problem(&format!("{command} failed: {error}")))
+            }
+            _ => self.command(&[b"UNLINK", temporary]),
+        }
+    }
+
+    pub fn problem(&self, why: &str) -> Problem {
+        self.connection.problem(why)
+    }
+
+    /// Carries a problem through code that only knows I/O errors. [`Pipeline::cause`] returns it.
+    pub fn fail(&mut self, problem: Problem) -> io::Error {
+        io::Error::other(self.failure.insert(problem).why.clone())
+    }
+
+    pub fn cause(&mut self, otherwise: Problem) -> Problem {
+        self.failure.take().unwrap_or(otherwise)
     }
 
     fn send_if_full(&mut self) -> Result<()> {
@@ -183,8 +242,7 @@ impl<'a> Pipeline<'a> {
 impl Write for Pipeline<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.batch.extend_from_slice(bytes);
-        self.send_if_full()
-            .map_err(|problem| io::Error::other(self.failure.insert(problem).why.clone()))?;
+        self.send_if_full().map_err(|problem| self.fail(problem))?;
         Ok(bytes.len())
     }
 

@@ -8,10 +8,14 @@ use midships_backup::codec::damaged;
 use midships_backup::manifest::Object;
 use midships_backup::source::Source;
 use midships_engine::task::Control;
-use midships_rdb::{Error, Item, Key, Payload, Reader, Value};
+use midships_rdb::{Error, Format, Item, Key, Payload, Reader, Value};
 
-use super::inspection::{File, LARGE};
+use super::dry_run::frame;
+use super::inspection::File;
+use super::large::{LARGE, Large};
+use super::pieces::{Pieces, temporary_name};
 use super::pipeline::Pipeline;
+use super::tally::now;
 use super::target::Target;
 use crate::backup::unreadable;
 
@@ -54,9 +58,9 @@ pub(super) fn file(
             if number <= skipped {
                 continue;
             }
-            let streamed = file.large.get(&number).copied();
-            replay.key(&mut reader, &key, streamed)?;
-            if (number % 256 == 0 || streamed.is_some()) && saved.elapsed() > CHECKPOINT_INTERVAL {
+            let large = file.large.get(&number);
+            replay.key(&mut reader, &key, large)?;
+            if (number % 256 == 0 || large.is_some()) && saved.elapsed() > CHECKPOINT_INTERVAL {
                 replay.settle()?;
                 checkpoint(number)?;
                 saved = Instant::now();
@@ -68,6 +72,19 @@ pub(super) fn file(
         replay.settle()
     })?;
     checkpoint(file.keys)
+}
+
+/// Deletes the unfinished values of an interrupted run, whose keys may since have expired.
+pub(super) fn discard_pieces(control: &Control, target: &Target, file: &File) -> Result<()> {
+    let mut places = file.large_places.iter().peekable();
+    while let Some(&&(master, ..)) = places.peek() {
+        let mut pipeline = Pipeline::open(control, target, master)?;
+        while let Some(&(_, database, slot)) = places.next_if(|place| place.0 == master) {
+            pipeline.select(database)?;
+            pipeline.delete(&temporary_name(file, slot))?;
+        }
+    }
+    Ok(())
 }
 
 struct Replay<'a> {
@@ -82,8 +99,7 @@ impl Replay<'_> {
         self.pipelines.iter_mut().try_for_each(Pipeline::settle)
     }
 
-    /// `streamed` is the length of a value that is too large to be buffered.
-    fn key(&mut self, reader: &mut Reader, key: &Key, streamed: Option<u64>) -> Result<()> {
+    fn key(&mut self, reader: &mut Reader, key: &Key, large: Option<&Large>) -> Result<()> {
         let file = self.file;
         let route = self.target.route(reader.name(), file.slots.as_ref());
         let Some((master, slot)) = route.filter(|_| !file.has_expired(key)) else {
@@ -92,14 +108,28 @@ impl Replay<'_> {
         let failed = |error: Error| unreadable(&file.object, &error);
         let pipeline = &mut self.pipelines[master];
         pipeline.select(key.database)?;
-        if let Some(length) = streamed {
+        let footer = self.target.footer(reader.format());
+        if let Some(Large {
+            shape: Some(shape),
+            skeleton,
+            ..
+        }) = large
+        {
+            return Pieces::new(pipeline, file, *shape, slot).write(
+                self.target,
+                reader,
+                key,
+                skeleton.as_ref(),
+            );
+        }
+        if let Some(&Large { bytes: length, .. }) = large {
             let name = reader.name().to_vec();
             return pipeline.restore(&name, key, length + Payload::OVERHEAD, |output| {
                 let mut output = Limited {
                     output,
                     room: length + Payload::OVERHEAD,
                 };
-                payload(reader, key, &mut output).map_err(failed)?;
+                payload(reader, key, footer, &mut output).map_err(failed)?;
                 if output.room == 0 {
                     Ok(())
                 } else {
@@ -117,7 +147,20 @@ impl Replay<'_> {
             output: &mut self.value,
             room: LARGE + Payload::OVERHEAD,
         };
-        if payload(reader, key, &mut output).map_err(failed)?.is_empty {
+        if !self.target.format.restores(reader.format(), key.kind) {
+            reader.value(Some(&mut output)).map_err(failed)?;
+            let Some(new) = reader
+                .convert(key.kind, &self.value, file.conversion, now())
+                .map_err(failed)?
+            else {
+                return Ok(());
+            };
+            self.value = frame(self.target.format, new.kind, &new.value)
+                .map_err(|error| failed(error.into()))?;
+        } else if payload(reader, key, footer, &mut output)
+            .map_err(failed)?
+            .is_empty
+        {
             return Ok(());
         }
         pipeline.restore(reader.name(), key, self.value.len() as u64, |output| {
@@ -131,11 +174,12 @@ impl Replay<'_> {
 fn payload(
     reader: &mut Reader,
     key: &Key,
+    footer: Format,
     output: &mut dyn Write,
 ) -> std::result::Result<Value, Error> {
     let mut payload = Payload::new(output, key.kind)?;
     let value = reader.value(Some(&mut payload))?;
-    payload.finish(reader.format())?;
+    payload.finish(footer)?;
     Ok(value)
 }
 

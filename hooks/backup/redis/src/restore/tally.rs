@@ -48,6 +48,8 @@ impl Overhead {
 pub(super) struct Share {
     /// Estimated bytes.
     pub memory: u64,
+    /// The length of the largest value that is sent in one piece.
+    pub buffered: u64,
     /// Key counts by database, and by a time until which the keys are sure to exist.
     counts: BTreeMap<(u64, i64), u64>,
 }
@@ -94,6 +96,15 @@ impl Tally {
         *share.counts.entry((key.database, until)).or_default() += 1;
         share.memory += memory;
         self.live += 1;
+    }
+
+    /// Corrects the estimates by how far off they were for the server that wrote the file.
+    pub fn calibrate(&mut self, measured: u64, estimated: u64) {
+        for share in &mut self.shares {
+            let scaled =
+                u128::from(share.memory) * u128::from(measured) / u128::from(estimated.max(1));
+            share.memory = scaled.try_into().unwrap_or(share.memory);
+        }
     }
 
     pub fn merge(&mut self, other: Self) {

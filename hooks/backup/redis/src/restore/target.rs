@@ -1,10 +1,9 @@
 //! The masters that a restore writes to: what they accept, and the checks before and after.
 
-use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
-use midships_client_redis::{Information, SLOTS, Slots, slot_of};
+use midships_client_redis::{SLOTS, Slots, slot_of};
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
@@ -12,13 +11,12 @@ use midships_rdb::Format;
 
 use super::tally::{Overhead, Tally};
 use crate::connection::{Connection, put_command, unavailable};
-use crate::threads;
-use crate::topology::{Server, Servers, Shard};
+use crate::topology::{Server, Servers, Shard, key_counts};
+use crate::{gate, threads};
 
-const OVERWRITE: &str = "restore into an empty release, or use the redis-restore chart with `overwrite` set to MatchingKeys or Everything";
+/// The remedy for a target that has data.
+pub const KEEP_DATA: &str = "its data may be newer than the source, so restore into an empty release; `overwrite` would discard that data";
 pub(super) const MORE_MEMORY: &str = "raise server.resources.limits.memory or memory.percent of the target, or add shards, then retry";
-/// Client buffers during the restore.
-const BUFFER_MEMORY: u64 = 1 << 20;
 
 pub(super) struct Target<'a> {
     control: &'a Control,
@@ -30,6 +28,12 @@ pub(super) struct Target<'a> {
     pub format: Format,
     /// The longest argument that all masters accept.
     pub max_payload: u64,
+    /// The longest string value, which may be built from several arguments.
+    pub max_string: u64,
+    /// Whether `maxmemory` can be changed.
+    pub is_configurable: bool,
+    /// Whether the source nearly fills a master.
+    pub is_tight: bool,
     pub overhead: Overhead,
     /// Whether a key that exists wins over the source.
     pub keeps_keys: bool,
@@ -40,6 +44,7 @@ impl<'a> Target<'a> {
     pub fn observe(control: &'a Control, servers: &'a Servers) -> Result<Self> {
         let shards = servers.shards(control)?;
         let (mut owners, mut version, mut max_payload) = (Vec::new(), u16::MAX, u64::MAX);
+        let (mut max_string, mut is_configurable) = (u64::MAX, true);
         for (index, Shard { head, slots, .. }) in shards.iter().enumerate() {
             if !head.is_master() {
                 return Err(Problem::new(
@@ -54,9 +59,13 @@ impl<'a> Target<'a> {
             }
             let mut connection = servers.connect(head)?;
             version = version.min(rdb_version(&mut connection)?);
-            for limit in ["proto-max-bulk-len", "client-query-buffer-limit"] {
-                max_payload = max_payload.min(connection.setting(limit).unwrap_or(512 << 20));
-            }
+            let [bulk, query] = ["proto-max-bulk-len", "client-query-buffer-limit"]
+                .map(|limit| connection.setting(limit).unwrap_or(512 << 20));
+            (max_string, max_payload) = (max_string.min(bulk), max_payload.min(bulk).min(query));
+            // Hosted servers often allow reading settings, but not changing them.
+            is_configurable &= connection
+                .try_call(&["CONFIG", "SET", "maxmemory", head.text("maxmemory")])?
+                .is_ok();
         }
         let first = &shards[0].head;
         let modules = fields(&mut servers.connect(first)?, &["MODULE", "LIST"], "name")?;
@@ -68,6 +77,9 @@ impl<'a> Target<'a> {
             owners,
             format: Format(version),
             max_payload,
+            max_string,
+            is_configurable,
+            is_tight: false,
             overhead,
             keeps_keys: false,
             modules,
@@ -75,13 +87,51 @@ impl<'a> Target<'a> {
     }
 
     pub fn connect(&self, master: usize) -> Result<Connection> {
-        self.servers.connect(&self.shards[master].head)
+        let mut connection = self.servers.connect(&self.shards[master].head)?;
+        gate::pass(&mut connection)?;
+        Ok(connection)
+    }
+
+    /// Whether there were keys when the target was observed.
+    pub fn has_keys(&self) -> bool {
+        self.shards.iter().any(|shard| shard.keys() > 0)
+    }
+
+    /// Whether there are keys or functions now.
+    pub fn has_data(&self) -> Result<bool> {
+        let mut found = false;
+        self.each(&mut |_, connection| {
+            found |= !key_counts(&connection.info()?).is_empty()
+                || !fields(connection, &["FUNCTION", "LIST"], "library_name")?.is_empty();
+            Ok(())
+        })?;
+        Ok(found)
+    }
+
+    /// Whether every master keeps clients out.
+    pub fn is_gated(&self) -> bool {
+        self.shards.iter().all(|shard| {
+            self.servers
+                .connect(&shard.head)
+                .and_then(|mut it| gate::is_closed(&mut it))
+                == Ok(true)
+        })
+    }
+
+    /// The version in the payloads of values from a file. Servers reject one that they do not know.
+    pub fn footer(&self, file: Format) -> Format {
+        if self.format.reads(file) {
+            file
+        } else {
+            self.format
+        }
     }
 
     fn each(&self, visit: &mut dyn FnMut(&Server, &mut Connection) -> Result<()>) -> Result<()> {
         self.shards
             .iter()
-            .try_for_each(|Shard { head, .. }| visit(head, &mut self.servers.connect(head)?))
+            .enumerate()
+            .try_for_each(|(master, shard)| visit(&shard.head, &mut self.connect(master)?))
     }
 
     pub fn digest(&self) -> String {
@@ -118,11 +168,18 @@ impl<'a> Target<'a> {
     pub fn require_empty(&self) -> Result<()> {
         self.each(&mut |master, connection| {
             let keys: u64 = key_counts(&connection.info()?).values().sum();
+            if keys > 0 && self.is_gated() {
+                return Err(Problem::new(
+                    &master.address,
+                    format!("the target is not empty: it has {keys} keys of an unfinished restore, and has not admitted clients"),
+                    "resume with the earlier values, or replace these keys with the redis-restore chart",
+                ));
+            }
             if keys > 0 {
                 return Err(Problem::new(
                     &master.address,
                     format!("the target is not empty: it has {keys} keys"),
-                    OVERWRITE,
+                    KEEP_DATA,
                 ));
             }
             Ok(())
@@ -145,38 +202,12 @@ impl<'a> Target<'a> {
                     return Err(Problem::new(
                         &master.address,
                         format!("the target has a different function library {name}"),
-                        OVERWRITE,
+                        KEEP_DATA,
                     ));
                 }
             }
             Ok(())
         })
-    }
-
-    /// `merged` is `None` if the source will be all that the target holds. Otherwise it is the number of keys already written.
-    pub fn require_room(&self, tally: &Tally, merged: Option<u64>) -> Result<()> {
-        for (Shard { head, .. }, share) in self.shards.iter().zip(&tally.shares) {
-            let backlog = head.number("repl_backlog_active") * head.number("repl_backlog_size");
-            let empty = head.number("used_memory_startup") + backlog;
-            let used = merged.map_or(empty, |keys| {
-                let written =
-                    (share.memory / (tally.live + tally.expired).max(1)).saturating_mul(keys);
-                empty.max(head.number("used_memory").saturating_sub(written))
-            });
-            let (needed, limit) = (
-                used + share.memory + BUFFER_MEMORY,
-                head.number("maxmemory"),
-            );
-            if limit > 0 && needed > limit {
-                let why = format!(
-                    "not enough memory: about {} MiB are needed, but maxmemory is {} MiB",
-                    needed.div_ceil(1 << 20),
-                    limit >> 20
-                );
-                return Err(Problem::new(&head.address, why, MORE_MEMORY));
-            }
-        }
-        Ok(())
     }
 
     pub fn load_functions(&self, functions: &[Vec<u8>]) -> Result<()> {
@@ -206,14 +237,7 @@ impl<'a> Target<'a> {
             if connection.try_call(&["FLUSHALL", "ASYNC"])?.is_err() {
                 self.unlink_all(connection)?;
             }
-            let mut is_free =
-                || Ok(connection.info()?.value("lazyfree_pending_objects") <= Some(0_u64));
-            threads::poll(
-                self.control,
-                Instant::now() + Duration::from_mins(10),
-                &mut is_free,
-            )
-            .map(drop)
+            await_free(self.control, connection)
         })
     }
 
@@ -328,6 +352,17 @@ impl<'a> Target<'a> {
     }
 }
 
+/// Waits until deleted values no longer count towards `maxmemory`.
+pub(super) fn await_free(control: &Control, connection: &mut Connection) -> Result<()> {
+    let mut is_free = || Ok(connection.info()?.value("lazyfree_pending_objects") <= Some(0_u64));
+    threads::poll(
+        control,
+        Instant::now() + Duration::from_mins(10),
+        &mut is_free,
+    )
+    .map(drop)
+}
+
 fn digest(shards: &[Shard]) -> String {
     let parts = shards.iter().flat_map(|shard| {
         [
@@ -366,13 +401,4 @@ pub(super) fn library_name(code: &[u8]) -> String {
         .find_map(|word| word.strip_prefix("name="))
         .unwrap_or_default()
         .to_owned()
-}
-
-/// Parses lines such as `db0:keys=5,expires=0`.
-fn key_counts(info: &Information) -> BTreeMap<u64, u64> {
-    let count = |(name, value): (&str, &str)| {
-        let keys = value.strip_prefix("keys=")?.split(',').next()?;
-        Some((name.strip_prefix("db")?.parse().ok()?, keys.parse().ok()?))
-    };
-    info.all().filter_map(count).collect()
 }

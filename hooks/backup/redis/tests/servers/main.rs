@@ -2,6 +2,9 @@
 
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "test support")]
 
+mod guards;
+mod large_values;
+mod property;
 mod support;
 
 use std::path::Path;
@@ -336,7 +339,22 @@ fn each_file_restores_to_what_the_server_loads_from_it() {
             path.display(),
             loaded.is_some()
         );
-        if result.is_ok() != loaded.is_some() || target.state() != loaded.unwrap_or(empty) {
+        // A server rejects any file of another version, but a restore converts what it can.
+        let is_foreign = || {
+            let format = |path: &Path| {
+                midships_rdb::Reader::new(&mut std::fs::File::open(path).unwrap())
+                    .unwrap()
+                    .format()
+            };
+            target.run("SAVE");
+            !format(&target.directory.path().join("dump.rdb")).reads(format(&path))
+        };
+        let is_right = match (result, loaded) {
+            (Ok(_), Some(state)) => target.state() == state,
+            (Ok(restored), None) => is_foreign() && restored.found == restored.keys,
+            (Err(_), loaded) => loaded.is_none() && target.state() == empty,
+        };
+        if !is_right {
             different.push(path);
         }
     }

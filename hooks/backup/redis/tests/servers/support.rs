@@ -12,9 +12,9 @@ use midships_backup::draft::Destination;
 use midships_backup::source::Source;
 use midships_backup::store::Store;
 use midships_backup_redis::connection::Connection;
-use midships_backup_redis::restore::{Overwrite, Restore, Restored};
+use midships_backup_redis::restore::{Options, Overwrite, Restore, Restored};
 use midships_backup_redis::{Servers, backup};
-use midships_client_redis::Client;
+use midships_client_redis::{Client, Information};
 use midships_engine::task::{Control, Task};
 use tempfile::TempDir;
 
@@ -24,7 +24,11 @@ pub fn program() -> String {
 
 /// The major version. Redis 5.0 lacks the write pause, and functions came with 7.0.
 pub fn major() -> u32 {
-    let output = Command::new(program())
+    major_of(&program())
+}
+
+fn major_of(program: &str) -> u32 {
+    let output = Command::new(program)
         .arg("--version")
         .output()
         .unwrap()
@@ -72,6 +76,10 @@ impl Server {
 
     /// `None` if the server refuses the file.
     pub fn load(settings: &str, file: Option<&Path>) -> Option<Self> {
+        Self::of(&program(), settings, file)
+    }
+
+    pub fn of(program: &str, settings: &str, file: Option<&Path>) -> Option<Self> {
         let directory = tempfile::tempdir().unwrap();
         if let Some(file) = file {
             std::fs::copy(file, directory.path().join("dump.rdb")).unwrap();
@@ -88,14 +96,14 @@ impl Server {
         };
         let port = (0..1_000).find_map(|_| bind(bind(0)? - 10_000)).unwrap();
         let is_sentinel = settings.starts_with("sentinel");
-        let debug = if major() >= 7 {
+        let debug = if major_of(program) >= 7 {
             "enable-debug-command yes"
         } else {
             ""
         };
         let text = format!("bind 127.0.0.1\nport {port}\nsave \"\"\n{debug}\n{settings}\n");
         std::fs::write(directory.path().join("conf"), text).unwrap();
-        let mut command = Command::new(program());
+        let mut command = Command::new(program);
         command
             .arg("conf")
             .args(is_sentinel.then_some("--sentinel"))
@@ -145,6 +153,18 @@ impl Server {
             );
         }
         last
+    }
+
+    pub fn lua(&self, script: &str) {
+        self.connect()
+            .unwrap()
+            .call(&["EVAL", script, "0"])
+            .unwrap();
+    }
+
+    /// A field of `INFO`.
+    pub fn number(&self, field: &str) -> u64 {
+        Information::of(&self.run("INFO")).value(field).unwrap()
     }
 
     /// The server's own digest of all keys, and its function libraries.
@@ -222,7 +242,18 @@ pub fn plain(path: &Path) -> Source {
 }
 
 pub fn restore(source: &Source, target: &Server, overwrite: Overwrite) -> Result<Restored> {
+    restore_with(source, target, overwrite, |_| ())
+}
+
+pub fn restore_with<'a>(
+    source: &Source,
+    target: &Server,
+    overwrite: Overwrite,
+    choose: impl Fn(&mut Options<'a>) + Sync,
+) -> Result<Restored> {
     in_task(|control| {
+        let mut options = Options::default();
+        choose(&mut options);
         Restore {
             control,
             servers: &servers(&[target]),
@@ -230,6 +261,6 @@ pub fn restore(source: &Source, target: &Server, overwrite: Overwrite) -> Result
             overwrite,
             save: &|_| Ok(()),
         }
-        .run(None)
+        .run_with(None, options)
     })
 }

@@ -1,0 +1,66 @@
+//! The gate that keeps clients out of a new release until its restore has finished.
+//!
+//! The chart's `gate.sh` starts a server with no key permissions for clients, and with one extra ACL user. A restore writes as that
+//! user. Deleting it makes the pod's probe give clients their permissions.
+
+use std::time::{Duration, Instant};
+
+use midships_backup::Result;
+use midships_engine::journal::hexadecimal;
+use midships_engine::task::Control;
+use ring::digest::{SHA256, digest};
+
+use crate::connection::{Connection, random_word};
+use crate::{Servers, threads};
+
+const USER: &str = "midships-restore";
+const PROBE_PATIENCE: Duration = Duration::from_mins(2);
+
+pub(crate) fn is_closed(connection: &mut Connection) -> Result<bool> {
+    Ok(connection
+        .try_call(&["ACL", "GETUSER", USER])?
+        .is_ok_and(|reply| reply.len() > 1))
+}
+
+/// Gives a connection access to the keys behind a closed gate, with a password that is used once.
+pub(crate) fn pass(connection: &mut Connection) -> Result<()> {
+    if is_closed(connection)? {
+        let password = random_word().map_err(|error| connection.problem(error))?;
+        let hash = hexadecimal(digest(&SHA256, password.as_bytes()).as_ref());
+        connection.call(&["ACL", "SETUSER", USER, &format!("#{hash}")])?;
+        connection.call(&["AUTH", USER, &password])?;
+        connection.call(&["ACL", "SETUSER", USER, &format!("!{hash}")])?;
+    }
+    Ok(())
+}
+
+/// Admits clients to every running server, and waits until they have access.
+///
+/// # Errors
+/// When a server keeps rejecting them.
+pub fn open(control: &Control, servers: &Servers) -> Result<()> {
+    let mut waiting = Vec::new();
+    for address in &servers.addresses {
+        // A server that is down or loading follows its ConfigMap later.
+        if let Ok(mut connection) = Connection::open(&servers.client, address)
+            && is_closed(&mut connection) == Ok(true)
+        {
+            control.begin("admitting clients", 0);
+            connection.call(&["ACL", "DELUSER", USER])?;
+            waiting.push(address);
+        }
+    }
+    let deadline = Instant::now() + PROBE_PATIENCE;
+    for address in waiting {
+        let mut connection = Connection::open(&servers.client, address)?;
+        let mut has_access = || {
+            Ok(!connection
+                .try_call(&["EXISTS", USER])?
+                .is_err_and(|error| error.starts_with("NOPERM")))
+        };
+        if !threads::poll(control, deadline, &mut has_access)? {
+            return Err(connection.problem("the pod's probe has not admitted clients"));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,114 @@
+//! Refuses a plain file that holds only part of a server's data, because the rest is in an AOF.
+
+use std::io::{BufRead, BufReader, Read};
+use std::time::{Duration, SystemTime};
+
+use midships_backup::Result;
+use midships_backup::manifest::Object;
+use midships_backup::source::Source;
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use midships_rdb::{Origin, Reader};
+
+use crate::backup::unreadable;
+
+const COMPLETE_FILE: &str = "create a complete file with `redis-cli -h HOST --rdb complete.rdb`, and restore it from a directory without an AOF. \
+     If the server is gone, first start one on a copy of its data: `redis-server --dir COPY --appendonly yes`";
+
+fn incomplete(object: &Object, why: &str) -> Problem {
+    Problem::new(
+        &object.file,
+        format!("not a complete snapshot: {why}"),
+        COMPLETE_FILE,
+    )
+}
+
+/// Verifies the file's checksum, and that neither its end nor its neighbors hold later writes.
+pub(super) fn require_complete(control: &Control, source: &Source, object: &Object) -> Result<()> {
+    let origin = source.read(control, object, |content| read(object, content))?;
+    let (directory, name) = object.file.rsplit_once('/').unwrap_or(("", &object.file));
+    let mut entries = source.list(directory).unwrap_or_else(|problem| {
+        control.log(&format!(
+            "WARNING: cannot look for a newer AOF next to {name}: {}",
+            problem.why
+        ));
+        Vec::new()
+    });
+    let own = entries
+        .iter()
+        .find(|entry| entry.name == name)
+        .and_then(|entry| entry.file);
+    // Other listed files are other shards.
+    entries.retain(|entry| {
+        source
+            .objects
+            .iter()
+            .all(|it| it.file.rsplit('/').next() != Some(&entry.name))
+    });
+    let mut increments = entries
+        .iter()
+        .filter(|entry| entry.name.ends_with(".incr.aof"))
+        .peekable();
+    if origin.is_aof_base || increments.peek().is_some() {
+        let is_whole = increments.peek().is_some()
+            && increments.all(|entry| matches!(entry.file, Some((0, _))));
+        return is_whole.then_some(()).ok_or_else(|| {
+            incomplete(
+                object,
+                "it is the base of an AOF, whose later writes are in other files",
+            )
+        });
+    }
+    let is_aof =
+        |name: &str| name.contains("appendonly") || name.split('.').any(|part| part == "aof");
+    for entry in entries.clone() {
+        if entry.file.is_none() && is_aof(&entry.name) {
+            let path = format!("{directory}/{}", entry.name);
+            let listed = source.list(path.trim_start_matches('/'));
+            entries.extend(listed.map_err(|_| {
+                incomplete(
+                    object,
+                    &format!("{} is unreadable, and may hold later writes", entry.name),
+                )
+            })?);
+        }
+    }
+    // The recorded time survives copying, but has only whole seconds.
+    let recorded = origin.created.and_then(|seconds| {
+        SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(seconds.unsigned_abs() + 1))
+    });
+    let saved = recorded
+        .into_iter()
+        .chain(own.map(|(_, modified)| modified))
+        .min();
+    let newer = entries.iter().find(|entry| {
+        is_aof(&entry.name)
+            && entry
+                .file
+                .is_some_and(|(size, modified)| size > 0 && Some(modified) > saved)
+    });
+    newer.map_or(Ok(()), |entry| {
+        Err(incomplete(
+            object,
+            &format!("the AOF next to it, {}, is newer", entry.name),
+        ))
+    })
+}
+
+fn read(object: &Object, content: &mut dyn Read) -> Result<Origin> {
+    let failed = |error| unreadable(object, &error);
+    let mut content = BufReader::new(content);
+    // An AOF without a preamble starts with a command or a timestamp.
+    if let [b'*' | b'#', ..] = content.fill_buf().map_err(|error| failed(error.into()))? {
+        return Err(incomplete(object, "it is an AOF, not an RDB file"));
+    }
+    let mut reader = Reader::new(&mut content).map_err(failed)?;
+    let keys = reader.count_keys().map_err(failed)?;
+    if reader.has_trailing_data().map_err(failed)? {
+        return Err(incomplete(
+            object,
+            &format!("more data follows its {keys} keys, such as the commands of an AOF"),
+        ));
+    }
+    Ok(reader.origin())
+}

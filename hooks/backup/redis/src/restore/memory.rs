@@ -1,0 +1,221 @@
+//! Whether a source fits into the target, and the extra room that a nearly full server needs while it is written.
+
+use std::time::{Duration, Instant};
+
+use midships_backup::Result;
+use midships_client_redis::Information;
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use serde::{Deserialize, Serialize};
+
+use super::inspection::Inspection;
+use super::target::{MORE_MEMORY, Target};
+use crate::threads;
+use crate::usage::Usage;
+
+/// Client buffers during the restore.
+const BUFFERS: u64 = 4 << 20;
+/// What a server needs to accept a few clients without evicting a key.
+const SLACK: u64 = 512 << 10;
+/// How long a server gets to free buffers and finish rehashing.
+const SETTLING: Duration = Duration::from_secs(2);
+
+/// A hash table that grows exists twice for a while.
+fn with_headroom(bytes: u64) -> u64 {
+    bytes + bytes / 8 + BUFFERS
+}
+
+/// A temporary `maxmemory`. It is saved before it is set, so that the next run can reset it after a crash.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub(super) struct Raise {
+    from: u64,
+    to: u64,
+}
+
+/// The memory of one master.
+struct Room {
+    limit: Raise,
+    needed: u64,
+    /// The largest value that the server has to buffer in addition.
+    buffered: u64,
+    /// Whether the source held this much data under the same or a lower limit.
+    is_proven: bool,
+}
+
+pub(super) struct Budget {
+    rooms: Vec<Room>,
+    is_measured: bool,
+}
+
+impl Budget {
+    /// `merged` is `None` if the source will be all that the target holds. Otherwise it is the number of keys already written.
+    pub fn of(
+        target: &Target,
+        inspection: &Inspection,
+        merged: Option<u64>,
+        raised: &[Raise],
+    ) -> Self {
+        let (tally, files) = (&inspection.tally, &inspection.files);
+        let usages: Vec<_> = files
+            .iter()
+            .filter_map(|file| Usage::recorded(&file.object))
+            .collect();
+        let rooms = target
+            .shards
+            .iter()
+            .zip(&tally.shares)
+            .map(|(shard, share)| {
+                let head = &shard.head;
+                let empty = head.number("used_memory_startup")
+                    + head.number("repl_backlog_active") * head.number("repl_backlog_size");
+                let kept = merged.filter(|_| shard.keys() > 0).map_or(0, |keys| {
+                    let written =
+                        (share.memory / (tally.live + tally.expired).max(1)).saturating_mul(keys);
+                    head.number("used_memory")
+                        .saturating_sub(written)
+                        .saturating_sub(empty)
+                });
+                let current = head.number("maxmemory");
+                let from = raised
+                    .iter()
+                    .find(|it| it.to == current)
+                    .map_or(current, |it| it.from);
+                let needed = empty + kept + share.memory;
+                let is_proven = target.is_configurable
+                    && usages
+                        .iter()
+                        .any(|usage| usage.covers(kept + share.memory, from));
+                let is_tight =
+                    from > 0 && with_headroom(needed + needed / 4) + share.buffered > from;
+                let to = match (is_tight && target.is_configurable, is_proven) {
+                    (false, _) => from,
+                    (true, false) => with_headroom(from),
+                    (true, true) => with_headroom(from.max(needed)),
+                };
+                Room {
+                    limit: Raise { from, to },
+                    needed,
+                    buffered: share.buffered,
+                    is_proven,
+                }
+            });
+        Self {
+            rooms: rooms.collect(),
+            is_measured: usages.len() == files.len(),
+        }
+    }
+
+    /// Refuses a source that does not fit. An empty target has nothing to lose, so there a doubtful case is tried.
+    pub fn require_room(&self, control: &Control, target: &Target, is_skipped: bool) -> Result<()> {
+        for (room, shard) in self.rooms.iter().zip(&target.shards) {
+            let (limit, peak) = (room.limit.from, room.needed + room.buffered + SLACK);
+            let data_fits = room.is_proven || room.needed <= limit;
+            if limit == 0 || (data_fits && peak <= room.limit.to) {
+                continue;
+            }
+            let why = format!(
+                "about {} MiB are needed, but maxmemory is {} MiB",
+                peak.div_ceil(1 << 20),
+                limit >> 20
+            );
+            let is_doubtful = data_fits || (!self.is_measured && room.needed / 2 < limit);
+            let is_tried = is_skipped || (is_doubtful && !target.has_keys());
+            if !is_tried {
+                return Err(Problem::new(
+                    &shard.head.address,
+                    format!("not enough memory: {why}"),
+                    format!(
+                        "{MORE_MEMORY}; to try anyway, set skipMemoryCheck=true in the redis-restore chart or pass --skip-memory-check"
+                    ),
+                ));
+            }
+            control.log(&format!(
+                "WARNING: {}: {why}; trying anyway",
+                shard.head.address
+            ));
+        }
+        Ok(())
+    }
+
+    pub fn raises(&self) -> impl Iterator<Item = Raise> {
+        self.rooms
+            .iter()
+            .map(|room| room.limit)
+            .filter(|limit| limit.to > limit.from)
+    }
+
+    /// Also resets a limit that an interrupted run raised and this one does not need.
+    pub fn raise(&self, control: &Control, target: &Target) -> Result<()> {
+        for (master, (room, shard)) in self.rooms.iter().zip(&target.shards).enumerate() {
+            let Raise { from, to } = room.limit;
+            if to != shard.head.number("maxmemory") {
+                control.permit()?;
+                control.log(&format!(
+                    "{}: maxmemory is {to} instead of {from} until the restore ends",
+                    shard.head.address
+                ));
+                target
+                    .connect(master)?
+                    .call(&["CONFIG", "SET", "maxmemory", &to.to_string()])?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Resets the limits of all masters, even if one fails.
+    pub fn reset(&self, control: &Control, target: &Target) -> Result<()> {
+        let rooms = self
+            .rooms
+            .iter()
+            .enumerate()
+            .filter(|(_, room)| room.limit.to > room.limit.from);
+        let results: Vec<_> = rooms
+            .map(|(master, room)| room.reset(control, target, master))
+            .collect();
+        results.into_iter().collect()
+    }
+}
+
+impl Room {
+    fn reset(&self, control: &Control, target: &Target, master: usize) -> Result<()> {
+        let (mut connection, address) =
+            (target.connect(master)?, &target.shards[master].head.address);
+        let Raise { from, to } = self.limit;
+        let wanted = |info: &Information| {
+            let number = |name| info.value::<u64>(name).unwrap_or(0);
+            number("used_memory").saturating_sub(number("mem_not_counted_for_evict")) + SLACK
+        };
+        // A cancelled restore does not wait, but still resets the limit.
+        let _ = threads::poll(control, Instant::now() + SETTLING, &mut || {
+            Ok(wanted(&connection.info()?) <= from)
+        });
+        let info = connection.info()?;
+        if info.value("maxmemory") != Some(to) {
+            return Ok(());
+        }
+        let (wanted, evicts) = (
+            wanted(&info),
+            info.text("maxmemory_policy") != Some("noeviction"),
+        );
+        // The original limit would evict keys at once.
+        let limit = if evicts { wanted.clamp(from, to) } else { from };
+        let is_too_small = evicts && wanted > from + SLACK && !self.is_proven;
+        if is_too_small {
+            let why = format!(
+                "not enough memory: the keys take {} MiB, so maxmemory stays above its {} MiB",
+                wanted >> 20,
+                from >> 20
+            );
+            return Err(Problem::new(address, why, MORE_MEMORY));
+        }
+        connection.call(&["CONFIG", "SET", "maxmemory", &limit.to_string()])?;
+        if limit > from {
+            control.log(&format!("WARNING: {address} is full. To evict nothing, maxmemory stays at {limit} instead of {from} until the next upgrade or restart"));
+        } else if wanted > from {
+            control.log(&format!(
+                "WARNING: {address} is full, and may reject writes"
+            ));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,221 @@
+//! Writes a large value with ordinary commands, so that the server never holds it twice.
+//!
+//! The value grows under a temporary name and is renamed when it is complete. No client sees a part of it, and a resumed restore
+//! can tell its own leftovers from a client's key.
+
+use std::io::{self, Write};
+use std::sync::LazyLock;
+
+use midships_backup::Result;
+use midships_backup::codec::damaged;
+use midships_client_redis::{SLOTS, slot_of};
+use midships_rdb::{Element, Key, Reader, Shape, Skeleton};
+
+use super::dry_run::frame;
+use super::inspection::File;
+use super::pipeline::Pipeline;
+use super::target::Target;
+use crate::backup::unreadable;
+use crate::connection::{put_bulk, put_header};
+
+const MAX_BYTES: usize = 64 << 10;
+const MAX_WORDS: u64 = 1_024;
+
+/// A hash tag for each slot. The numbers below 110,000 cover them all.
+static TAGS: LazyLock<Vec<u32>> = LazyLock::new(|| {
+    let mut tags = vec![0; SLOTS.into()];
+    for tag in 0..110_000_u32 {
+        tags[usize::from(u16::from(slot_of(tag.to_string().as_bytes())))] = tag;
+    }
+    tags
+});
+
+/// The temporary name, which is the same in every run. A file writes one value at a time.
+pub(super) fn temporary_name(file: &File, slot: u16) -> Vec<u8> {
+    format!(
+        "midships:restoring:{{{}}}:{:x}",
+        TAGS[usize::from(slot)],
+        file.checksum.unwrap_or(0)
+    )
+    .into_bytes()
+}
+
+pub(super) struct Pieces<'p, 'a> {
+    pipeline: &'p mut Pipeline<'a>,
+    file: &'p File,
+    shape: Shape,
+    temporary: Vec<u8>,
+    /// The encoded words of the next command, and their number including those that the current record still owes.
+    words: Vec<u8>,
+    count: u64,
+    /// Whether the command's header has been sent, so that the rest of the record must follow at once.
+    is_open: bool,
+    /// The length of the current long word, and how much of it was written.
+    length: u64,
+    offset: u64,
+    records: u64,
+    expiring: u64,
+}
+
+impl<'p, 'a> Pieces<'p, 'a> {
+    pub fn new(pipeline: &'p mut Pipeline<'a>, file: &'p File, shape: Shape, slot: u16) -> Self {
+        Self {
+            pipeline,
+            file,
+            shape,
+            temporary: temporary_name(file, slot),
+            words: Vec::new(),
+            count: 0,
+            is_open: false,
+            length: 0,
+            offset: 0,
+            records: 0,
+            expiring: 0,
+        }
+    }
+
+    /// Writes the reader's current value.
+    pub fn write(
+        mut self,
+        target: &Target,
+        reader: &mut Reader,
+        key: &Key,
+        skeleton: Option<&Skeleton>,
+    ) -> Result<()> {
+        let object = &self.file.object;
+        self.pipeline.delete(&self.temporary)?;
+        if !target.keeps_keys {
+            self.pipeline.delete(reader.name())?;
+        } else if self.pipeline.exists(reader.name())? {
+            return Ok(());
+        }
+        if let Some(Skeleton { kind, value, .. }) = skeleton {
+            let payload =
+                frame(target.format, *kind, value).map_err(|error| damaged(&object.file, error))?;
+            self.command("RESTORE", &[b"0", &payload])?;
+        }
+        let decoded = reader.decode(target.format, &mut |element| self.element(element));
+        let sent = decoded.and_then(|()| Ok(self.end_command()?));
+        sent.map_err(|error| self.pipeline.cause(unreadable(object, &error)))?;
+        if let Some(Skeleton { counters, .. }) = skeleton {
+            self.command(
+                "XSETID",
+                &counters.iter().map(String::as_bytes).collect::<Vec<_>>(),
+            )?;
+        }
+        if target.is_tight {
+            self.finish_rehashing()?;
+        }
+        // All pieces must be acknowledged before the key gets its name.
+        if !self.pipeline.exists(&self.temporary)? && self.expiring < self.records {
+            return Err(self
+                .pipeline
+                .problem("a client deleted a key that was being restored"));
+        }
+        if let Some(expiry) = key.expiry {
+            self.command("PEXPIREAT", &[expiry.to_string().as_bytes()])?;
+        }
+        self.pipeline.rename(&self.temporary, reader.name())
+    }
+
+    fn command(&mut self, name: &str, arguments: &[&[u8]]) -> Result<()> {
+        self.pipeline
+            .command(&[&[name.as_bytes(), &self.temporary], arguments].concat())
+    }
+
+    /// For the decoder's callback, which can only return I/O errors.
+    fn nested_command(&mut self, name: &str, arguments: &[&[u8]]) -> io::Result<()> {
+        self.command(name, arguments)
+            .map_err(|problem| self.pipeline.fail(problem))
+    }
+
+    /// A hash table that has grown keeps its old buckets until lookups have moved them all.
+    fn finish_rehashing(&mut self) -> Result<()> {
+        let lookup = match self.shape {
+            Shape::Set => "SISMEMBER",
+            Shape::SortedSet => "ZSCORE",
+            Shape::Hash => "HEXISTS",
+            _ => return Ok(()),
+        };
+        let buckets = self.records.next_power_of_two() - self.records;
+        (0..buckets).try_for_each(|_| self.command(lookup, &[b""]))
+    }
+
+    fn element(&mut self, element: Element) -> io::Result<()> {
+        let is_string = self.shape == Shape::String;
+        match element {
+            Element::Record(words) => {
+                if self.is_open || self.words.len() > MAX_BYTES || self.count >= MAX_WORDS {
+                    self.end_command()?;
+                }
+                self.count += words;
+                self.records += 1;
+                // XADD takes one entry.
+                if self.shape == Shape::Stream {
+                    self.send_words()?;
+                }
+            }
+            Element::Word(word) => {
+                put_bulk(&mut self.words, word);
+                if self.is_open {
+                    self.send_words()?;
+                }
+            }
+            // Writing the last byte first allocates the exact size once.
+            Element::Long(length) if is_string => {
+                self.count = 0;
+                self.nested_command("SETRANGE", &[(length - 1).to_string().as_bytes(), b"\0"])?;
+            }
+            Element::Chunk(bytes) if is_string => {
+                self.nested_command("SETRANGE", &[self.offset.to_string().as_bytes(), bytes])?;
+                self.offset += bytes.len() as u64;
+            }
+            Element::Long(length) => {
+                (self.length, self.offset) = (length, 0);
+                put_header(&mut self.words, b'$', length);
+                self.send_words()?;
+            }
+            Element::Chunk(bytes) => {
+                self.pipeline.write_all(bytes)?;
+                self.offset += bytes.len() as u64;
+                if self.offset == self.length {
+                    self.pipeline.write_all(b"\r\n")?;
+                }
+            }
+            Element::FieldExpiry(field, expiry) => {
+                self.end_command()?;
+                self.expiring += 1;
+                self.nested_command(
+                    "HPEXPIREAT",
+                    &[expiry.to_string().as_bytes(), b"FIELDS", b"1", field],
+                )?;
+            }
+            Element::Skeleton(_) => {}
+            _ => return Err(io::Error::other("the value cannot be written in pieces")),
+        }
+        Ok(())
+    }
+
+    /// Passes the buffered words on, after the command's header if that is still missing.
+    fn send_words(&mut self) -> io::Result<()> {
+        if !std::mem::replace(&mut self.is_open, true) {
+            let mut header = Vec::new();
+            put_header(&mut header, b'*', self.count.saturating_add(2));
+            put_bulk(&mut header, self.shape.command().as_bytes());
+            put_bulk(&mut header, &self.temporary);
+            self.pipeline.write_all(&header)?;
+        }
+        self.pipeline.write_all(&self.words)?;
+        self.words.clear();
+        Ok(())
+    }
+
+    fn end_command(&mut self) -> io::Result<()> {
+        if self.count > 0 {
+            self.send_words()?;
+            self.pipeline.expect_reply();
+            (self.count, self.is_open) = (0, false);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,68 @@
+//! The memory that a shard used when it was backed up, as the manifest records it.
+
+use midships_backup::manifest::Object;
+use midships_client_redis::Information;
+
+const DATA: &str = "dataMemory";
+const LIMIT: &str = "maxMemory";
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Usage {
+    /// The bytes of keys, values and their hash tables.
+    pub data: u64,
+    /// The server's `maxmemory`; 0 is unlimited.
+    pub limit: u64,
+}
+
+impl Usage {
+    pub fn of(info: &Information) -> Self {
+        let number = |name| info.value::<u64>(name).unwrap_or(0);
+        let other = [
+            "used_memory_startup",
+            "used_memory_scripts",
+            "mem_replication_backlog",
+            "mem_clients_slaves",
+            "mem_clients_normal",
+            "mem_cluster_links",
+            "mem_aof_buffer",
+        ];
+        Self {
+            data: number("used_memory").saturating_sub(other.map(number).iter().sum()),
+            limit: number("maxmemory"),
+        }
+    }
+
+    pub fn details(self) -> [(&'static str, Option<String>); 2] {
+        [(DATA, self.data), (LIMIT, self.limit)].map(|(key, bytes)| (key, Some(bytes.to_string())))
+    }
+
+    /// `None` for plain files, and for backups from before these details existed.
+    pub fn recorded(object: &Object) -> Option<Self> {
+        Some(Self {
+            data: detail(object, DATA)?,
+            limit: detail(object, LIMIT)?,
+        })
+    }
+
+    /// Whether this shows that `data` fits under `limit`. The tolerance allows for another distribution of slots.
+    pub fn covers(self, data: u64, limit: u64) -> bool {
+        (1..=limit).contains(&self.limit) && data <= self.data + self.data / 20
+    }
+}
+
+/// A number from the manifest. The bound keeps sums from overflowing.
+pub(crate) fn detail(object: &Object, key: &str) -> Option<u64> {
+    object
+        .details
+        .get(key)?
+        .parse()
+        .ok()
+        .filter(|number| *number < 1 << 50)
+}
+
+/// The best known size of a file's data in the server that wrote it.
+pub(crate) fn calibrated(object: &Object, estimate: u64) -> u64 {
+    // The total of older backups includes buffers, so it is only an upper bound.
+    let bounded = || detail(object, "usedMemory").map_or(estimate, |total| total.min(estimate));
+    Usage::recorded(object).map_or_else(bounded, |usage| usage.data)
+}

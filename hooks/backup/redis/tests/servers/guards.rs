@@ -1,0 +1,210 @@
+//! The checks that keep a restore from losing data or reporting a false success.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+use midships_backup_redis::restore::Overwrite::{Everything, MatchingKeys, Never};
+use midships_backup_redis::{drill, gate};
+use midships_engine::step::Problem;
+
+use crate::support::{
+    Server, in_task, major, plain, program, restore, restore_with, servers, until,
+};
+use crate::{backup_of, filled};
+
+#[test]
+#[ignore = "needs redis-server"]
+fn a_file_that_lacks_the_writes_of_an_aof_is_refused() {
+    let (origin, target) = (
+        Server::start("appendonly yes\nappendfsync always"),
+        Server::start(""),
+    );
+    let (data, copies) = (origin.directory.path(), target.directory.path());
+    origin.run("SET early 1\nSAVE");
+    std::thread::sleep(Duration::from_millis(50));
+    origin.run("SET late 1");
+    let snapshot = fs::read(data.join("dump.rdb")).unwrap();
+    fs::write(
+        copies.join("joined"),
+        [&snapshot[..], b"*2\r\n$4\r\nINCR\r\n$1\r\na\r\n"].concat(),
+    )
+    .unwrap();
+    let mut paths = vec![data.join("dump.rdb"), copies.join("joined")];
+    let base = data.join("appendonlydir/appendonly.aof.1.base.rdb");
+    if major() >= 7 {
+        fs::copy(&base, copies.join("renamed.rdb")).unwrap();
+        paths.extend([base, copies.join("renamed.rdb")]);
+    }
+    for path in paths {
+        let problem = restore(&plain(&path), &target, Never).unwrap_err();
+        assert!(problem.remedy.contains("--rdb complete.rdb"), "{problem:?}");
+        assert_eq!(target.run("DBSIZE"), "0");
+    }
+    origin.run("SAVE\nCONFIG SET repl-diskless-sync-delay 0");
+    let piped = Command::new("redis-cli")
+        .args(["-p", &origin.port.to_string(), "--rdb", "-"])
+        .output()
+        .unwrap();
+    fs::write(copies.join("piped.rdb"), piped.stdout).unwrap();
+    for path in [data.join("dump.rdb"), copies.join("piped.rdb")] {
+        assert_eq!(
+            restore(&plain(&path), &target, Everything).unwrap().found,
+            2
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn a_high_estimate_does_not_block_data_that_fits() {
+    let origin = Server::start("");
+    origin.lua("for i = 1, 130000 do redis.call('INCR', 'hits:'..i) end");
+    origin.run("SAVE");
+    let target = Server::start(&format!(
+        "maxmemory {}",
+        origin.number("used_memory") * 11 / 10
+    ));
+    let (backup, file) = (
+        backup_of(&origin),
+        plain(&origin.directory.path().join("dump.rdb")),
+    );
+    restore(&file, &target, Never).unwrap();
+    restore(&backup, &target, Everything).unwrap();
+    assert!(
+        restore(&backup, &target, MatchingKeys)
+            .unwrap_err()
+            .remedy
+            .contains("skipMemoryCheck")
+    );
+    restore_with(&backup, &target, MatchingKeys, |options| {
+        options.skip_memory_check = true
+    })
+    .unwrap();
+    assert_eq!(target.state(), origin.state());
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn the_drill_has_the_limits_of_the_release() {
+    let origin = filled("");
+    origin.run("SELECT 9\nSET a b");
+    let source = backup_of(&origin);
+    let drill = |settings| {
+        in_task(|control| {
+            drill::run_for(
+                control,
+                &source,
+                Path::new(&program()),
+                Some(drill::Release::new(settings, 1)),
+            )
+        })
+    };
+    drill("dir /absent\nmaxmemory 30mb").unwrap();
+    for (settings, cause) in [
+        ("maxmemory 5mb", "not enough memory"),
+        ("databases 2", "database 9"),
+        ("proto-max-bulk-len 2mb", "large"),
+    ] {
+        assert!(
+            drill(settings).unwrap_err().why.contains(cause),
+            "{settings}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn nothing_is_overwritten_unless_the_backup_before_it_succeeds() {
+    let (origin, target) = (filled(""), Server::start(""));
+    let source = backup_of(&origin);
+    let failing = || Err(Problem::new("store", "down", "retry"));
+    let run = |overwrite| {
+        restore_with(&source, &target, overwrite, |options| {
+            options.before_overwrite = Some(&failing)
+        })
+    };
+    // An empty target needs no backup.
+    run(Everything).unwrap();
+    for overwrite in [MatchingKeys, Everything] {
+        target.run("SET text newer");
+        assert_eq!(run(overwrite).unwrap_err().why, "down");
+        assert_eq!(target.run("GET text"), "newer");
+    }
+}
+
+/// Runs the chart's `gate.sh`, with `root` in place of the pod's volumes.
+fn in_pod(root: &Path, port: u16, commands: &str) {
+    let script = include_str!("../../../../../src/generate/src/templates/redis/scripts/gate.sh");
+    let script = script
+        .replace("/config/server/", "./")
+        .replace("/data/", "./");
+    let script = format!(
+        "run=. configuration=conf users=users used_password=absent server={} MIDSHIPS_KEEPS=snapshots declared='#{}'
+        ask() {{ redis-cli -p {port} \"$@\" 2>&1; }}\n{script}\n{commands}",
+        program(),
+        "0".repeat(64)
+    );
+    assert!(
+        Command::new("sh")
+            .args(["-euc", &script])
+            .current_dir(root)
+            .status()
+            .unwrap()
+            .success()
+    );
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn clients_are_kept_out_until_the_restore_has_finished() {
+    if major() < 6 {
+        return;
+    }
+    let (origin, pod) = (filled(""), tempfile::tempdir().unwrap());
+    let start = |commands: &str| {
+        in_pod(
+            pod.path(),
+            0,
+            &format!(
+                "echo 'app ~* +@all' >users; echo 'user app on >word ~* +@all' >conf; {commands}; close_gate"
+            ),
+        );
+        Server::start(&fs::read_to_string(pod.path().join("conf")).unwrap())
+    };
+    drop(start("touch await-restore"));
+    // The server restarts with a part of the data.
+    let target = start("echo part >dump.rdb");
+    let is_closed = || {
+        target.run("SET heartbeat 1").starts_with("NOPERM")
+            && target.run("AUTH app word\nGET text").starts_with("NOPERM")
+    };
+    assert!(is_closed());
+    restore(&backup_of(&origin), &target, Never).unwrap();
+    in_pod(pod.path(), target.port, "follow_gate");
+    assert!(is_closed());
+    std::thread::scope(|scope| {
+        let opening =
+            scope.spawn(|| in_task(|control| gate::open(control, &servers(&[&target]))).unwrap());
+        until(|| {
+            in_pod(pod.path(), target.port, "follow_gate");
+            opening.is_finished()
+        });
+    });
+    assert_eq!(
+        (target.run("AUTH app word"), target.state()),
+        ("OK".to_owned(), origin.state())
+    );
+    assert_eq!(start("true").run("SET kept-volume 1"), "OK");
+    assert_eq!(
+        start("rm dump.rdb; touch admit-clients").run("SET new-volume 1"),
+        "OK"
+    );
+    let abandoned = start("rm admit-clients");
+    in_pod(pod.path(), abandoned.port, "rm await-restore; follow_gate");
+    assert_eq!(
+        abandoned.run("SET without-hooks 1\nACL USERS"),
+        "app default"
+    );
+}
