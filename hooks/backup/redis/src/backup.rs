@@ -12,10 +12,10 @@ use midships_engine::task::Control;
 use midships_rdb::{Error, Format, Reader};
 
 use crate::connection::unavailable;
-use crate::pause;
 use crate::snapshot::{Request, Snapshot};
 use crate::threads::{self, STREAMS};
 use crate::topology::{Servers, Shard};
+use crate::{pause, scan};
 
 /// How long a replica may take to receive the writes that preceded the backup.
 const CATCH_UP: Duration = Duration::from_secs(10);
@@ -33,10 +33,17 @@ pub fn create(
 ) -> Result<Manifest> {
     let mut attempt = 1;
     loop {
-        let shards = servers.shards(control)?;
-        match destination.create(control, &|draft| {
-            capture(control, servers, &shards, draft, write_pause)
-        }) {
+        let created = if let Some(standby) = servers.disconnected_standby() {
+            destination.create(control, &|draft| {
+                scan::capture(control, servers, &standby, draft)
+            })
+        } else {
+            let shards = servers.shards(control)?;
+            destination.create(control, &|draft| {
+                capture(control, servers, &shards, draft, write_pause)
+            })
+        };
+        match created {
             Err(Problem { object, why, .. }) if attempt < ATTEMPTS => {
                 control.pause(Duration::from_secs(2))?;
                 control.log(&format!(

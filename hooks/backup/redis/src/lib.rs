@@ -9,6 +9,7 @@ pub mod drill;
 pub mod gate;
 mod pause;
 pub mod restore;
+mod scan;
 mod snapshot;
 mod threads;
 mod topology;

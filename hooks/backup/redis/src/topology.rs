@@ -112,6 +112,20 @@ impl Servers {
         }
     }
 
+    /// The most advanced server with data, if all servers are replicas that have lost their primary.
+    pub(crate) fn disconnected_standby(&self) -> Option<Server> {
+        let is_disconnected =
+            |server: &Server| server.nodes.is_none() && server.text("master_link_status") == "down";
+        let servers = self
+            .addresses
+            .iter()
+            .map(|address| self.probe(address).ok().filter(is_disconnected));
+        let servers = servers.collect::<Option<Vec<_>>>()?.into_iter();
+        servers
+            .filter(|server| !key_counts(&server.info).is_empty())
+            .max_by_key(Server::offset)
+    }
+
     fn probe(&self, address: &str) -> Result<Server> {
         let mut connection = Connection::open(&self.client, address)?;
         let info = connection.info()?;

@@ -5,6 +5,7 @@
 mod guards;
 mod large_values;
 mod property;
+mod standby;
 mod support;
 
 use std::path::Path;
