@@ -20,7 +20,7 @@ questions:
     type: "string"
   - variable: overwrite
     label: "覆盖已有数据"
-    description: "如何处理目标中的数据。被覆盖的数据将丢失，helm rollback 和 helm uninstall 都无法找回。更改随升级生效，不重启任何 Pod。"
+    description: "如何处理目标中的数据。被覆盖的数据只能通过备份找回，helm rollback 和 helm uninstall 都无法找回。更改随升级生效，不重启任何 Pod。"
     group: "常规"
     type: "enum"
     options: ["Never", "MatchingKeys", "Everything"]
@@ -41,6 +41,11 @@ questions:
     group: "常规 – 高级"
     type: "string"
     max_length: 253
+  - variable: backupFirst
+    label: "覆盖前备份"
+    description: "若目标已启用备份，则在覆盖前先备份目标。备份失败时不会覆盖任何数据。更改随升级生效，不重启任何 Pod。"
+    group: "常规 – 高级"
+    type: "boolean"
   - variable: imagePullSecrets
     label: "镜像拉取 Secret"
     description: "拉取镜像所用 Secret 的名称（imagePullSecrets）。更改随升级生效，不重启任何 Pod。"
@@ -56,6 +61,11 @@ questions:
     description: "所有对象（不含 Pod）的注解。更改随升级生效，不重启任何 Pod。"
     group: "常规 – 高级"
     type: "map[string]"
+  - variable: skipMemoryCheck
+    label: "跳过内存检查"
+    description: "即使内存看起来不足也执行恢复。若确实不足，恢复会在覆盖数据之后失败。更改随升级生效，不重启任何 Pod。"
+    group: "常规 – 专家"
+    type: "boolean"
   - variable: nameOverride
     label: "名称覆盖"
     description: "替换对象名称中的 Chart 名（RELEASE-NAME）。父 Chart 两次引用本 Chart 时必须设置。安装后不能更改。"
@@ -169,6 +179,13 @@ questions:
     group: "来源 – 专家"
     type: "string"
     max_length: 255
+    show_if: "source.type=S3"
+  - variable: source.s3.checksum
+    label: "S3：上传校验和"
+    description: "上传请求的校验和请求头。启用对象锁定的存储桶要求提供，部分服务则会拒绝。更改随升级生效，不重启任何 Pod。"
+    group: "来源 – 专家"
+    type: "enum"
+    options: ["Auto", "SHA256", "None"]
     show_if: "source.type=S3"
   - variable: authentication.secretName
     label: "密码 Secret"

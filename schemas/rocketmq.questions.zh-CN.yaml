@@ -1549,6 +1549,13 @@ questions:
     type: "string"
     max_length: 255
     show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.checksum
+    label: "目标存储：S3：上传校验和"
+    description: "上传请求的校验和请求头。启用对象锁定的存储桶要求提供，部分服务则会拒绝。更改随升级生效，不重启任何 Pod。"
+    group: "元数据备份 – 专家"
+    type: "enum"
+    options: ["Auto", "SHA256", "None"]
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: restore.enabled
     label: "安装时恢复"
     description: "安装后恢复一次备份。之后的升级和 GitOps 同步不会重复执行。更改随升级生效，不重启任何 Pod。"
@@ -1691,6 +1698,13 @@ questions:
     group: "元数据恢复 – 专家"
     type: "string"
     max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.checksum
+    label: "来源：S3：上传校验和"
+    description: "上传请求的校验和请求头。启用对象锁定的存储桶要求提供，部分服务则会拒绝。更改随升级生效，不重启任何 Pod。"
+    group: "元数据恢复 – 专家"
+    type: "enum"
+    options: ["Auto", "SHA256", "None"]
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: hook.image.tag
     label: "镜像：标签"

@@ -924,6 +924,13 @@ questions:
     type: "string"
     max_length: 255
     show_if: "backup.enabled=true&&backup.destination.type=S3"
+  - variable: backup.destination.s3.checksum
+    label: "Destination: S3: Upload checksum"
+    description: "Checksum header of uploads. Buckets with Object Lock require one, and some services reject it. Changes apply without a restart."
+    group: "Backup – Expert"
+    type: "enum"
+    options: ["Auto", "SHA256", "None"]
+    show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: restore.enabled
     label: "Restore at install"
     description: "Restore a backup once, after the install. Later upgrades and Argo CD or Flux syncs do not repeat it. Changes apply without a restart."
@@ -1066,6 +1073,13 @@ questions:
     group: "Restore – Expert"
     type: "string"
     max_length: 255
+    show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: restore.source.s3.checksum
+    label: "Source: S3: Upload checksum"
+    description: "Checksum header of uploads. Buckets with Object Lock require one, and some services reject it. Changes apply without a restart."
+    group: "Restore – Expert"
+    type: "enum"
+    options: ["Auto", "SHA256", "None"]
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: hook.image.tag
     label: "Image: Tag"

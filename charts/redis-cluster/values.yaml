@@ -459,6 +459,9 @@ backup:
       # URL of an HTTP proxy for S3 and STS requests, without credentials. Allowed: a URL such as
       # https://s3.example:9000, or empty.
       proxyUrl: ""
+      # Checksum header of uploads. Buckets with Object Lock require one, and some services reject it.
+      # Allowed: Auto, SHA256, None.
+      checksum: Auto
     # Name of an existing PVC in the release's namespace. The chart never deletes it. Allowed: a name in
     # lower-case letters, digits, dashes and dots, or empty.
     claimName: ""
@@ -537,6 +540,9 @@ restore:
       # URL of an HTTP proxy for S3 and STS requests, without credentials. Allowed: a URL such as
       # https://s3.example:9000, or empty.
       proxyUrl: ""
+      # Checksum header of uploads. Buckets with Object Lock require one, and some services reject it.
+      # Allowed: Auto, SHA256, None.
+      checksum: Auto
     # Name of an existing PVC in the release's namespace. The chart never deletes it. Allowed: a name in
     # lower-case letters, digits, dashes and dots, or empty.
     claimName: ""

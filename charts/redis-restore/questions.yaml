@@ -20,7 +20,7 @@ questions:
     type: "string"
   - variable: overwrite
     label: "Overwrite existing data"
-    description: "What happens to data in the target. Overwritten data is lost, and neither `helm rollback` nor `helm uninstall` brings it back. Changes apply without a restart."
+    description: "What happens to data in the target. Only a backup brings overwritten data back; `helm rollback` and `helm uninstall` do not. Changes apply without a restart."
     group: "General"
     type: "enum"
     options: ["Never", "MatchingKeys", "Everything"]
@@ -41,6 +41,11 @@ questions:
     group: "General – Advanced"
     type: "string"
     max_length: 253
+  - variable: backupFirst
+    label: "Back up first"
+    description: "Back up the target before overwriting it, if it has backups enabled. If that fails, nothing is overwritten. Changes apply without a restart."
+    group: "General – Advanced"
+    type: "boolean"
   - variable: imagePullSecrets
     label: "Image pull Secrets"
     description: "Names of the Secrets used to pull images (`imagePullSecrets`). Changes apply without a restart."
@@ -56,6 +61,11 @@ questions:
     description: "Annotations for all objects except pods. Changes apply without a restart."
     group: "General – Advanced"
     type: "map[string]"
+  - variable: skipMemoryCheck
+    label: "Skip memory check"
+    description: "Restore even if the data does not seem to fit. If it does not, the restore fails after data has been overwritten. Changes apply without a restart."
+    group: "General – Expert"
+    type: "boolean"
   - variable: nameOverride
     label: "Name override"
     description: "Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice. Cannot be changed after installation."
@@ -169,6 +179,13 @@ questions:
     group: "Source – Expert"
     type: "string"
     max_length: 255
+    show_if: "source.type=S3"
+  - variable: source.s3.checksum
+    label: "S3: Upload checksum"
+    description: "Checksum header of uploads. Buckets with Object Lock require one, and some services reject it. Changes apply without a restart."
+    group: "Source – Expert"
+    type: "enum"
+    options: ["Auto", "SHA256", "None"]
     show_if: "source.type=S3"
   - variable: authentication.secretName
     label: "Password Secret"

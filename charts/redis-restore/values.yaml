@@ -38,6 +38,9 @@ source:
     # URL of an HTTP proxy for S3 and STS requests, without credentials. Allowed: a URL such as
     # https://s3.example:9000, or empty.
     proxyUrl: ""
+    # Checksum header of uploads. Buckets with Object Lock require one, and some services reject it. Allowed:
+    # Auto, SHA256, None.
+    checksum: Auto
   # Name of an existing PVC in the release's namespace. The chart never deletes it. Allowed: a name in
   # lower-case letters, digits, dashes and dots, or empty.
   claimName: ""
@@ -61,9 +64,17 @@ files: []
 # lower-case letters, digits, dashes and dots, or empty.
 identitySecretName: ""
 
-# What happens to data in the target. Overwritten data is lost, and neither `helm rollback` nor `helm
-# uninstall` brings it back. Allowed: Never, MatchingKeys, Everything.
+# What happens to data in the target. Only a backup brings overwritten data back; `helm rollback` and `helm
+# uninstall` do not. Allowed: Never, MatchingKeys, Everything.
 overwrite: Never
+
+# Back up the target before overwriting it, if it has backups enabled. If that fails, nothing is overwritten.
+# Allowed: true, false.
+backupFirst: true
+
+# Restore even if the data does not seem to fit. If it does not, the restore fails after data has been
+# overwritten. Allowed: true, false.
+skipMemoryCheck: false
 
 # Password of the target.
 authentication:

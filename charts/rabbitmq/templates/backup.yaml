@@ -366,6 +366,14 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create]
+  # The record of a finished restore, which lives as long as the PVCs.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-restored"]
+    verbs: [get, create, patch]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -551,6 +551,11 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
     verbs: [get, update]
+  # Helm keeps the failed Job of a hook that has been turned off.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-restore"]
+    verbs: [delete]
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
     resources: [jobs]

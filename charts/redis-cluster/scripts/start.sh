@@ -5,6 +5,7 @@ set -eu
 . /scripts/data.sh
 . /scripts/modules.sh
 . /scripts/users.sh
+. /scripts/gate.sh
 . /scripts/cluster.sh
 
 # A shell that is the first process of its container passes over a signal that it has no answer to.
@@ -47,6 +48,7 @@ if [ -e "$password" ]; then
   (umask 077 && printf '%s' "$secret" >"$used_password")
 fi
 user_lines >>"$configuration"
+close_gate
 module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configuration"
 
 cd /data

@@ -123,6 +123,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/data.sh" | trimSuffix "\n") "    ${1}" }}
   exporter.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/exporter.sh" | trimSuffix "\n") "    ${1}" }}
+  gate.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/gate.sh" | trimSuffix "\n") "    ${1}" }}
   leave.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/leave.sh" | trimSuffix "\n") "    ${1}" }}
   meet.sh: |
@@ -150,6 +152,11 @@ metadata:
 data:
   redis.conf: |
     {{- include "redis-cluster.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
+  {{- /* `--reuse-values` can keep a hook image that cannot admit clients. Values of that age lack the checksum field. */}}
+  {{- $hookAdmits := dig "restore" "source" "s3" "checksum" "" .midships.hookValues }}
+  {{- if and .Values.restore.enabled $hookAdmits (include "redis-cluster.implied" . | fromYaml).hasUsers }}
+  await-restore: "true"
+  {{- end }}
   # Whom a server looks for that has got a new address.
   servers: |
     {{- range $shard := until (int .Values.shards.count) }}

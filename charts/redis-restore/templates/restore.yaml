@@ -196,6 +196,13 @@ age:
 {{- $_ := merge $pod.securityContext (dict "fsGroup" $pod.securityContext.runAsGroup "fsGroupChangePolicy" "OnRootMismatch") }}
 {{- end }}
 {{- end }}
+{{- if eq .command "create" }}
+{{- /* Without a limit, the variable has the node's allocatable storage. */}}
+{{- $limit := dict "name" "MIDSHIPS_EPHEMERAL_STORAGE" "valueFrom" (dict "resourceFieldRef" (dict "resource" "limits.ephemeral-storage" "divisor" "1")) }}
+{{- $_ := set $hook "env" (append $hook.env $limit) }}
+{{- $_ := set $pod "volumes" (append $pod.volumes (dict "name" "backup-spool" "emptyDir" (dict))) }}
+{{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" "backup-spool" "mountPath" "/backup/spool")) }}
+{{- end }}
 {{- toYaml $job }}
 {{- end }}
 {{- $name := include "redis-restore.fullName" . }}
@@ -247,6 +254,35 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create]
+  # The record of a finished restore, which lives as long as the PVCs.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ .Values.target }}-restored"]
+    verbs: [create, patch]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [list]
+  # To admit clients.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ .Values.target }}-configuration"]
+    verbs: [get, patch]
+  {{- if and $.Values.backupFirst (ne $.Values.overwrite "Never") }}
+  # To run the target's backup Job before the overwrite.
+  - apiGroups: [batch]
+    resources: [cronjobs]
+    resourceNames: ["{{ .Values.target }}-backup"]
+    verbs: [get]
+  - apiGroups: [batch]
+    resources: [jobs]
+    verbs: [create, get]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: [get]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

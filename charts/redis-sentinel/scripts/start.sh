@@ -5,6 +5,7 @@ set -eu
 . /scripts/data.sh
 . /scripts/modules.sh
 . /scripts/users.sh
+. /scripts/gate.sh
 . /scripts/standby.sh
 . /scripts/sentinels.sh
 . /scripts/server-of-set.sh
@@ -56,6 +57,7 @@ if [ -n "$upstream" ] && [ -e /config/server/agent ]; then
   sync_lock_lines >>"$configuration"
 fi
 user_lines >>"$configuration"
+close_gate
 module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configuration"
 
 cd /data

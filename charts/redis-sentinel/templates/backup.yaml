@@ -198,6 +198,13 @@ age:
 {{- $_ := merge $pod.securityContext (dict "fsGroup" $pod.securityContext.runAsGroup "fsGroupChangePolicy" "OnRootMismatch") }}
 {{- end }}
 {{- end }}
+{{- if eq .command "create" }}
+{{- /* Without a limit, the variable has the node's allocatable storage. */}}
+{{- $limit := dict "name" "MIDSHIPS_EPHEMERAL_STORAGE" "valueFrom" (dict "resourceFieldRef" (dict "resource" "limits.ephemeral-storage" "divisor" "1")) }}
+{{- $_ := set $hook "env" (append $hook.env $limit) }}
+{{- $_ := set $pod "volumes" (append $pod.volumes (dict "name" "backup-spool" "emptyDir" (dict))) }}
+{{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" "backup-spool" "mountPath" "/backup/spool")) }}
+{{- end }}
 {{- toYaml $job }}
 {{- end }}
 {{- $name := include "redis-sentinel.fullName" . }}
@@ -373,6 +380,19 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create]
+  # The record of a finished restore, which lives as long as the PVCs.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-restored"]
+    verbs: [get, create, patch]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [list]
+  # To admit clients.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-configuration"]
+    verbs: [get, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -437,6 +457,8 @@ spec:
 {{- $_ := set $hook "imagePullPolicy" .Values.server.image.pullPolicy }}
 {{- $_ := set $hook "command" (list "/tmp/midships-hook") }}
 {{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts $mount) }}
+{{- $_ := set $pod "volumes" (append $pod.volumes (dict "name" "backup-server" "configMap" (dict "name" (print $name "-configuration")))) }}
+{{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" "backup-server" "mountPath" "/backup/server" "readOnly" true)) }}
 ---
 apiVersion: batch/v1
 kind: CronJob

@@ -112,6 +112,8 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/data.sh" | trimSuffix "\n") "    ${1}" }}
   exporter.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/exporter.sh" | trimSuffix "\n") "    ${1}" }}
+  gate.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/gate.sh" | trimSuffix "\n") "    ${1}" }}
   haproxy.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/haproxy.sh" | trimSuffix "\n") "    ${1}" }}
   join.sh: |
@@ -153,6 +155,11 @@ metadata:
 data:
   redis.conf: |
     {{- include "redis-sentinel.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
+  {{- /* `--reuse-values` can keep a hook image that cannot admit clients. Values of that age lack the checksum field. */}}
+  {{- $hookAdmits := dig "restore" "source" "s3" "checksum" "" .midships.hookValues }}
+  {{- if and .Values.restore.enabled $hookAdmits (include "redis-sentinel.implied" . | fromYaml).hasUsers (ne (include "redis-sentinel.siteRole" .) "Standby") }}
+  await-restore: "true"
+  {{- end }}
   {{- if eq (include "redis-sentinel.siteRole" .) "Standby" }}
   primary: {{ printf "%s %d" (toString .Values.replication.primaryHost) (.Values.replication.primaryPort | default 6379 | int) | quote }}
   {{- end }}

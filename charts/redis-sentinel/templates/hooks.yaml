@@ -295,6 +295,13 @@ rules:
       - {{ $name }}-sentinel-{{ $sentinel }}
       {{- end }}
     verbs: [create]
+  {{- if $.Values.restore.enabled }}
+  # To record that a running release does not keep clients out.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-configuration"]
+    verbs: [get, patch]
+  {{- end }}
   # Volume expansion patches PVCs and recreates StatefulSets. Only PVCs that were never bound are deleted.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -573,6 +580,11 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
     verbs: [get, update]
+  # Helm keeps the failed Job of a hook that has been turned off.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-restore"]
+    verbs: [delete]
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
     resources: [jobs]

@@ -5,6 +5,7 @@ set -eu
 . /scripts/data.sh
 . /scripts/modules.sh
 . /scripts/users.sh
+. /scripts/gate.sh
 . /scripts/standby.sh
 
 # A shell that is the first process of its container passes over a signal that it has no answer to.
@@ -54,6 +55,7 @@ if [ -n "$upstream" ] && [ -e /config/server/agent ]; then
   sync_lock_lines >>"$configuration"
 fi
 user_lines >>"$configuration"
+close_gate
 module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configuration"
 
 cd /data

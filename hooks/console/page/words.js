@@ -206,6 +206,7 @@ const words = {
   trigger: ["Trigger", "触发方式"],
   "trigger.schedule": ["schedule", "定时"],
   "trigger.manual": ["manual", "手动"],
+  "trigger.before-restore": ["before a restore", "恢复前"],
   "trigger.during-restore": ["during a restore", "恢复期间"],
   "trigger.upgrade": ["upgrade", "升级前"],
   version: ["Version", "版本"],

@@ -4,11 +4,16 @@
 //! such a Job, it reads `--desired`. With `--store`, it runs locally and needs no Kubernetes.
 
 mod create;
+mod gate;
 mod inspect;
 mod job;
+mod receipt;
 mod remote;
 mod restore;
+mod restore_request;
 mod storage;
+mod undo;
+pub mod upgrade;
 
 use crate::arguments::backup::Backup;
 use crate::clock::Clock;

@@ -4,6 +4,7 @@ use midships_client_kubernetes::{Client, Reason, Store};
 
 use crate::admission;
 use crate::arguments::{self, Phase};
+use crate::backup;
 use crate::chart_update;
 use crate::clock::Clock;
 use crate::desired::File;
@@ -88,6 +89,9 @@ impl Run<'_> {
             lacks_store: applied.is_some_and(|applied| !applied.has_store),
         })?;
         self.warn(&file)?;
+        if installation.is_some() && !self.is_scheduled() {
+            backup::upgrade::follow(self.arguments)?;
+        }
         self.check_zones(Phase::After)
     }
 

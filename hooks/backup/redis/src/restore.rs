@@ -14,6 +14,7 @@ mod target;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use jiff::Timestamp;
 use midships_backup::Result;
 use midships_backup::source::Source;
 use midships_engine::step::Problem;
@@ -81,6 +82,16 @@ pub struct Restored {
     pub found: u64,
 }
 
+/// The result of a restore, with what it learned about its source.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Report {
+    /// The counts.
+    pub restored: Restored,
+    /// When the oldest file was saved, if the files record that.
+    pub created: Option<Timestamp>,
+}
+
 /// A restore request.
 pub struct Restore<'a> {
     /// The task that it runs in.
@@ -101,14 +112,14 @@ impl Restore<'_> {
     /// # Errors
     /// When a check refuses it, or repeated attempts to write fail.
     pub fn run(&self, resumed: Option<Position>) -> Result<Restored> {
-        self.run_with(resumed, Options::default())
+        Ok(self.run_with(resumed, Options::default())?.restored)
     }
 
     /// Like [`Restore::run`], with options.
     ///
     /// # Errors
     /// When a check refuses it, or repeated attempts to write fail.
-    pub fn run_with(&self, resumed: Option<Position>, options: Options) -> Result<Restored> {
+    pub fn run_with(&self, resumed: Option<Position>, options: Options) -> Result<Report> {
         self.source.require_product(&PRODUCTS)?;
         let (mut resumed, mut attempt) = (resumed, 1);
         loop {
@@ -134,7 +145,12 @@ impl Restore<'_> {
                     resumed = Some(locked(&position).clone());
                     attempt += 1;
                 }
-                result => return result,
+                result => {
+                    return result.map(|restored| Report {
+                        restored,
+                        created: inspection.created,
+                    });
+                }
             }
         }
     }

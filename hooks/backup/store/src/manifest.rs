@@ -127,7 +127,7 @@ impl Manifest {
     }
 }
 
-/// Describes when a source was taken, and its age.
+/// Describes when a source was taken, and its age at a restore that starts now.
 #[must_use]
 pub fn taken(time: Option<Timestamp>) -> String {
     let Some(time) = time else {
@@ -139,7 +139,7 @@ pub fn taken(time: Option<Timestamp>) -> String {
         (0, hours) => format!("{hours}h{}m", minutes % 60),
         (days, hours) => format!("{days}d{hours}h"),
     };
-    format!("taken at {time:.0} ({age} ago)")
+    format!("taken at {time:.0} ({age} before the restore)")
 }
 
 /// The suffix starts with the millisecond, which orders the backups of one second.

@@ -3,7 +3,7 @@
 pub mod manual;
 
 use k8s_openapi::api::batch::v1 as batch;
-use kube::api::Api;
+use kube::api::{Api, DeleteParams};
 use midships_engine::step::Moment;
 
 use crate::client::{Client, unfinished};
@@ -33,6 +33,21 @@ impl From<batch::Job> for Job {
 }
 
 impl Client {
+    /// Deletes a Job with its pods, and returns whether it existed.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn delete_job(&self, name: &str) -> Result<bool> {
+        let api: Api<batch::Job> = Api::namespaced(self.api.clone(), &self.namespace);
+        let request = async {
+            match api.delete(name, &DeleteParams::background()).await {
+                Err(kube::Error::Api(status)) if status.code == 404 => Ok(false),
+                deleted => deleted.map(|_| true),
+            }
+        };
+        self.bounded(format!("Job {name}"), request).await
+    }
+
     /// The Job with this name, if it exists.
     ///
     /// # Errors

@@ -3,6 +3,7 @@
 //! [`Client`] asks and commands, [`growth`] tells how volumes grow, [`Store`] reads and replaces journal and lease and writes Events,
 //! [`release`] reads Helm's own record of a release for people's commands.
 
+mod apply;
 pub mod client;
 pub mod degradation;
 pub mod diagnosis;

@@ -113,6 +113,12 @@ pub struct Create {
     /// Run as the pre-upgrade hook
     #[arg(long, hide = true)]
     pub before_upgrade: bool,
+    /// Run for a restore that holds the lease
+    #[arg(long, hide = true)]
+    pub before_restore: bool,
+    /// Send SHA-256 checksums, as Object Lock requires [default: only to Amazon S3]
+    #[arg(long, value_name = "BOOL", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub checksums: Option<bool>,
     #[command(flatten)]
     pub addresses: Addresses,
     /// Compression format
@@ -144,6 +150,9 @@ pub struct Restore {
     /// What happens to existing data
     #[arg(long, value_enum, default_value = "never", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
     pub overwrite: Overwrite,
+    /// Restore even if the data does not seem to fit
+    #[arg(long, help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub skip_memory_check: bool,
 }
 
 /// The choices of `--compression`.

@@ -1,12 +1,13 @@
 //! `backup create`: takes a backup, then applies the retention policy.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use indicatif::HumanBytes;
 use midships_backup::catalog::Catalog;
 use midships_backup::codec::{Compression, Encoding};
 use midships_backup::draft::Destination;
-use midships_backup::manifest::DURING_RESTORE;
+use midships_backup::manifest::{BEFORE_RESTORE, DURING_RESTORE, Manifest};
 use midships_backup::metadata;
 use midships_backup::retention::Retention;
 use midships_engine::step::Problem;
@@ -41,6 +42,18 @@ pub fn run(arguments: &Create) -> Result<(), Failure> {
         return succeeded(TASK.run_detached(&|control| Request::local(arguments)?.run(control)));
     };
     let (settings, access) = (Settings::read(path)?, &arguments.place.access);
+    if arguments.before_restore {
+        return succeeded(TASK.run_detached(&|control| {
+            let request =
+                Request::of_release(&settings, access, &Stored::default(), BEFORE_RESTORE)?;
+            // Retention could delete the backup that is about to be restored.
+            Request {
+                retention: None,
+                ..request
+            }
+            .run(control)
+        }));
+    }
     if arguments.before_upgrade {
         // No lease: its holder may be a stuck Job that yields only to the pre-upgrade Job, which runs after this one.
         return succeeded(TASK.run_detached(&|control| {
@@ -104,7 +117,8 @@ impl Request {
                 LOCAL_PATIENCE,
             )?,
             destination: Destination {
-                store: storage::local(&arguments.place)?,
+                store: storage::local(&arguments.place, arguments.checksums)?
+                    .spooling(spool_directory(), u64::MAX),
                 encoding: Encoding::new(compression, &arguments.recipient)?,
                 installation: "local".to_owned(),
                 trigger: "manual",
@@ -184,13 +198,54 @@ impl Request {
                 told(&problem)
             ));
         }
-        let items = manifest
-            .items()
-            .map_or_else(String::new, |items| format!(", {items} {unit}"));
-        Ok(format!(
-            "created backup {}: {}{items}",
-            manifest.id,
-            HumanBytes(manifest.size_bytes())
-        ))
+        summary(&manifest, unit)
+    }
+}
+
+/// `/tmp` is often in memory, which a server on the same host needs for its fork.
+fn spool_directory() -> PathBuf {
+    std::env::var_os("TMPDIR").map_or_else(|| "/var/tmp".into(), PathBuf::from)
+}
+
+/// A backup that cannot be restored fails its Job, so that an alert fires.
+fn summary(manifest: &Manifest, unit: &str) -> Result<String, Problem> {
+    let items = manifest.items().ok_or_else(|| Problem::new(
+        format!("backup {}", manifest.id),
+        "it was stored, but this version cannot restore it",
+        "upgrade midships; until then, only a server can load the files from `midships-hook backup download`",
+    ))?;
+    Ok(format!(
+        "created backup {}: {}, {items} {unit}",
+        manifest.id,
+        HumanBytes(manifest.size_bytes())
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use midships_model::redis::version::Version;
+    use midships_rdb::Format;
+
+    use super::*;
+
+    #[test]
+    fn the_format_of_every_offered_version_is_known() {
+        for version in Version::ALL {
+            assert!(
+                Format(version.snapshot_format().try_into().unwrap()).is_known(),
+                "{version:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn an_unreadable_backup_is_a_failure() {
+        let stored = include_bytes!(
+            "../../../backup/store/tests/format-1/20260131T020000Z-0013fa/manifest.json"
+        );
+        let mut manifest = Manifest::parse(stored, "fixture").unwrap();
+        assert!(summary(&manifest, "keys").is_ok());
+        manifest.contents.objects[0].items = None;
+        assert!(summary(&manifest, "keys").is_err());
     }
 }

@@ -25,6 +25,8 @@ use crate::failure::Failure;
 use crate::log;
 use crate::operate::told;
 
+/// Where the drill's pod has the configuration of the release's servers.
+const SERVER_CONFIGURATION: &str = "/backup/server/redis.conf";
 const TASK: Task = Task {
     name: "read_backup",
     yields: false,
@@ -34,7 +36,7 @@ const TASK: Task = Task {
 fn store(place: &Place) -> Result<Store, Failure> {
     Ok(match &place.desired {
         Some(path) => Settings::read(path)?.store()?,
-        None => storage::local(place)?,
+        None => storage::local(place, None)?,
     })
 }
 
@@ -199,13 +201,41 @@ pub fn drill(selection: &Selection, program: Option<&Path>) -> Result<(), Failur
     } else {
         "valkey-server"
     }));
+    let limits = selection
+        .place
+        .desired
+        .as_deref()
+        .map(release_limits)
+        .transpose()?
+        .flatten();
+    let release = limits
+        .as_ref()
+        .map(|(configuration, shards)| redis::drill::Release::new(configuration, *shards));
+    if selection.backup == "latest"
+        && let Err(problem) = Catalog::read(&store(&selection.place)?)?.check_latest()
+    {
+        note(&format!(
+            "WARNING: a restore would ask for a backup ID: {}",
+            problem.why
+        ));
+    }
     succeeded(TASK.run_detached(&|control| {
-        let keys = redis::drill::run(control, &source, program)?;
+        let keys = redis::drill::run_for(control, &source, program, release)?;
         Ok(format!(
             "drill passed: backup {} restores {keys} keys",
             source.name()
         ))
     }))
+}
+
+/// The servers' configuration and the number of shards. Older charts do not mount the configuration.
+fn release_limits(desired: &Path) -> Result<Option<(String, u64)>, Failure> {
+    let shards = Settings::read(desired)?.section::<Value>("shards")?["count"]
+        .as_u64()
+        .unwrap_or(1);
+    Ok(fs::read_to_string(SERVER_CONFIGURATION)
+        .ok()
+        .map(|text| (text, shards)))
 }
 
 pub fn download(selection: &Selection, directory: &Path) -> Result<(), Failure> {

@@ -6,13 +6,14 @@ use std::path::Path;
 use std::time::Duration;
 
 use midships_backup::store::Store;
-use midships_client_kubernetes::{self as kubernetes, Answer, Client, Query};
+use midships_client_kubernetes::{self as kubernetes, Answer, Claim, Client, Query};
 use midships_engine::journal::{Ending, FORMAT, Journal, Plan, PlannedStep};
 use midships_engine::report::Outcome;
 use midships_engine::step::{Limits, Moment, Problem, Unanswered};
 use midships_engine::task::{Task, Work};
 use midships_engine::world::{CommandFault, Interrupted, Stored, World};
 use midships_model::redis::backup::ClusterBackup;
+use midships_model::{redis, redis_cluster, redis_sentinel};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -76,6 +77,11 @@ impl Settings {
         })
     }
 
+    /// Whether the release has Redis or Valkey servers.
+    pub fn is_redis(&self) -> bool {
+        [redis::CHART, redis_cluster::CHART, redis_sentinel::CHART].contains(&self.file.chart())
+    }
+
     /// A top-level section of the values.
     pub fn section<T: Default + DeserializeOwned>(&self, name: &str) -> Result<T, Problem> {
         self.values.get(name).map_or_else(
@@ -110,7 +116,10 @@ impl Release {
     }
 
     /// Sends a request from any thread, with a few retries.
-    fn request<T>(&self, send: impl AsyncFn(Client) -> Result<T, String>) -> Result<T, Problem> {
+    pub fn request<T>(
+        &self,
+        send: impl AsyncFn(Client) -> Result<T, String>,
+    ) -> Result<T, Problem> {
         let attempt = || {
             operate::runtime()?.block_on(async {
                 send(
@@ -129,7 +138,8 @@ impl Release {
         result.map_err(|why| Problem::new("Kubernetes API", why, "retry"))
     }
 
-    fn config_map(&self, suffix: &str) -> Result<Option<Stored>, Problem> {
+    /// The ConfigMap `FULLNAME-SUFFIX`.
+    pub fn config_map(&self, suffix: &str) -> Result<Option<Stored>, Problem> {
         let query = Query::ConfigMap {
             name: format!("{}-{suffix}", self.full_name),
         };
@@ -144,6 +154,35 @@ impl Release {
                 _ => None,
             },
         )
+    }
+
+    /// Replaces the hook's keys in the ConfigMap `FULLNAME-SUFFIX`.
+    pub fn apply(
+        &self,
+        suffix: &str,
+        data: &BTreeMap<&str, String>,
+        owners: &[Claim],
+    ) -> Result<(), Problem> {
+        let name = format!("{}-{suffix}", self.full_name);
+        self.request(async |client| {
+            client
+                .apply_config_map(&name, data, owners)
+                .await
+                .map_err(|error| error.to_string())
+        })
+    }
+
+    /// The PVCs of the servers.
+    pub fn claims(&self) -> Result<Vec<Claim>, Problem> {
+        let query = Query::Claims {
+            cluster: self.full_name.clone(),
+        };
+        match self
+            .request(async |client| client.ask(&query).await.map_err(|error| error.to_string()))?
+        {
+            Answer::Claims(claims) => Ok(claims),
+            _ => Ok(Vec::new()),
+        }
     }
 
     /// The journal; empty if there is none.

@@ -1,26 +1,22 @@
-//! `backup restore`: decides whether a restore is new, interrupted or finished, and runs it.
+//! `backup restore`: decides whether a restore is new, interrupted or finished.
 
-use midships_backup::catalog::Catalog;
-use midships_backup::codec::Identities;
-use midships_backup::metadata;
-use midships_backup::source::Source;
-use midships_backup::store::Store;
-use midships_backup_redis::restore::{Overwrite, Position, Restore, Restored};
+use midships_backup_redis::restore::{KEEP_DATA, Overwrite};
 use midships_engine::journal::{Record, hash};
 use midships_engine::step::Problem;
-use midships_engine::task::{Control, Task};
+use midships_engine::task::Task;
 use midships_engine::world::Stored;
 use midships_model::backup::location::StoreType;
 use midships_model::{backup as values, redis_restore};
-use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::job::{LOCAL_PATIENCE, Release, Settings, note, succeeded};
-use super::storage;
+use super::job::{Release, Settings, note, succeeded};
+use super::restore_request::{Checkpoint, Request, directory};
+use super::{gate, receipt};
 use crate::arguments::{Access, backup as flags};
 use crate::backup_subject::Subject;
 use crate::clock::Clock;
 use crate::failure::Failure;
+use crate::operate::told;
 
 const REPEAT: &str = "to restore it again, reinstall this release";
 const AT_INSTALL: Task = Task {
@@ -32,23 +28,6 @@ const ON_DEMAND: Task = Task {
     name: "restore_backup",
     ..AT_INSTALL
 };
-
-/// The state of a restore in the target's journal.
-#[derive(Clone, Debug, Default, Deserialize, Serialize)]
-#[serde(default)]
-struct Checkpoint {
-    /// The installation of the `redis-restore` release.
-    owner: String,
-    /// A digest of what was requested. Credentials and endpoints are left out, so that changing them restores nothing again.
-    request: String,
-    /// The bucket or PVC, and the prefix.
-    location: String,
-    /// The ID that `latest` resolved to.
-    backup: Option<String>,
-    position: Option<Position>,
-    /// The summary, once finished.
-    result: Option<String>,
-}
 
 fn checkpoint(journal: &Stored, task: &Task) -> Checkpoint {
     Record::checkpoint(journal, task.name).unwrap_or_default()
@@ -97,7 +76,7 @@ fn at_install(settings: &Settings, access: &Access) -> Result<(), Failure> {
     let release = &settings.release;
     if !is_pending(settings, &release.journal()?)? {
         note(FINISHED);
-        return Ok(());
+        return conclude(settings, access);
     }
     let wanted: values::Restore = settings.section("restore")?;
     release.run(&AT_INSTALL, &|control| {
@@ -109,13 +88,53 @@ fn at_install(settings: &Settings, access: &Access) -> Result<(), Failure> {
             location: location(&wanted.source),
             ..Checkpoint::default()
         };
-        let result = Request::of_release(release, &wanted, Overwrite::Never, access)
-            .and_then(|it| it.run(control, fresh));
+        if receipt::is_valid(control, settings, &release.subject(access)?, &fresh.request)? {
+            let result = "the kept volumes were already restored; nothing to do".to_owned();
+            control.save(&Checkpoint {
+                result: Some(result.clone()),
+                ..fresh
+            })?;
+            return Ok(result);
+        }
+        let result = Request::of_release(release, &wanted, Overwrite::Never, access).and_then(
+            |mut request| {
+                request.revokes = Some(release);
+                request.run(control, fresh)
+            },
+        );
         result.map_err(|mut problem| {
+            if problem.remedy == KEEP_DATA {
+                "its data may be newer than the source, so restore into a release of another name"
+                    .clone_into(&mut problem.remedy);
+            }
             problem.remedy += "; to continue without the restore, set restore.enabled=false";
             problem
         })
-    })
+    })?;
+    conclude(settings, access)
+}
+
+/// Follows every finished restore into a release with `restore.enabled`. It is repeated, because a Job can be killed just before it.
+fn conclude(settings: &Settings, access: &Access) -> Result<(), Failure> {
+    let (release, wanted) = (
+        &settings.release,
+        settings.section::<values::Restore>("restore")?,
+    );
+    if !wanted.enabled {
+        return Ok(());
+    }
+    if let Err(problem) = receipt::write(release, &digest(release, &wanted)) {
+        note(&format!(
+            "WARNING: set restore.enabled=false before a reinstall, because the restore was not recorded: {}",
+            told(&problem)
+        ));
+    }
+    if !settings.is_redis() {
+        return Ok(());
+    }
+    succeeded(AT_INSTALL.run_detached(&|control| {
+        gate::open(control, release, access).map(|()| "clients have access".to_owned())
+    }))
 }
 
 /// Runs once per request of a `redis-restore` release.
@@ -171,8 +190,14 @@ fn on_demand(settings: &Settings, access: &Access) -> Result<(), Failure> {
     }
     let began = Clock::start().now();
     target.run(&ON_DEMAND, &|control| {
-        Request::of_release(&target, &wanted, overwrite, access)?.run(control, fresh.clone())
+        let mut request = Request::of_release(&target, &wanted, overwrite, access)?;
+        request.skip_memory_check = values.skip_memory_check;
+        request.backup_first = values.backup_first.then_some(&target);
+        request.run(control, fresh.clone())
     })?;
+    if let Some(applied) = target.applied()? {
+        conclude(&applied, access)?;
+    }
     Ok(own.add_finished(ON_DEMAND.name, &fresh.request, began)?)
 }
 
@@ -192,131 +217,5 @@ fn location(source: &values::Location) -> String {
     match source.kind {
         StoreType::Pvc => format!("PVC {}/{}", source.claim_name, source.prefix),
         StoreType::S3 => format!("s3://{}/{}", source.s3.bucket, source.prefix),
-    }
-}
-
-/// The directory of the source, relative to the prefix.
-fn directory(target: &Release, wanted: &values::Restore) -> String {
-    match wanted.release.as_str() {
-        _ if !wanted.files.is_empty() => String::new(),
-        "" => target.directory(),
-        release => release.to_owned(),
-    }
-}
-
-struct Request<'a> {
-    subject: Subject,
-    store: Store,
-    backup: &'a str,
-    files: &'a [String],
-    identities: Identities,
-    overwrite: Overwrite,
-}
-
-impl<'a> Request<'a> {
-    fn local(arguments: &'a flags::Restore) -> Result<Self, Problem> {
-        let flags::Selection {
-            place,
-            backup,
-            identity,
-        } = &arguments.selection;
-        Ok(Self {
-            subject: Subject::redis(
-                arguments.addresses.servers.clone(),
-                &place.access,
-                LOCAL_PATIENCE,
-            )?,
-            store: storage::local(place)?,
-            backup,
-            files: &arguments.file,
-            identities: storage::local_identities(identity.as_deref())?,
-            overwrite: match arguments.overwrite {
-                flags::Overwrite::Never => Overwrite::Never,
-                flags::Overwrite::MatchingKeys => Overwrite::MatchingKeys,
-                flags::Overwrite::Everything => Overwrite::Everything,
-            },
-        })
-    }
-
-    fn of_release(
-        target: &Release,
-        wanted: &'a values::Restore,
-        overwrite: Overwrite,
-        access: &Access,
-    ) -> Result<Self, Problem> {
-        Ok(Self {
-            subject: target.subject(access)?,
-            store: storage::mounted(&wanted.source)?.child(&directory(target, wanted)),
-            backup: &wanted.backup,
-            files: &wanted.files,
-            identities: storage::mounted_identities(&wanted.identity_secret_name)?,
-            overwrite,
-        })
-    }
-
-    /// Continues the saved checkpoint if it belongs to the same request as `fresh`.
-    fn run(self, control: &Control, fresh: Checkpoint) -> Result<String, Problem> {
-        let saved = control
-            .checkpoint::<Checkpoint>()
-            .filter(|it| it.owner == fresh.owner && it.request == fresh.request);
-        let mut state = saved.unwrap_or_else(|| fresh.clone());
-        if let Some(result) = state.result {
-            return Ok(result);
-        }
-        if state.location != fresh.location {
-            (state.location, state.backup) = (fresh.location, None);
-        }
-        let id = state.backup.as_deref().unwrap_or(self.backup);
-        if id == "latest" && self.files.is_empty() {
-            Catalog::read(&self.store)?.check_latest()?;
-        }
-        let source = match self.files {
-            [] => Source::backup(&self.store, id, self.identities)?,
-            files => Source::files(&self.store, files, self.identities)?,
-        };
-        state.backup = source.manifest.as_ref().map(|manifest| manifest.id.clone());
-        let resumed = state.position.take();
-        let summary = match &self.subject {
-            Subject::Redis(servers) => {
-                let save = |position: &Position| {
-                    control.save(&Checkpoint {
-                        position: Some(position.clone()),
-                        ..state.clone()
-                    })
-                };
-                let restore = Restore {
-                    control,
-                    servers,
-                    source: &source,
-                    overwrite: self.overwrite,
-                    save: &save,
-                };
-                let Restored {
-                    keys,
-                    expired,
-                    functions,
-                    ..
-                } = restore.run(resumed)?;
-                format!(
-                    "{keys} keys and {functions} function libraries; {expired} keys had expired"
-                )
-            }
-            Subject::Metadata(family) => {
-                let documents = metadata::read(control, &source)?;
-                // An import only adds, so a retry may use a newer `latest` in which a rejected definition is corrected.
-                control.save(&Checkpoint {
-                    backup: None,
-                    ..state.clone()
-                })?;
-                control.permit()?;
-                family.import(&documents)?
-            }
-        };
-        let result = format!("restored {}: {summary}", source.name());
-        control.save(&Checkpoint {
-            result: Some(result.clone()),
-            ..state
-        })?;
-        Ok(result)
     }
 }

@@ -9,7 +9,7 @@ use midships_backup::s3::{Bucket, aws_endpoint};
 use midships_backup::store::Store;
 use midships_engine::step::Problem;
 use midships_model::backup::Location;
-use midships_model::backup::location::{Addressing, Authentication, S3, StoreType};
+use midships_model::backup::location::{Addressing, Authentication, Checksum, S3, StoreType};
 
 use crate::arguments::backup::Place;
 
@@ -17,15 +17,35 @@ use crate::arguments::backup::Place;
 const VOLUME: &str = "/backup/volume";
 const CREDENTIALS: &str = "/backup/credentials";
 const AUTHORITY: &str = "/backup/ca/ca.crt";
+const SPOOL: &str = "/backup/spool";
 const IDENTITY: &str = "/backup/age/identity";
 
 /// The prefix of a location in the values.
 pub fn mounted(location: &Location) -> Result<Store> {
     let store = match location.kind {
         StoreType::Pvc => Store::directory(Path::new(VOLUME))?,
-        StoreType::S3 => Store::s3(&bucket(&location.s3)?)?,
+        StoreType::S3 => {
+            let checksum = location.s3.checksum;
+            open(
+                &bucket(&location.s3)?,
+                (checksum != Checksum::Auto).then_some(checksum == Checksum::Sha256),
+            )?
+        }
     };
-    Ok(store.child(&location.prefix))
+    // Logs count towards the limit too, and a pod that exceeds it is evicted.
+    let limit = std::env::var("MIDSHIPS_EPHEMERAL_STORAGE")
+        .ok()
+        .and_then(|bytes| bytes.parse::<u64>().ok());
+    Ok(store
+        .spooling(SPOOL.into(), limit.unwrap_or(0) / 2)
+        .child(&location.prefix))
+}
+
+fn open(bucket: &Bucket, checksums: Option<bool>) -> Result<Store> {
+    checksums.map_or_else(
+        || Store::s3(bucket),
+        |checksums| Store::s3_with_checksums(bucket, checksums),
+    )
 }
 
 fn bucket(s3: &S3) -> Result<Bucket> {
@@ -80,7 +100,7 @@ fn secret_key(secret: &str, path: &str) -> Result<Option<String>> {
 }
 
 /// The location that `--store` names.
-pub fn local(place: &Place) -> Result<Store> {
+pub fn local(place: &Place, checksums: Option<bool>) -> Result<Store> {
     let location = place.store.as_deref().unwrap_or_default();
     let Some(path) = location.strip_prefix("s3://") else {
         return Store::directory(Path::new(location));
@@ -104,7 +124,7 @@ pub fn local(place: &Place) -> Result<Store> {
             .unwrap_or_default()
             .into(),
     };
-    Ok(Store::s3(&bucket)?.child(prefix))
+    Ok(open(&bucket, checksums)?.child(prefix))
 }
 
 /// The private keys in the file that `--identity` names.

@@ -37,6 +37,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/certificates.sh",
         "scripts/data.sh",
         "scripts/exporter.sh",
+        "scripts/gate.sh",
         "scripts/haproxy.sh",
         "scripts/preflight.sh",
         "scripts/probe.sh",
@@ -84,7 +85,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isSentinel": false,
         "scripts": [
             "modules.sh", "standby.sh", "users.sh",
-            "certificates.sh", "data.sh", "exporter.sh", "haproxy.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
+            "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
     })))
 }

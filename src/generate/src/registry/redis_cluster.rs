@@ -38,6 +38,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/certificates.sh",
         "scripts/data.sh",
         "scripts/exporter.sh",
+        "scripts/gate.sh",
         "scripts/preflight.sh",
         "scripts/probe.sh",
         "scripts/repair.sh",
@@ -79,7 +80,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isSentinel": false,
         "scripts": [
             "modules.sh", "users.sh",
-            "certificates.sh", "cluster.sh", "data.sh", "exporter.sh", "leave.sh", "meet.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
+            "certificates.sh", "cluster.sh", "data.sh", "exporter.sh", "gate.sh", "leave.sh", "meet.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
         "busAbove": redis_cluster::BUS_ABOVE,
         "mostShards": shards::MOST_SHARDS,

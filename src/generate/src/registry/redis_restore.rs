@@ -25,7 +25,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/operations.yaml",
         "templates/restore.yaml",
     ),
-    read_by_the_hook: &["backup", "files", "release"],
+    read_by_the_hook: &["backup", "files", "release", "skipMemoryCheck"],
     facts,
 };
 

@@ -47,6 +47,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/certificates.sh",
         "scripts/data.sh",
         "scripts/exporter.sh",
+        "scripts/gate.sh",
         "scripts/haproxy.sh",
         "scripts/preflight.sh",
         "scripts/probe.sh",
@@ -100,7 +101,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isSentinel": true,
         "scripts": [
             "modules.sh", "standby.sh", "users.sh",
-            "certificates.sh", "data.sh", "exporter.sh", "haproxy.sh", "join.sh", "leave.sh", "probe.sh", "repair.sh", "sentinel-probe.sh",
+            "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "join.sh", "leave.sh", "probe.sh", "repair.sh", "sentinel-probe.sh",
             "sentinel.sh", "sentinels.sh",
             "server-of-set.sh", "server.sh", "start.sh", "this-sentinel.sh", "watch.sh",
         ],

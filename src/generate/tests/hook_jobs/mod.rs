@@ -125,3 +125,26 @@ fn argo_cd_runs_the_post_hook_in_the_wave_of_the_stateful_sets() {
         }
     }
 }
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn clients_are_kept_out_only_where_the_hook_can_admit_them() {
+    let (root, helm) = (checkout(), &helms()[1]);
+    let restore = "{restore: {enabled: true, source: {type: PVC, claimName: backups}}}";
+    for chart in ["redis", "redis-sentinel", "redis-cluster"] {
+        for (change, expected) in [
+            ("restore.enabled=true", true),
+            ("restore.enabled=false", false),
+            ("version=Redis 5.0.6", false),
+            // As with `--reuse-values` from an older chart.
+            ("restore.source.s3.checksum=null", false),
+        ] {
+            let rendered = made(chart, helm, root.path(), restore, &["--set", change]);
+            assert_eq!(
+                !values_of(&rendered, "await-restore").is_empty(),
+                expected,
+                "{chart}: {change}"
+            );
+        }
+    }
+}

@@ -52,6 +52,23 @@ pub enum Authentication {
     WebIdentity,
 }
 
+/// The checksum header of uploads.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
+#[non_exhaustive]
+pub enum Checksum {
+    /// SHA-256 for Amazon S3, and none for other services.
+    #[default]
+    #[schemars(extend("x-help-zh" = "Amazon S3 使用 SHA-256，其他服务不发送"))]
+    Auto,
+    /// Always send `x-amz-checksum-sha256`.
+    #[serde(rename = "SHA256")]
+    #[schemars(extend("x-help-zh" = "始终发送 x-amz-checksum-sha256"))]
+    Sha256,
+    /// Never send a checksum header.
+    #[schemars(extend("x-help-zh" = "不发送校验和请求头"))]
+    None,
+}
+
 /// An S3-compatible bucket.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
@@ -111,6 +128,11 @@ pub struct S3 {
     #[schemars(extend("x-title-zh" = "代理 URL", "x-help-zh" = "S3 和 STS 请求使用的 HTTP 代理地址，不含凭据。"))]
     #[schemars(extend("x-level" = "expert", "x-mutability" = "online"))]
     pub proxy_url: String,
+    /// Checksum header of uploads. Buckets with Object Lock require one, and some services reject it.
+    #[schemars(title = "Upload checksum")]
+    #[schemars(extend("x-title-zh" = "上传校验和", "x-help-zh" = "上传请求的校验和请求头。启用对象锁定的存储桶要求提供，部分服务则会拒绝。"))]
+    #[schemars(extend("x-level" = "expert", "x-mutability" = "online", "x-since" = "0.2.0"))]
+    pub checksum: Checksum,
 }
 
 impl Default for S3 {
@@ -127,6 +149,7 @@ impl Default for S3 {
             audience: "sts.amazonaws.com".to_owned(),
             ca_secret_name: String::new(),
             proxy_url: String::new(),
+            checksum: Checksum::Auto,
         }
     }
 }

@@ -106,11 +106,23 @@ pub struct Values {
     #[schemars(extend("x-title-zh" = "私钥 Secret", "x-help-zh" = "键 identity 中存有 age 私钥的 Secret。恢复加密的备份时必填。"))]
     #[schemars(extend("x-widget" = "secret", "x-level" = "advanced", "x-mutability" = "online"))]
     pub identity_secret_name: String,
-    /// What happens to data in the target. Overwritten data is lost, and neither `helm rollback` nor `helm uninstall` brings it back.
+    /// What happens to data in the target. Only a backup brings overwritten data back; `helm rollback` and `helm uninstall` do not.
     #[schemars(title = "Overwrite existing data")]
-    #[schemars(extend("x-title-zh" = "覆盖已有数据", "x-help-zh" = "如何处理目标中的数据。被覆盖的数据将丢失，helm rollback 和 helm uninstall 都无法找回。"))]
+    #[schemars(extend("x-title-zh" = "覆盖已有数据", "x-help-zh" = "如何处理目标中的数据。被覆盖的数据只能通过备份找回，helm rollback 和 helm uninstall 都无法找回。"))]
     #[schemars(extend("x-level" = "basic", "x-mutability" = "online"))]
     pub overwrite: Overwrite,
+    /// Back up the target before overwriting it, if it has backups enabled. If that fails, nothing is overwritten.
+    #[serde(default = "default_backup_first")]
+    #[schemars(title = "Back up first")]
+    #[schemars(extend("x-title-zh" = "覆盖前备份", "x-help-zh" = "若目标已启用备份，则在覆盖前先备份目标。备份失败时不会覆盖任何数据。"))]
+    #[schemars(extend("x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.2.0"))]
+    pub backup_first: bool,
+    /// Restore even if the data does not seem to fit. If it does not, the restore fails after data has been overwritten.
+    #[serde(default)]
+    #[schemars(title = "Skip memory check")]
+    #[schemars(extend("x-title-zh" = "跳过内存检查", "x-help-zh" = "即使内存看起来不足也执行恢复。若确实不足，恢复会在覆盖数据之后失败。"))]
+    #[schemars(extend("x-level" = "expert", "x-mutability" = "online", "x-since" = "0.2.0"))]
+    pub skip_memory_check: bool,
     /// Password of the target.
     #[schemars(title = "Authentication")]
     #[schemars(extend("x-title-zh" = "身份验证", "x-help-zh" = "目标的密码。"))]
@@ -145,6 +157,10 @@ pub struct Values {
     pub hook: Hook,
 }
 
+const fn default_backup_first() -> bool {
+    true
+}
+
 impl Default for Values {
     fn default() -> Self {
         Self {
@@ -155,6 +171,8 @@ impl Default for Values {
             files: Vec::new(),
             identity_secret_name: String::new(),
             overwrite: Overwrite::Never,
+            backup_first: default_backup_first(),
+            skip_memory_check: false,
             authentication: Authentication::default(),
             tls: Tls::default(),
             image_registry: String::new(),
@@ -176,7 +194,15 @@ impl ChartValues for Values {
                 "The restore overwrites data in the target.",
                 "恢复会覆盖目标中的数据。",
             );
-            let paths = ["target", "release", "backup", "files", "overwrite"];
+            let paths = [
+                "target",
+                "release",
+                "backup",
+                "files",
+                "overwrite",
+                "backupFirst",
+                "skipMemoryCheck",
+            ];
             assessment.warn(RiskKind::DataLoss, &paths, text);
         }
     }

@@ -58,6 +58,8 @@ pub(super) struct Inspection {
     pub tally: Tally,
     /// Identifies the content of the files.
     pub digest: String,
+    /// When the oldest file was saved.
+    pub created: Option<Timestamp>,
 }
 
 /// The findings of all files.
@@ -143,6 +145,7 @@ impl Inspection {
             .collect();
         Ok(Self {
             files,
+            created,
             functions: one_version_each(control, &shared.functions),
             tally: shared.tally.clone(),
             digest: hash(&checksums.join(" ")),

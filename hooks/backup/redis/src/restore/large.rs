@@ -119,7 +119,7 @@ impl Rehearsal<'_> {
                     Element::Long(length) => longest = longest.max(length),
                     Element::Word(word) => longest = longest.max(word.len() as u64),
                     Element::FieldExpiry(..) if !target.format.has_field_expiry() => {
-                        lacking = Some("hash field expiry")
+                        lacking = Some("hash field expiry");
                     }
                     Element::Skeleton(skeleton) if skeleton.value.len() <= self.room => {
                         self.room -= skeleton.value.len();

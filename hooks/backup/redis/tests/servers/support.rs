@@ -262,5 +262,6 @@ pub fn restore_with<'a>(
             save: &|_| Ok(()),
         }
         .run_with(None, options)
+        .map(|report| report.restored)
     })
 }

@@ -1,7 +1,7 @@
 //! Starts a Job from a CronJob, as `kubectl create job --from` does, and follows it.
 
 use k8s_openapi::api::batch::v1::{CronJob, Job};
-use k8s_openapi::api::core::v1::{Pod, PodStatus};
+use k8s_openapi::api::core::v1::{Pod, PodSpec, PodStatus};
 use kube::Resource;
 use kube::api::{Api, ListParams, LogParams};
 
@@ -36,6 +36,46 @@ impl Client {
         counts: bool,
         edit: impl FnOnce(&mut Vec<String>),
     ) -> Result<Option<String>> {
+        self.start_edited(cron_job, counts, |pod| {
+            if let Some(container) = pod.containers.first_mut() {
+                edit(container.args.get_or_insert_default());
+            }
+        })
+        .await
+    }
+
+    /// Like [`Client::start_job`], on behalf of the running Job `parent` and with one more argument. The new Job gets the parent's
+    /// image, which knows that argument, and its node if they share a PVC.
+    ///
+    /// # Errors
+    /// When a request fails.
+    pub async fn start_job_beside(
+        &self,
+        cron_job: &str,
+        parent: &str,
+        argument: &str,
+    ) -> Result<Option<String>> {
+        let api: Api<Pod> = Api::namespaced(self.api.clone(), &self.namespace);
+        let selector = ListParams::default()
+            .labels(&format!("job-name={parent}"))
+            .fields("status.phase!=Failed");
+        let pods = self
+            .bounded("Pods".to_owned(), api.list(&selector))
+            .await?
+            .items
+            .into_iter();
+        let newest = pods.max_by_key(|pod| pod.metadata.creation_timestamp.clone());
+        let parent = newest.and_then(|pod| pod.spec).unwrap_or_default();
+        self.start_edited(cron_job, true, |pod| place_beside(pod, parent, argument))
+            .await
+    }
+
+    async fn start_edited(
+        &self,
+        cron_job: &str,
+        counts: bool,
+        edit: impl FnOnce(&mut PodSpec),
+    ) -> Result<Option<String>> {
         let api: Api<CronJob> = Api::namespaced(self.api.clone(), &self.namespace);
         let Some(found) = self
             .bounded(format!("CronJob {cron_job}"), api.get_opt(cron_job))
@@ -59,14 +99,7 @@ impl Client {
         if !counts {
             spec.ttl_seconds_after_finished = Some(60);
         }
-        if let Some(container) = spec
-            .template
-            .spec
-            .as_mut()
-            .and_then(|pod| pod.containers.first_mut())
-        {
-            edit(container.args.get_or_insert_default());
-        }
+        edit(spec.template.spec.get_or_insert_default());
         let job = Job {
             metadata,
             spec: Some(spec),
@@ -134,6 +167,39 @@ impl Client {
 }
 
 const CONTAINER: &str = "hook";
+
+fn place_beside(pod: &mut PodSpec, parent: PodSpec, argument: &str) {
+    let claims = |pod: &PodSpec| -> Vec<String> {
+        let volumes = pod.volumes.iter().flatten();
+        volumes
+            .filter_map(|it| Some(it.persistent_volume_claim.as_ref()?.claim_name.clone()))
+            .collect()
+    };
+    if claims(pod)
+        .iter()
+        .any(|claim| claims(&parent).contains(claim))
+    {
+        // A ReadWriteOnce volume is attached to one node at a time.
+        (pod.node_name, pod.tolerations) = (parent.node_name, parent.tolerations);
+        (pod.node_selector, pod.affinity) = (None, None);
+    }
+    if let Some(container) = pod.containers.first_mut() {
+        container
+            .args
+            .get_or_insert_default()
+            .push(argument.to_owned());
+        if let Some(own) = parent
+            .containers
+            .into_iter()
+            .find(|it| it.name == CONTAINER)
+        {
+            (container.image, pod.image_pull_secrets) = (
+                own.image,
+                parent.image_pull_secrets.or(pod.image_pull_secrets.take()),
+            );
+        }
+    }
+}
 
 fn condition(status: PodStatus) -> Option<String> {
     status.conditions?.into_iter().find_map(|it| it.message)

@@ -28,6 +28,9 @@ case "$answer" in
   *)
     # Any other answer, a refusal too, is one of a server that has its data.
     rm -f /data/midships-starting
+    if [ -e /data/midships-awaiting-restore ]; then
+      (. /scripts/users.sh && . /scripts/gate.sh && follow_gate) || true
+    fi
     if [ "$1" = alive ] && [ -e "$exporter_password" ]; then
       # Whatever becomes of metrics, the server lives.
       sh /scripts/exporter.sh || true

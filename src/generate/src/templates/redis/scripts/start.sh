@@ -5,6 +5,7 @@ set -eu
 . /scripts/data.sh
 . /scripts/modules.sh
 . /scripts/users.sh
+. /scripts/gate.sh
 <% if isCluster %>
 . /scripts/cluster.sh
 <% else %>
@@ -68,6 +69,7 @@ if [ -n "$upstream" ] && [ -e /config/server/agent ]; then
 fi
 <% endif %>
 user_lines >>"$configuration"
+close_gate
 module_lines </config/server/redis.conf | tee "$run/modules.conf" >>"$configuration"
 
 cd /data

@@ -19,5 +19,7 @@
 {{- $_ := set $hook "imagePullPolicy" .Values.server.image.pullPolicy }}
 {{- $_ := set $hook "command" (list "/tmp/midships-hook") }}
 {{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts $mount) }}
+{{- $_ := set $pod "volumes" (append $pod.volumes (dict "name" "backup-server" "configMap" (dict "name" (print $name "-configuration")))) }}
+{{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" "backup-server" "mountPath" "/backup/server" "readOnly" true)) }}
 << cron_job("drill", "Restores the newest backup into a temporary server", "$backup.drill.schedule", "toYaml $drill") >>
 {{- end }}

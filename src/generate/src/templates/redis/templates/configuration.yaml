@@ -135,6 +135,11 @@ kind: ConfigMap
 data:
   redis.conf: |
     {{- include "<< chart >>.configuration" (merge (dict "online" true) $) | trim | nindent 4 }}
+  {{- /* `--reuse-values` can keep a hook image that cannot admit clients. Values of that age lack the checksum field. */}}
+  {{- $hookAdmits := dig "restore" "source" "s3" "checksum" "" .midships.hookValues }}
+  {{- if and .Values.restore.enabled $hookAdmits (include "<< chart >>.implied" . | fromYaml).hasUsers<% if not isCluster %> (ne (include "<< chart >>.siteRole" .) "Standby")<% endif %> }}
+  await-restore: "true"
+  {{- end }}
 <% if not isCluster %>
   {{- if eq (include "<< chart >>.siteRole" .) "Standby" }}
   primary: {{ printf "%s %d" (toString .Values.replication.primaryHost) (.Values.replication.primaryPort | default << port >> | int) | quote }}

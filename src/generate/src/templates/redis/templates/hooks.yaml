@@ -72,6 +72,13 @@ rules:
 << pods("") >>
     verbs: [create]
 <% if phase == "before" %>
+  {{- if $.Values.restore.enabled }}
+  # To record that a running release does not keep clients out.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-configuration"]
+    verbs: [get, patch]
+  {{- end }}
   # Volume expansion patches PVCs and recreates StatefulSets. Only PVCs that were never bound are deleted.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]

@@ -1,0 +1,42 @@
+//! Decides when the servers of a new Redis release stop keeping clients out.
+
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+
+use super::job::Release;
+use crate::arguments::Access;
+use crate::backup_subject::Subject;
+
+const CONFIGURATION: &str = "configuration";
+// The keys that gate.sh reads. The chart writes the first, and the hook the second.
+const AWAIT: &str = "await-restore";
+const ADMIT: &str = "admit-clients";
+
+/// Whether servers that start on an empty volume keep clients out.
+pub fn is_armed(release: &Release) -> Result<bool, Problem> {
+    let keys = release.config_map(CONFIGURATION)?.unwrap_or_default().data;
+    Ok(keys.contains_key(AWAIT) && !keys.contains_key(ADMIT))
+}
+
+fn disarm(release: &Release) -> Result<(), Problem> {
+    release.apply(CONFIGURATION, &[(ADMIT, "true".to_owned())].into(), &[])
+}
+
+/// Before an upgrade: a release that already serves clients must not start to reject them.
+pub fn keep_open(release: &Release) -> Result<(), Problem> {
+    match release.config_map(CONFIGURATION)? {
+        Some(map) if !map.data.contains_key(AWAIT) => disarm(release),
+        _ => Ok(()),
+    }
+}
+
+/// Admits clients to the running servers, and to those that start later.
+pub fn open(control: &Control, release: &Release, access: &Access) -> Result<(), Problem> {
+    if is_armed(release)? {
+        disarm(release)?;
+    }
+    match release.subject(access)? {
+        Subject::Redis(servers) => midships_backup_redis::gate::open(control, &servers),
+        Subject::Metadata(_) => Ok(()),
+    }
+}

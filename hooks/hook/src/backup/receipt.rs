@@ -1,0 +1,104 @@
+//! Remembers a finished restore for as long as the volumes exist. An uninstall deletes the journal, but not the data.
+
+use std::collections::BTreeMap;
+
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use serde_json::Value;
+
+use super::gate;
+use super::job::{Release, Settings};
+use crate::backup_subject::Subject;
+
+const SUFFIX: &str = "restored";
+const REQUEST: &str = "request";
+const VOLUMES: &str = "volumes";
+
+/// Records that the release's volumes hold the result of this request.
+pub fn write(release: &Release, request: &str) -> Result<(), Problem> {
+    let claims = release.claims()?;
+    let volumes: Vec<_> = claims.iter().map(|claim| claim.uid.as_str()).collect();
+    release.apply(
+        SUFFIX,
+        &[(REQUEST, request.to_owned()), (VOLUMES, volumes.join(" "))].into(),
+        &claims,
+    )
+}
+
+/// Before a new restore writes, so that its partial data is never taken for the earlier result.
+pub fn revoke(release: &Release) -> Result<(), Problem> {
+    release
+        .config_map(SUFFIX)?
+        .map_or(Ok(()), |_| release.apply(SUFFIX, &BTreeMap::new(), &[]))
+}
+
+/// Whether an earlier installation finished this request, and its data is still there.
+pub fn is_valid(
+    control: &Control,
+    settings: &Settings,
+    subject: &Subject,
+    request: &str,
+) -> Result<bool, Problem> {
+    let release = &settings.release;
+    let receipt = release.config_map(SUFFIX)?.unwrap_or_default().data;
+    if receipt
+        .get(REQUEST)
+        .is_none_or(|recorded| recorded != request)
+    {
+        return Ok(false);
+    }
+    let present: Vec<_> = release
+        .claims()?
+        .into_iter()
+        .map(|claim| claim.uid)
+        .collect();
+    let sections = [
+        settings.section("persistence")?,
+        settings.section("brokers")?,
+    ];
+    if sections.iter().any(is_durable)
+        && are_kept(receipt.get(VOLUMES).map_or("", String::as_str), &present)
+    {
+        return Ok(true);
+    }
+    // With HostPath storage, or after a replica's PVC was replaced: clients cannot write to new volumes yet, so any key is a kept one.
+    Ok(
+        matches!(subject, Subject::Redis(servers) if gate::is_armed(release)? && servers.keys(control)? > 0),
+    )
+}
+
+/// Whether a section of the values keeps the data on PVCs.
+fn is_durable(section: &Value) -> bool {
+    section["storage"]["mode"] == "StorageClass" && section["mode"] != "None"
+}
+
+fn are_kept(recorded: &str, present: &[String]) -> bool {
+    recorded
+        .split(' ')
+        .all(|uid| present.iter().any(|it| it == uid))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_receipt_counts_only_while_all_its_volumes_hold_data() {
+        let present = ["a", "b", "added"].map(str::to_owned);
+        assert!(are_kept("a b", &present));
+        assert!(!are_kept("a deleted", &present));
+        assert!(!are_kept("", &present));
+        for (mode, storage, expected) in [
+            ("Both", "StorageClass", true),
+            ("None", "StorageClass", false),
+            ("Both", "EmptyDir", false),
+        ] {
+            assert_eq!(
+                is_durable(&json!({"mode": mode, "storage": {"mode": storage}})),
+                expected
+            );
+        }
+    }
+}

@@ -1,0 +1,230 @@
+//! Runs one restore: resolves its source, and keeps its checkpoint.
+
+use std::sync::OnceLock;
+
+use midships_backup::catalog::Catalog;
+use midships_backup::codec::Identities;
+use midships_backup::manifest::taken;
+use midships_backup::metadata::{self, Metadata};
+use midships_backup::source::Source;
+use midships_backup::store::Store;
+use midships_backup_redis::Servers;
+use midships_backup_redis::restore::{Options, Overwrite, Position, Restore, Restored};
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use midships_model::backup as values;
+use serde::{Deserialize, Serialize};
+
+use super::job::{LOCAL_PATIENCE, Release};
+use super::{receipt, storage, undo};
+use crate::arguments::{Access, backup as flags};
+use crate::backup_subject::Subject;
+
+/// The state of a restore in the target's journal.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(default)]
+pub struct Checkpoint {
+    /// The installation of the `redis-restore` release.
+    pub owner: String,
+    /// A digest of what was requested. Credentials and endpoints are left out, so that changing them restores nothing again.
+    pub request: String,
+    /// The bucket or PVC, and the prefix.
+    pub location: String,
+    /// The ID that `latest` resolved to.
+    pub backup: Option<String>,
+    pub position: Option<Position>,
+    /// How to get the overwritten data back.
+    pub undo: Option<String>,
+    /// The summary, once finished.
+    pub result: Option<String>,
+}
+
+/// The directory of the source, relative to the prefix.
+pub fn directory(target: &Release, wanted: &values::Restore) -> String {
+    match wanted.release.as_str() {
+        _ if !wanted.files.is_empty() => String::new(),
+        "" => target.directory(),
+        release => release.to_owned(),
+    }
+}
+
+pub struct Request<'a> {
+    subject: Subject,
+    store: Store,
+    backup: &'a str,
+    files: &'a [String],
+    identities: Identities,
+    overwrite: Overwrite,
+    pub skip_memory_check: bool,
+    /// The release to back up before an overwrite.
+    pub backup_first: Option<&'a Release>,
+    /// The release whose record of an earlier restore ends with the first write.
+    pub revokes: Option<&'a Release>,
+}
+
+impl<'a> Request<'a> {
+    pub fn local(arguments: &'a flags::Restore) -> Result<Self, Problem> {
+        let flags::Selection {
+            place,
+            backup,
+            identity,
+        } = &arguments.selection;
+        Ok(Self {
+            subject: Subject::redis(
+                arguments.addresses.servers.clone(),
+                &place.access,
+                LOCAL_PATIENCE,
+            )?,
+            store: storage::local(place, None)?,
+            skip_memory_check: arguments.skip_memory_check,
+            backup_first: None,
+            revokes: None,
+            backup,
+            files: &arguments.file,
+            identities: storage::local_identities(identity.as_deref())?,
+            overwrite: match arguments.overwrite {
+                flags::Overwrite::Never => Overwrite::Never,
+                flags::Overwrite::MatchingKeys => Overwrite::MatchingKeys,
+                flags::Overwrite::Everything => Overwrite::Everything,
+            },
+        })
+    }
+
+    pub fn of_release(
+        target: &Release,
+        wanted: &'a values::Restore,
+        overwrite: Overwrite,
+        access: &Access,
+    ) -> Result<Self, Problem> {
+        Ok(Self {
+            subject: target.subject(access)?,
+            store: storage::mounted(&wanted.source)?.child(&directory(target, wanted)),
+            backup: &wanted.backup,
+            files: &wanted.files,
+            identities: storage::mounted_identities(&wanted.identity_secret_name)?,
+            overwrite,
+            skip_memory_check: false,
+            backup_first: None,
+            revokes: None,
+        })
+    }
+
+    /// Continues the saved checkpoint if it belongs to the same request as `fresh`.
+    pub fn run(&self, control: &Control, fresh: Checkpoint) -> Result<String, Problem> {
+        let saved = control
+            .checkpoint::<Checkpoint>()
+            .filter(|it| it.owner == fresh.owner && it.request == fresh.request);
+        let mut state = saved.unwrap_or_else(|| fresh.clone());
+        if let Some(result) = state.result {
+            return Ok(result);
+        }
+        if state.location != fresh.location {
+            (state.location, state.backup) = (fresh.location, None);
+        }
+        let id = state.backup.as_deref().unwrap_or(self.backup);
+        if id == "latest" && self.files.is_empty() {
+            Catalog::read(&self.store)?.check_latest()?;
+        }
+        let source = match self.files {
+            [] => Source::backup(&self.store, id, self.identities.clone())?,
+            files => Source::files(&self.store, files, self.identities.clone())?,
+        };
+        state.backup = source.manifest.as_ref().map(|manifest| manifest.id.clone());
+        let summary = match &self.subject {
+            Subject::Redis(servers) => self.restore_keys(control, servers, &source, &mut state)?,
+            Subject::Metadata(family) => import(control, &**family, &source, &state)?,
+        };
+        let undo = state.undo.as_ref().map(|advice| format!("; {advice}"));
+        let result = format!(
+            "restored {}: {summary}{}",
+            source.name(),
+            undo.unwrap_or_default()
+        );
+        control.save(&Checkpoint {
+            result: Some(result.clone()),
+            ..state
+        })?;
+        Ok(result)
+    }
+
+    fn restore_keys(
+        &self,
+        control: &Control,
+        servers: &Servers,
+        source: &Source,
+        state: &mut Checkpoint,
+    ) -> Result<String, Problem> {
+        let (resumed, advice, revoked) = (state.position.take(), OnceLock::new(), OnceLock::new());
+        let undo = || advice.get().cloned().or_else(|| state.undo.clone());
+        let save = |position: &Position| {
+            revoked
+                .get_or_init(|| self.revokes.map_or(Ok(()), receipt::revoke))
+                .clone()?;
+            control.save(&Checkpoint {
+                position: Some(position.clone()),
+                undo: undo(),
+                ..state.clone()
+            })
+        };
+        let back_up = || {
+            if let Some(target) = self.backup_first
+                && let Some(text) = undo::back_up(control, target)?
+            {
+                advice.get_or_init(|| text);
+            }
+            Ok(())
+        };
+        let mut options = Options::default();
+        options.skip_memory_check = self.skip_memory_check;
+        options.before_overwrite = Some(&back_up);
+        let result = Restore {
+            control,
+            servers,
+            source,
+            overwrite: self.overwrite,
+            save: &save,
+        }
+        .run_with(resumed, options);
+        state.undo = undo();
+        let report = result.map_err(|mut problem| {
+            problem
+                .remedy
+                .extend(state.undo.iter().flat_map(|advice| ["; ", advice]));
+            problem
+        })?;
+        let Restored {
+            keys,
+            expired,
+            functions,
+            ..
+        } = report.restored;
+        Ok(format!(
+            "{keys} keys and {functions} function libraries; {expired} keys had expired; {}",
+            taken(report.created)
+        ))
+    }
+}
+
+fn import(
+    control: &Control,
+    family: &dyn Metadata,
+    source: &Source,
+    state: &Checkpoint,
+) -> Result<String, Problem> {
+    let manifest = source.manifest.as_ref();
+    let age = taken(manifest.and_then(|it| it.created_at.parse().ok()));
+    let items = manifest.and_then(|it| Some(format!("{} definitions, ", it.items()?)));
+    control.log(&format!(
+        "source {}: {}{age}",
+        source.name(),
+        items.unwrap_or_default()
+    ));
+    let documents = metadata::read(control, source)?;
+    // An import only adds, so a retry may use a newer `latest` in which a rejected definition is corrected.
+    control.save(&Checkpoint {
+        backup: None,
+        ..state.clone()
+    })?;
+    control.permit()?;
+    Ok(format!("{}; {age}", family.import(&documents)?))
+}

@@ -1,0 +1,112 @@
+//! Backs up a release before `redis-restore` overwrites it.
+//!
+//! Only the target's own backup Job has the Secrets, the PVC and the ServiceAccount of its destination, so this starts one.
+
+use std::time::{Duration, Instant};
+
+use midships_client_kubernetes::job::manual::Run;
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use midships_model::backup::Backup;
+use midships_model::backup::location::StoreType;
+
+use super::job::Release;
+use crate::succession::job_name;
+
+const START_TIMEOUT: Duration = Duration::from_mins(3);
+
+/// Returns how to get the data back, or `None` if the target has no backup destination.
+pub fn back_up(control: &Control, target: &Release) -> Result<Option<String>, Problem> {
+    let backup = target
+        .applied()?
+        .map(|settings| settings.backup())
+        .transpose()?
+        .unwrap_or_default()
+        .common;
+    if !backup.enabled {
+        control.log(
+            "WARNING: the target has no backup destination, so the overwrite cannot be undone",
+        );
+        return Ok(None);
+    }
+    control.begin("backing up the target before the overwrite", 0);
+    let id = run_job(control, target).map_err(|mut problem| {
+        problem.remedy += "; to overwrite without a backup, set backupFirst=false";
+        problem
+    })?;
+    let advice = advice(target, &backup, &id);
+    control.log(&advice);
+    Ok(Some(advice))
+}
+
+fn advice(target: &Release, backup: &Backup, id: &str) -> String {
+    let location = &backup.destination;
+    let source = match location.kind {
+        StoreType::Pvc => format!("PVC {}", location.claim_name),
+        StoreType::S3 => format!("bucket {}", location.s3.bucket),
+    };
+    format!(
+        "to undo, install redis-restore with target={},backup={id},overwrite=Everything and the target's backup.destination ({source}) as source",
+        target.full_name
+    )
+}
+
+/// Returns the ID of the new backup.
+fn run_job(control: &Control, target: &Release) -> Result<String, Problem> {
+    let (cron_job, own) = (
+        format!("{}-backup", target.full_name),
+        job_name().unwrap_or_default(),
+    );
+    control.permit()?;
+    let started = target.request(async |client| {
+        client
+            .start_job_beside(&cron_job, &own, "--before-restore")
+            .await
+            .map_err(|error| error.to_string())
+    })?;
+    let job = started.ok_or_else(|| {
+        Problem::new(
+            format!("CronJob {cron_job}"),
+            "does not exist",
+            "run `helm upgrade` on the target",
+        )
+    })?;
+    let failed = |why: &str| {
+        Problem::new(
+            format!("Job {job}"),
+            format!("the backup before the overwrite failed: {why}"),
+            "fix the target's backups, then retry",
+        )
+    };
+    let began = Instant::now();
+    loop {
+        control.pause(Duration::from_secs(1))?;
+        match target.request(async |client| {
+            client
+                .job_run(&job)
+                .await
+                .map_err(|error| error.to_string())
+        })? {
+            Run::Started {
+                log,
+                exit_code: Some(code),
+            } => {
+                let reason = log
+                    .lines()
+                    .rfind(|line| line.contains("Refused"))
+                    .unwrap_or("see its log");
+                return created_id(&log)
+                    .filter(|_| code == 0)
+                    .map(str::to_owned)
+                    .ok_or_else(|| failed(reason));
+            }
+            Run::Pending(why) if began.elapsed() > START_TIMEOUT => return Err(failed(&why)),
+            Run::Lost => return Err(failed("it was deleted, evicted or timed out")),
+            Run::Pending(_) | Run::Started { .. } => {}
+        }
+    }
+}
+
+fn created_id(log: &str) -> Option<&str> {
+    Some(log.rsplit_once("created backup ")?.1.split_once(':')?.0)
+}
