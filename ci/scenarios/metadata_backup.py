@@ -137,3 +137,6 @@ def rabbitmq(trial: Trial, namespace: str, store: ObjectStore) -> None:
     new.api("policies/shop/limit", "DELETE")
     new.upgrade(restarts=False)
     trial.equal(new.api("policies/shop"), [], "policies after an upgrade that must not restore again")
+    new.helm("uninstall", "--wait", "--cascade", "foreground")
+    new.install()
+    trial.equal(new.api("policies/shop"), [], "policies after a reinstall on the kept volume")

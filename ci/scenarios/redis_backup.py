@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -109,6 +110,18 @@ def backup_jobs(trial: Trial) -> None:
         status = output(trial.bed.net(program("midships-hook"), "status", "--release", second.full_name, "--namespace", namespace))
         trial.check("restore_backup" in status, f"the status by full name lacks the restore: {status}")
         trial.equal(contents(second), later, "data after upgrades, which must not repeat a restore")
+        undo_overwrite(first, expected)
+
+
+def undo_overwrite(release: RedisRelease, backed_up: Values) -> None:
+    """An overwrite is preceded by a backup, and the advice in the journal brings the newer data back."""
+    newer = contents(release, fill=30)
+    rewind = restorer(release, {"source": VOLUME, "overwrite": "Everything"}, "rewind")
+    rewind.succeed("install")
+    check_restored(release, backed_up, 0, "the overwrite")
+    [backup] = re.findall(r"to undo, .*backup=([\w-]+)", json.loads(release.journal()["task.restore_backup"])["status"])
+    rewind.succeed("upgrade", {"backup": backup, "backupFirst": False})
+    check_restored(release, newer, 0, "the undone overwrite")
 
 
 @scenario("redis-backup-restore", needs_power=True)

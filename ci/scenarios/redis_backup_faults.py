@@ -103,7 +103,8 @@ def damaged_and_killed_restore(release: RedisRelease, store: ObjectStore, backup
     store.put(path, intact[:-100] + bytes([intact[-100] ^ 1]) + intact[-99:])
     trial.check("SHA-256" in backup_command(release, "verify", exit_code=1), "verify does not name the checksum")
     newer = contents(release, fill=3_010)
-    recover = restorer(release, {"source": store.location, "overwrite": "Everything", "hook": {"outputLogs": "Always"}})
+    values = {"source": store.location, "overwrite": "Everything", "backupFirst": False, "hook": {"outputLogs": "Always"}}
+    recover = restorer(release, values)
     trial.check("SHA-256" in recover.refused("install", {}), "the refusal does not name the checksum")
     trial.equal(contents(release), newer, "the target after the refusal")
     store.put(path, intact)

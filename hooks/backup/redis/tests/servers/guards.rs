@@ -79,7 +79,7 @@ fn a_high_estimate_does_not_block_data_that_fits() {
             .contains("skipMemoryCheck")
     );
     restore_with(&backup, &target, MatchingKeys, |options| {
-        options.skip_memory_check = true
+        options.skip_memory_check = true;
     })
     .unwrap();
     assert_eq!(target.state(), origin.state());
@@ -122,7 +122,7 @@ fn nothing_is_overwritten_unless_the_backup_before_it_succeeds() {
     let failing = || Err(Problem::new("store", "down", "retry"));
     let run = |overwrite| {
         restore_with(&source, &target, overwrite, |options| {
-            options.before_overwrite = Some(&failing)
+            options.before_overwrite = Some(&failing);
         })
     };
     // An empty target needs no backup.
