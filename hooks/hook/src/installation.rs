@@ -174,6 +174,7 @@ mod tests {
             has_store: true,
             has_workloads: true,
             secret: families::secret("redis", &values(secret)),
+            ..Applied::default()
         }
     }
 

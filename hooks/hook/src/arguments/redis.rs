@@ -224,7 +224,9 @@ mod tests {
 
     fn question(words: &[&str]) -> Result<Question, clap::Error> {
         let all = ["midships-hook", "redis"].iter().chain(words);
-        let RedisCommand::Redis(redis) = parse(all)?;
+        let RedisCommand::Redis(redis) = parse(all)? else {
+            panic!("not the redis subcommand")
+        };
         Ok(redis.question)
     }
 
