@@ -141,7 +141,7 @@ data:
         {certfile, "/etc/rabbitmq-tls/tls.crt"},
         {keyfile, "/etc/rabbitmq-tls/tls.key"},
         {verify, verify_peer},
-        {server_name_indication, disable}]}
+        {customize_hostname_check, [{match_fun, fun erlang:'=/='/2}]}, {server_name_indication, disable}]}
     ].
   rabbitmq-env.conf: |
     {{- .Files.Get "scripts/environment.sh" | trim | replace "\n\n" "\n" | nindent 4 }}

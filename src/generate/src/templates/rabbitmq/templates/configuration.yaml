@@ -90,10 +90,11 @@ data:
   {{- include "rabbitmq.configuration" . | nindent 2 }}
   inetrc-ipv6: |
     {inet6, true}.
-<# All nodes share one certificate, so its CA and the cookie identify them, not their host names. #>
+<# All nodes share one certificate, so its CA and the cookie identify them, not their host names. Stream replication
+   always checks a name, and allows only a named function here: `=/=` is true for any expected and presented name. #>
   inter-node-tls.config: |
     [
-<% for side, option in [("server", "{fail_if_no_peer_cert, true}]},"), ("client", "{server_name_indication, disable}]}")] %>
+<% for side, option in [("server", "{fail_if_no_peer_cert, true}]},"), ("client", "{customize_hostname_check, [{match_fun, fun erlang:'=/='/2}]}, {server_name_indication, disable}]}")] %>
       {<< side >>, [
         {cacertfile, "/etc/rabbitmq-tls/<< tls.authorities >>"},
         {certfile, "/etc/rabbitmq-tls/<< tls.certificate >>"},
