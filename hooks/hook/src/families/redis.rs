@@ -8,6 +8,7 @@ use std::time::Duration;
 use clap::Subcommand;
 use midships_engine::step::Problem;
 use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX};
+use midships_model::redis::replication::Role;
 use midships_model::{redis, redis_cluster, redis_sentinel};
 use midships_operations_redis::{Desired, Shown};
 use serde_json::Value;
@@ -95,9 +96,12 @@ fn secret(values: &Value) -> Option<SecretReference> {
 impl Release for Desired {
     fn addresses(&self) -> Vec<String> {
         let sentinels = self.watch().into_iter().flat_map(|watch| &watch.sentinels);
+        let replication = &self.requirements.replication;
+        let primary = format!("{}:{}", replication.primary_host, replication.primary_port);
         self.servers()
             .chain(sentinels)
             .map(|server| server.address.clone())
+            .chain((replication.role == Role::Standby).then_some(primary))
             .collect()
     }
 
