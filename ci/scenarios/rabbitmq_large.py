@@ -30,20 +30,23 @@ def populate(release: RabbitMQ, first: int) -> None:
     release.api("definitions", "POST", {"queues": queues, "exchanges": [exchange], "bindings": bindings})
 
 
-def peak_megabytes(release: RabbitMQ, work: Callable[[], object]) -> int:
-    """The largest resident set of the release's Jobs during some work. The test bed's pods are processes of this machine."""
-    peak, marker = 0, f"MIDSHIPS_IDENTITY={release.full_name}-".encode()
+def peak_megabytes(release: RabbitMQ, work: Callable[[], object]) -> str:
+    """The peak memory of the release's Jobs during some work. The test bed's pods are processes of this machine."""
+    resident = allocated = 0
+    marker = f"MIDSHIPS_IDENTITY={release.full_name}-".encode()
     with ThreadPoolExecutor() as pool:
         task = pool.submit(work)
         while not task.done():
             for process in Path("/proc").glob("[0-9]*"):
-                with suppress(OSError):
+                with suppress(OSError, KeyError):
                     if marker in (process / "environ").read_bytes():
-                        peak = max([peak, *map(int, re.findall(r"VmHWM:\s*(\d+)", (process / "status").read_text()))])
+                        status = (process / "status").read_text()
+                        sizes = {name: int(size) * 1024 for name, size in re.findall(r"(\w+):\s*(\d+) kB", status)}
+                        resident, allocated = max(resident, sizes["VmHWM"]), max(allocated, sizes["VmHWM"] - sizes["RssFile"])
             time.sleep(0.1)
         task.result()
-    release.trial.check(peak, "no Job process was found")
-    return round(peak * 1024 / 1e6)
+    release.trial.check(resident, "no Job process was found")
+    return f"{allocated / 1e6:.0f} allocated, {resident / 1e6:.0f} with the mapped binary"
 
 
 @scenario("rabbitmq-large", needs_power=True)

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-from datetime import UTC, datetime
-
 from . import rabbitmq_clients as clients
-from .bed import output
+from .bed import command_result, output
 from .chart_release import Helm
 from .rabbitmq_release import RabbitMQ, declared
 from .rabbitmq_scale import add_classic_queue
@@ -24,9 +22,9 @@ def finish(release: RabbitMQ, helm: Helm) -> None:
 
 
 def await_log(release: RabbitMQ, phrase: str, seconds: int) -> None:
-    """Waits until a Job logs a phrase."""
-    since = datetime.now(UTC)
-    until(f"a Job logs {phrase!r}", lambda: phrase in release.hook_logs(since), seconds, every=2)
+    """Waits until the post-upgrade Job logs a phrase."""
+    logs: list[object] = [*release.bed.kubectl, "logs", "-n", release.namespace, f"job/{release.full_name}-after"]
+    until(f"the Job logs {phrase!r}", lambda: phrase in command_result(logs).stdout, seconds, every=3)
 
 
 @scenario("rabbitmq-alarm")

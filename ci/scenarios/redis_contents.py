@@ -34,7 +34,8 @@ class Server:
 
     def __init__(self, host: str, password: str) -> None:
         self._file = socket.create_connection((host, 6379), timeout=120).makefile("rwb")
-        self.call("AUTH", password)
+        if password:
+            self.call("AUTH", password)
         self.has_functions = self.call("COMMAND", "INFO", "FUNCTION") != [None]
 
     def call(self, *words: object) -> Any:

@@ -53,14 +53,13 @@ def survive(trial: Trial, namespace: str, mode: str, version: str, source: str) 
     def is_linked() -> bool:
         return standby.information(pod, "replication")["master_link_status"] == "up"
 
-    if mode == "None":
-        message = standby.refused("upgrade", {"tuning": {"disabledCommands": ["KEYS", "SWAPDB"]}})
-        trial.check("accepts SWAPDB, which" in message, "a command that only the standby disables was not refused")
-    else:
+    if mode != "None":
         replace_pod(primary, keeps_volume=True)
         until("the standby follows a primary that kept its data", is_linked, 90, every=1)
     lose_primary(primary, standby)
     if mode == "None":
+        message = standby.refused("upgrade", {"tuning": {"disabledCommands": ["KEYS", "SWAPDB"]}})
+        trial.check("accepts SWAPDB, which" in message, "a command that only the standby disables was not refused")
         trial.check("last copy" in standby.refused("upgrade", {"server": {"pod": {"labels": {"a": "b"}}}}), "a restart was not refused")
     else:
         replace_pod(standby, keeps_volume=True)

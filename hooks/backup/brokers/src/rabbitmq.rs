@@ -39,6 +39,7 @@ pub struct Rabbitmq {
 
 impl Rabbitmq {
     /// The same release, where a restore also gives an administrator access to the restored virtual hosts.
+    #[must_use]
     pub fn with_administrator(self, name: String) -> impl Metadata {
         Administered(self, name)
     }

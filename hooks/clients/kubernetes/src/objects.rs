@@ -264,11 +264,11 @@ impl From<core::Pod> for Pod {
                 .any(|state| state.running.is_some() || state.terminated.is_some())
         });
         let has_refused = status.container_statuses.iter().flatten().any(|container| {
-            let states = [&container.state, &container.last_state]
+            let recent = [&container.state, &container.last_state]
                 .into_iter()
                 .flatten();
             !container.ready
-                && states
+                && recent
                     .filter_map(|state| state.terminated.as_ref())
                     .any(|end| {
                         end.exit_code == INCOMPATIBLE_DATA

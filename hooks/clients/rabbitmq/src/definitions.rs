@@ -60,6 +60,7 @@ pub struct Binding {
 
 impl Binding {
     /// The queue or exchange that it routes to.
+    #[must_use]
     pub fn target(&self) -> Id {
         let kind = if self.to_queue {
             Id::Queue

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use reqwest::Method;
 use serde::Serialize;
-use serde_json::value::RawValue;
+use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value, json};
 
 use crate::client::send;
@@ -28,12 +28,13 @@ pub struct Export<'a> {
 }
 
 /// Parses one of [`Export::bindings`].
+#[must_use]
 pub fn fields(binding: &RawValue) -> Value {
     serde_json::from_str(binding.get()).unwrap_or_default()
 }
 
 /// Whether a user is `guest` with the well-known password, or with a hash that does not rule that out.
-pub fn is_default_guest(user: &Value) -> bool {
+fn is_default_guest(user: &Value) -> bool {
     const SHA256_LENGTH: usize = 48;
     user["name"] == GUEST
         && match user["password_hash"].as_str() {
@@ -137,15 +138,15 @@ impl Client {
         while let Some(chunk) = response.chunk().await? {
             body.extend_from_slice(&chunk);
         }
-        let mut export = Export::parse(&body)?;
         // RabbitMQ 4.3 omits internal exchanges but keeps their bindings, which then cannot be imported.
         let columns = "vhost,name,type,durable,auto_delete,internal,arguments";
         let query = [("disable_stats", "true"), ("columns", columns)];
-        export.sections["exchanges"] = self.get(address, &["exchanges"], &query).await?;
-        export.remove("exchanges", |exchange| {
-            exchange["name"] == "" || has_reserved_name(exchange)
-        });
-        Ok(serde_json::to_string(&export)?)
+        let mut exchanges: Vec<Value> = self.get(address, &["exchanges"], &query).await?;
+        exchanges.retain(|exchange| exchange["name"] != "" && !has_reserved_name(exchange));
+        let exchanges = to_raw_value(&exchanges)?;
+        let mut sections: BTreeMap<String, &RawValue> = serde_json::from_slice(&body)?;
+        sections.insert("exchanges".to_owned(), &exchanges);
+        Ok(serde_json::to_string(&sections)?)
     }
 
     /// Merges definitions into the cluster, except for those that [`Self::prepare_import`] removes.
@@ -231,6 +232,7 @@ fn has_reserved_name(entry: &Value) -> bool {
 }
 
 /// Hides the shovel and federation URIs that the server quotes in an error, because they can contain a password.
+#[must_use]
 pub fn without_uris(message: &str) -> String {
     let words = message.split(' ').map(|word| {
         if word.contains("://") && word.contains('@') {

@@ -692,3 +692,18 @@ fn a_key_that_exists_is_changed_and_no_other() {
     );
     assert_eq!(again.done, None);
 }
+
+#[test]
+fn a_standby_without_its_primary_can_be_queried() {
+    for (priority, expected) in [(0, 1), (100, 0)] {
+        let server = Simulation::recorded("redis 7.0", "a server alone");
+        let address = server.servers.borrow().keys().next().unwrap().clone();
+        let role = format!(
+            "role:slave\r\nmaster_host:east\r\nmaster_port:6379\r\nslave_priority:{priority}"
+        );
+        server.rewrite(&address, "INFO", "role:master", &role);
+        server.fill([("order".into(), kept("string", 10))]);
+        let found = block_on(Keys::ask(&server, &scope(&address), &wanted("*"), &|_| {}));
+        assert_eq!(found.keys.len(), expected);
+    }
+}

@@ -41,7 +41,8 @@ rocketmq | {brokers: {replicasPerGroup: 0}} | {brokers: {heapMegabytes: 512, rep
 rocketmq | {} | {brokers: {heapMegabytes: 512, allowRestart: false}} | refused
 rocketmq | {brokers: {storage: {mode: EmptyDir}}} | {brokers: {heapMegabytes: 512, storage: {mode: EmptyDir}}} | refused
 rocketmq | {} | {brokers: {allowRestart: false}, hook: {image: {tag: b}}} | safe
-rocketmq | {tls: {secretName: a}} | {tls: {secretName: a}, brokers: {allowRestart: false}, hook: {image: {tag: b}}} | refused
+rocketmq | {tls: {secretName: a}} | {tls: {secretName: a}, brokers: {allowRestart: false}, hook: {image: {tag: b}}} | safe
+rocketmq | {tls: {secretName: a}} | {tls: {secretName: a}, brokers: {allowRestart: false}, hook: {image: {pullPolicy: Always}}} | refused
 rocketmq | {} | {brokers: {image: {tag: 5.3.3}}} | refused
 rocketmq | {} | {nameServers: {image: {tag: latest}}} | refused
 rocketmq | {brokers: {image: {tag: 4.5.0}}} | {} | refused

@@ -195,7 +195,8 @@ mod tests {
             "initContainers",
             "sidecars",
         ];
-        let expected: Vec<String> = ["networkPolicy.clients".to_owned()]
+        let expected: Vec<String> = ["networkPolicy.clients", "networkPolicy.egress.extraRules"]
+            .map(str::to_owned)
             .into_iter()
             .chain(of_pods.map(|name| format!("nameServers.pod.{name}")))
             .chain(of_pods.map(|name| format!("brokers.pod.{name}")))

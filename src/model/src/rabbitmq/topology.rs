@@ -446,6 +446,7 @@ pub struct Queue {
 
 impl Queue {
     /// The arguments, including those that the other fields stand for.
+    #[must_use]
     pub fn all_arguments(&self) -> Passed {
         let mut arguments = self.arguments.clone();
         let mut set = |key: &str, value: serde_json::Value| arguments.insert(key.to_owned(), value);
@@ -730,6 +731,7 @@ pub struct Shovel {
 
 impl Shovel {
     /// The value of the `shovel` runtime parameter, without its URIs.
+    #[must_use]
     pub fn settings(&self) -> Passed {
         [
             ("ack-mode", AckMode::OnConfirm.name()),
@@ -766,6 +768,7 @@ pub struct DefinitionsFile {
 
 impl DefinitionsFile {
     /// Whether the values name a file.
+    #[must_use]
     pub fn is_set(&self) -> bool {
         !(self.secret_name.is_empty() && self.config_map_name.is_empty())
     }

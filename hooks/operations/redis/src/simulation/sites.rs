@@ -155,10 +155,10 @@ impl Simulation for Sites {
                 Some(Answer::Kubernetes(kubernetes::Answer::ConfigMap(Some(map))))
             }
             Query::Kubernetes(kubernetes::Query::StatefulSets { .. }) => {
-                let set = StatefulSet {
+                let set = midships_client_kubernetes::StatefulSet {
                     name: watched(2).stateful_set(0),
                     replicas: 3,
-                    ..StatefulSet::default()
+                    ..Default::default()
                 };
                 Some(Answer::Kubernetes(kubernetes::Answer::StatefulSets(vec![
                     set,
