@@ -18,12 +18,13 @@ pub fn words(source: &mut dyn Read) -> Result<BTreeMap<String, String>, Error> {
         }
         let mut text = String::new();
         reader.decode(reader.format(), &mut |element| {
-            text += &match element {
+            let part = match element {
                 Element::Record(_) => "\n".to_owned(),
                 Element::Word(word) => format!(" {}", word.escape_ascii()),
                 Element::FieldExpiry(_, expiry) => format!(" @{expiry}"),
                 _ => String::new(),
             };
+            text += &part;
             Ok(())
         })?;
         let mut records: Vec<_> = text.trim().lines().map(str::trim).collect();
