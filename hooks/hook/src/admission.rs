@@ -1,4 +1,4 @@
-//! Waits until the NetworkPolicies admit a new Job pod.
+//! Waits until the network policies admit a new Job pod.
 //!
 //! Network plugins learn a pod's address asynchronously. Until they have, every server appears to be down, which fails a backup and
 //! skips the pre-upgrade checks that need a response.

@@ -14,6 +14,14 @@ pub const COUNT_CRITICAL: &str = "case rabbit_nodes:is_single_node_cluster() of 
     try length(rabbit_amqqueue:list_local_mirrored_classic_without_synchronised_mirrors()) \
     catch error:undef -> 0 end end.";
 
+/// An expression for the number of running nodes that are not members of the stream coordinator.
+///
+/// The coordinator adds one node a minute. The expression also makes it do so now, which is safe at any time.
+pub const COUNT_UNCOORDINATED: &str = "Running = rabbit_nodes:list_running(), \
+    [{Members, Leader} | _] = [{M, L} || N <- Running, {ok, M, L} <- [ra:members({rabbit_stream_coordinator, N})]], \
+    ra:cast_aux_command(Leader, maybe_resize_coordinator_cluster), \
+    length(Running -- [N || {_, N} <- Members]).";
+
 /// A command for the CLI tools in a server container.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Cli {

@@ -22,6 +22,8 @@ const BEFORE: &[(&str, Planner)] = &[
     ("check_inter_node_tls", rollout::check_inter_node_tls),
     ("check_topology", definitions::check_topology),
     ("limit_joins", membership::limit_joins),
+    // A recovery needs the internal user, and may in turn bring back the nodes that can grant it access.
+    ("grant_access", definitions::grant_access),
     ("force_recovery", recovery::force_recovery),
     ("rotate_cookie", rollout::rotate_cookie),
     ("grant_access", definitions::grant_access),

@@ -60,6 +60,7 @@ goals! {
     membership::NodesJoined,
     recovery::LostReplicasRemoved,
     recovery::MajorityForced,
+    replicas::CoordinatorGrown,
     replicas::LeadersBalanced,
     replicas::ReplicasAdded,
     replicas::ReplicasRemoved,

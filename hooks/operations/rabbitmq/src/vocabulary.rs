@@ -68,7 +68,9 @@ pub enum Inspection {
     UnsynchronizedQueues,
     /// The number of MQTT retained messages on the node, unless there are none.
     RetainedMessages,
-    /// Why the node must not stop, according to the CLI tools, which need no login.
+    /// The number of running nodes that the stream coordinator has not added yet, unless there are none.
+    UncoordinatedNodes,
+    /// The number of queues and Raft groups that need the node, unless there are none. This needs no login.
     StopObstacles,
     /// The pod of each attempt by this process to restore the internal user.
     AccessAttempts,

@@ -1,4 +1,4 @@
-//! Which peers the NetworkPolicies admit.
+//! Which peers the network policies admit.
 
 use serde_json::{Value, json};
 

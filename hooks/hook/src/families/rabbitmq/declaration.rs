@@ -73,7 +73,7 @@ pub async fn declare(
     match (id, credentials.get(id, WHOLE)) {
         (Id::User(_), Some(password)) => passwords::set(&mut fields, password),
         (Id::User(name), None) if credentials.passwordless.contains(name) => {
-            fields["password_hash"] = "".into()
+            fields["password_hash"] = "".into();
         }
         (Id::Parameter(_), Some(file)) => {
             let imported = import(client, credentials, address, file.expose_secret()).await;

@@ -192,7 +192,14 @@ impl Nodes {
         inspection: &Inspection,
     ) -> Result<Answer, Error> {
         let (client, address) = (&self.reader, &self.names.address(ordinal, MANAGEMENT_PORT));
-        let run = |words: [&str; 3]| self.run(kubernetes, ordinal, words.map(str::to_owned).into());
+        let count = |expression: &'static str| async move {
+            let arguments = ["rabbitmqctl", "eval", expression].map(str::to_owned);
+            let count: u64 =
+                serde_json::from_str(&self.run(kubernetes, ordinal, arguments.into()).await?)?;
+            Ok::<_, Error>(Answer::Names(Vec::from_iter(
+                (count > 0).then(|| count.to_string()),
+            )))
+        };
         Ok(match inspection {
             Inspection::Bookkeeping => Answer::Definitions(client.bookkeeping(address).await?),
             Inspection::Objects(ids) => Answer::Definitions(without_secrets(
@@ -206,19 +213,9 @@ impl Nodes {
             Inspection::UnsynchronizedQueues => {
                 Answer::Names(client.mirror_sync_critical(address).await?)
             }
-            Inspection::RetainedMessages => {
-                let count: u64 = serde_json::from_str(
-                    &run(["rabbitmqctl", "eval", cli::COUNT_RETAINED]).await?,
-                )?;
-                Answer::Names(Vec::from_iter((count > 0).then(|| count.to_string())))
-            }
-            Inspection::StopObstacles => {
-                let count: u64 = serde_json::from_str(
-                    &run(["rabbitmqctl", "eval", cli::COUNT_CRITICAL]).await?,
-                )?;
-                let obstacle = format!("{count} queues or Raft groups depend on this node");
-                Answer::Names(Vec::from_iter((count > 0).then_some(obstacle)))
-            }
+            Inspection::RetainedMessages => count(cli::COUNT_RETAINED).await?,
+            Inspection::UncoordinatedNodes => count(cli::COUNT_UNCOORDINATED).await?,
+            Inspection::StopObstacles => count(cli::COUNT_CRITICAL).await?,
             _ => return Err(unsupported()),
         })
     }

@@ -10,7 +10,9 @@ use crate::names::{listed, short};
 use crate::steps::classic::{self, ClassicQueuesMoved, QueuesRestored};
 use crate::steps::credentials::AccessGranted;
 use crate::steps::membership::{JoinsLimited, NodeRemoved, NodesJoined};
-use crate::steps::replicas::{LeadersBalanced, ReplicasAdded, ReplicasRemoved, id};
+use crate::steps::replicas::{
+    CoordinatorGrown, LeadersBalanced, ReplicasAdded, ReplicasRemoved, id,
+};
 
 /// The ordinals above the desired ones that have a pod or are about to get one.
 fn surplus(Context { cluster, .. }: &Context<'_>) -> Vec<u32> {
@@ -240,7 +242,7 @@ pub(crate) fn grow_queues(context: &Context<'_>) -> Plan {
         return NOTHING;
     }
     steps.insert(0, AccessGranted {}.into());
-    steps.push(growth.into());
+    steps.extend([growth.into(), CoordinatorGrown {}.into()]);
     Ok(steps)
 }
 

@@ -9,7 +9,7 @@ use crate::names::listed;
 use crate::steps::classic::QueuesRestored;
 use crate::steps::credentials::AccessGranted;
 use crate::steps::membership::{NodeForgotten, NodesJoined};
-use crate::steps::recovery::{LostReplicasRemoved, MajorityForced, lost_majority, lost_quorum};
+use crate::steps::recovery::{LostReplicasRemoved, MajorityForced, lost_quorum};
 use crate::steps::replicas::id;
 
 /// Returns the candidate that `recovery.confirmation` names.
@@ -70,7 +70,7 @@ pub(crate) fn force_recovery(context: &Context<'_>) -> Plan {
     }
     let survivors = cluster.matching(|report| {
         matches!(report.record.role, Role::Founding | Role::Member)
-            && lost_majority(cluster, &report.record.members)
+            && cluster.lost_majority(&report.record.members)
     });
     if survivors.is_empty() || cluster.entry().is_ok() {
         return NOTHING;

@@ -14,7 +14,8 @@ pub(crate) fn replace_pods(context: &Context<'_>) -> Plan {
     })
 }
 
-pub(crate) fn replace_unmanaged_pods(Context { cluster, .. }: &Context<'_>) -> Plan {
+pub(crate) fn replace_unmanaged_pods(context: &Context<'_>) -> Plan {
+    let (cluster, growth) = (&context.cluster, ReplicasAdded::of(&context.desired.values));
     let mut pods = outdated(cluster)?;
     pods.retain(|(ordinal, pod)| {
         cluster
@@ -24,7 +25,7 @@ pub(crate) fn replace_unmanaged_pods(Context { cluster, .. }: &Context<'_>) -> P
     pods.sort_by_key(|(_, pod)| pod.ready);
     Ok(pods
         .into_iter()
-        .map(|(ordinal, _)| UnmanagedPodReplaced { ordinal }.into())
+        .map(|(ordinal, _)| UnmanagedPodReplaced { ordinal, growth }.into())
         .collect())
 }
 

@@ -57,11 +57,11 @@ impl Condition for AccessGranted {
 
     fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
         require!(restore_user(cluster)?);
+        // Waiting would hold back the values or the forced recovery that the cluster needs.
+        let is_blocked =
+            |report: &Report| report.is_locked_out || cluster.lost_majority(&report.record.members);
         match cluster.entry() {
-            // Waiting here would keep Helm from applying the values that end the lock-out.
-            Err(_) if !cluster.matching(|report| report.is_locked_out).is_empty() => {
-                Ok(Verdict::Done)
-            }
+            Err(_) if !cluster.matching(is_blocked).is_empty() => Ok(Verdict::Done),
             entry => grant_permissions(entry?),
         }
     }

@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition, pause, require};
 use super::credentials::restore_user;
-use super::recovery::lost_majority;
+use super::replicas::ReplicasAdded;
 use super::restart::stage;
+use crate::agent::Role;
 use crate::cli::Cli;
 use crate::cluster::{Cluster, Pending};
 use crate::{Inspection, Write};
@@ -21,6 +22,7 @@ const CONFIRMATION_SECONDS: i64 = 10;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct UnmanagedPodReplaced {
     pub(crate) ordinal: u32,
+    pub(crate) growth: ReplicasAdded,
 }
 
 impl Condition for UnmanagedPodReplaced {
@@ -34,21 +36,27 @@ impl Condition for UnmanagedPodReplaced {
         let pod = match stage(cluster, self.ordinal)? {
             _ if report.server.is_some() || !report.has_data() => return Ok(Verdict::Done),
             Stage::Outdated(pod) => pod,
-            _ if lost_majority(cluster, members) => return Ok(Verdict::Done),
+            _ if cluster.lost_majority(members) => return Ok(Verdict::Done),
             // If the new values have the same fault, the remaining pods are left alone.
             _ => return Err(Pending::Wait(cluster.explain(report))),
         };
         require!(restore_user(cluster)?);
-        // A member that lost its data returns only through the management API, so waiting for a spare replica would never end.
-        let has_lost_member = members.iter().any(|node| cluster.is_blank(node));
+        // Replacing a lost member and verifying a join need the management API, so waiting for a spare replica would never end.
+        let joining = cluster.matching(|other| other.record.role == Role::Joining);
+        let blocks_repair = members.iter().any(|node| cluster.is_blank(node))
+            || (!joining.is_empty() && cluster.entry().is_err());
         if (pod.ready || report.is_locked_out)
-            && !has_lost_member
-            && let Some(obstacle) = cluster
+            && !blocks_repair
+            && let Some(count) = cluster
                 .inspect(self.ordinal, Inspection::StopObstacles)?
                 .first()
         {
+            // The lock-out may have interrupted a scale-out before the queues had their replicas.
+            if cluster.entry().is_ok() {
+                require!(self.growth.assess(cluster)?);
+            }
             let why = format!(
-                "cannot be restarted safely; start the other nodes, or delete the pod to accept an outage: {obstacle}"
+                "is quorum-critical for {count} queues or Raft groups; start the other nodes, or delete the pod to accept an outage"
             );
             return Err(cluster.waiting_for(self.ordinal, &why));
         }
@@ -59,8 +67,12 @@ impl Condition for UnmanagedPodReplaced {
                 &cluster.explain(report)
             ));
         }
-        // While a blank pod waits for this node, the PodDisruptionBudget lets only unready pods go.
-        let command = if pod.ready && !cluster.matching(|other| !other.has_data()).is_empty() {
+        // While a new pod waits for this node, the PodDisruptionBudget lets only unready pods go.
+        let command = if pod.ready
+            && !cluster
+                .matching(|other| other.record.role != Role::Member)
+                .is_empty()
+        {
             Write::Cli(Cli::StopApp).on(self.ordinal)
         } else {
             Change::Evict(pod.clone()).into()

@@ -187,7 +187,7 @@ impl Condition for MajorityForced {
             if cluster.entry().is_ok() {
                 return Ok(Verdict::Done);
             }
-            if !lost_majority(cluster, &report.record.members) {
+            if !cluster.lost_majority(&report.record.members) {
                 return Err(cluster.waiting_for(self.survivor, "is restarting"));
             }
             return Ok(self.enter(
@@ -230,10 +230,4 @@ impl Condition for MajorityForced {
     fn seconds(&self, values: &Values) -> u32 {
         values.deadline_seconds()
     }
-}
-
-/// Whether so many of the members report a blank volume that the rest can never be a majority.
-pub(crate) fn lost_majority(cluster: &Cluster<'_>, members: &[String]) -> bool {
-    let lost = members.iter().filter(|node| cluster.is_blank(node)).count();
-    lost > 0 && 2 * lost >= members.len()
 }

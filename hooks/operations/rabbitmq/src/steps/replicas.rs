@@ -13,7 +13,7 @@ use super::condition::{Assessment, Condition, pause, require};
 use crate::cli::Cli;
 use crate::cluster::{Broker, Cluster, Pending, prefetch};
 use crate::names::{listed, short};
-use crate::{Read, Write};
+use crate::{Inspection, Read, Write};
 
 /// How many queues are inspected or changed between two observations.
 pub(crate) const BATCH: usize = 32;
@@ -255,5 +255,40 @@ impl Condition for LeadersBalanced {
             require!(pause(cluster, 10, &why));
         }
         Ok(act([Write::Rebalance.on(entry.ordinal)], why))
+    }
+}
+
+/// The stream coordinator has a member on every running node. Until then, the loss of one node can stop all streams.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct CoordinatorGrown {}
+
+impl Condition for CoordinatorGrown {
+    fn name(&self) -> String {
+        "coordinator_grown".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        let entry = cluster.entry()?;
+        if entry
+            .queues()?
+            .iter()
+            .all(|queue| queue.kind != QueueType::Stream)
+        {
+            return Ok(Verdict::Done);
+        }
+        match cluster.inspect(entry.ordinal, Inspection::UncoordinatedNodes) {
+            Ok([]) => Ok(Verdict::Done),
+            Err(queries @ Pending::Queries(_)) => Err(queries),
+            // The server keeps trying by itself, so this must not block Helm.
+            _ => Ok(pause(
+                cluster,
+                75,
+                "the stream coordinator is adding the new nodes",
+            )),
+        }
+    }
+
+    fn seconds(&self, values: &Values) -> u32 {
+        values.deadline_seconds()
     }
 }

@@ -9,6 +9,7 @@ use midships_client_rabbitmq::{FeatureFlag, Queue, QueueType};
 use midships_engine::simulation::{BEGINNING, Simulation};
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
+use midships_operations_rabbitmq::agent::Role;
 use midships_operations_rabbitmq::cli::Cli;
 use midships_operations_rabbitmq::{
     Action, Activity, Answer, Command, Inspection, Query, Read, StreamReplica, Write,
@@ -137,6 +138,16 @@ impl Simulator {
             Inspection::RetainedMessages => Answer::Names(Vec::from_iter(
                 self.retaining.get(&ordinal).map(|_| "7".to_owned()),
             )),
+            Inspection::UncoordinatedNodes => {
+                let streams = self
+                    .queues
+                    .values()
+                    .filter(|queue| queue.kind == QueueType::Stream);
+                let late = streams
+                    .flat_map(|stream| stream.replicas.values())
+                    .filter(|since| **since > self.second);
+                Answer::Names(late.map(u64::to_string).collect())
+            }
             Inspection::StopObstacles => Answer::Names(self.critical(ordinal)),
             Inspection::AccessAttempts => Answer::Names(vec![String::new(); self.access_attempts]),
             other => panic!("unexpected query: {other:?}"),
@@ -145,12 +156,12 @@ impl Simulator {
 
     /// Whether stopping a node causes an outage that waiting could avoid.
     fn is_needed(&self, ordinal: u32) -> bool {
-        let is_blank = |member| {
+        let is_waiting = |member| {
             self.disks
                 .get(member)
-                .is_none_or(|disk| disk.data.is_none())
+                .is_none_or(|disk| disk.data.is_none() || disk.record.role == Role::Joining)
         };
-        let blocks_repair = self.rejects_hook(ordinal) && self.members.iter().any(is_blank);
+        let blocks_repair = self.rejects_hook(ordinal) && self.members.iter().any(is_waiting);
         self.is_running(ordinal) && !self.critical(ordinal).is_empty() && !blocks_repair
     }
 

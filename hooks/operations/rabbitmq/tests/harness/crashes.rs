@@ -56,7 +56,12 @@ fn scale_out() {
     release.values.replicas = 3;
     release.apply();
     release.wait(10);
-    exercise(&release, After, "grow_queues", &["access_granted"]);
+    exercise(
+        &release,
+        After,
+        "grow_queues",
+        &["access_granted", "coordinator_grown"],
+    );
     exercise(&Release::running(3, V4_3), After, "rebalance_leaders", &[]);
 }
 
