@@ -42,7 +42,8 @@ def peak_megabytes(release: RabbitMQ, work: Callable[[], object]) -> str:
                     if marker in (process / "environ").read_bytes():
                         status = (process / "status").read_text()
                         sizes = {name: int(size) * 1024 for name, size in re.findall(r"(\w+):\s*(\d+) kB", status)}
-                        resident, allocated = max(resident, sizes["VmHWM"]), max(allocated, sizes["VmHWM"] - sizes["RssFile"])
+                        resident = max(resident, sizes["VmHWM"])
+                        allocated = max(allocated, sizes["VmHWM"] - sizes["RssFile"] - sizes["RssShmem"])
             time.sleep(0.1)
         task.result()
     release.trial.check(resident, "no Job process was found")
