@@ -23,7 +23,7 @@ DOWNSTREAM = {
 def federation(trial: Trial) -> None:
     """A federated queue and exchange deliver through an external address, also what was published while the link was down."""
     with trial.bed.namespace("accept-rabbitmq-site-a") as site_a, trial.bed.namespace("accept-rabbitmq-site-b") as site_b:
-        upstream = RabbitMQ(trial, site_a, values={**SITE, "outside": {"type": "NodePort"}})
+        upstream = RabbitMQ(trial, site_a, values={**SITE, "plugins": ["rabbitmq_federation"], "outside": {"type": "NodePort"}})
         upstream.install()
         downstream = RabbitMQ(trial, site_b, values=merged(SITE, DOWNSTREAM))
         uri = upstream.uri(external_address(upstream))
