@@ -1,0 +1,204 @@
+//! An offering renders and validates like its base chart.
+
+use midships_generate::{Offering, write_files};
+
+use super::{checkout, examples, helm_on, helms, made, text};
+
+/// Values with which each example is tried: of each size, and with fields that it leaves.
+fn values_of_examples() -> Vec<(Offering, Vec<&'static str>)> {
+    let values = |name: &str| match name {
+        "order-queue" => vec![
+            "",
+            "{size: medium, commonLabels: {team: a}, imageRegistry: mirror.example}",
+            "{size: large, brokers: {storage: {className: fast}}, networkPolicy: {clients: [{pods: {a: b}}]}}",
+        ],
+        "shared-name-servers" => vec!["", "nameServers: {count: 5, storage: {mode: EmptyDir}}"],
+        _ => vec![
+            "brokers: {clusterName: orders}",
+            "{nameServers: {release: {count: 3}}, brokers: {clusterName: a, groups: 3, configuration: {a: 1}}}",
+        ],
+    };
+    let all = examples::all().into_iter();
+    all.map(|offering| {
+        let values = values(offering.name());
+        (offering, values)
+    })
+    .collect()
+}
+
+/// What is rendered, but for what tells from which chart it was.
+fn without_origin(rendered: &str) -> Vec<&str> {
+    let tells = ["  offering.json: ", "  defaults.json: "];
+    let lines = rendered.lines();
+    lines
+        .filter(|line| !tells.iter().any(|key| line.starts_with(key)))
+        .collect()
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn an_offering_is_its_base_chart_with_the_values_that_it_stands_for() {
+    let root = checkout();
+    let root = root.path();
+    for (offering, all_values) in values_of_examples() {
+        let name = offering.name();
+        write_files(root, name, &offering.outputs().unwrap()).unwrap();
+        for program in helms() {
+            let output = helm_on(name, &program, root, &["lint", "--strict"], all_values[0]);
+            assert!(
+                output.status.success(),
+                "{}{}",
+                text(&output.stdout),
+                text(&output.stderr)
+            );
+            for values in &all_values {
+                assert_eq!(offering.validate(values, None).unwrap(), []);
+                let own = made(name, &program, root, values, &[]);
+                let completed = offering.complete(&offering.merged(values)).to_string();
+                let base = made("rocketmq", &program, root, &completed, &[]);
+                assert_eq!(
+                    without_origin(&own),
+                    without_origin(&base),
+                    "{name}: {values}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn nothing_from_outside_sets_what_an_offering_locks() {
+    let root = checkout();
+    let root = root.path();
+    let offering = examples::named("order-queue");
+    write_files(root, "order-queue", &offering.outputs().unwrap()).unwrap();
+    let locked = "{size: medium, brokers: {groups: 7, flush: Synchronous, pod: {labels: {a: b}}}, clusterDomain: x.y}";
+    for program in helms() {
+        let output = helm_on(
+            "order-queue",
+            &program,
+            root,
+            &["template", "orders"],
+            locked,
+        );
+        assert!(!output.status.success());
+        for path in ["groups", "flush", "pod", "clusterDomain"] {
+            assert!(
+                text(&output.stderr).contains(path),
+                "{path}: {}",
+                text(&output.stderr)
+            );
+        }
+        // Who switches the schema off gets the same as who asks for nothing, whatever the value is.
+        for wrong in ["null", "5", "[]", "{resources: text, storage: null}"] {
+            let values = format!("{{size: medium, brokers: {wrong}, nameServers: {wrong}}}");
+            let forced = made(
+                "order-queue",
+                &program,
+                root,
+                &values,
+                &["--skip-schema-validation"],
+            );
+            // What is exposed in the group goes with it.
+            let asked = "{size: medium, brokers: {storage: {className: null}}}";
+            let expected = made(
+                "order-queue",
+                &program,
+                root,
+                asked,
+                &["--skip-schema-validation"],
+            );
+            assert_eq!(forced, expected, "{wrong}");
+        }
+        let forced = made(
+            "order-queue",
+            &program,
+            root,
+            locked,
+            &["--skip-schema-validation"],
+        );
+        assert_eq!(
+            forced,
+            made("order-queue", &program, root, "size: medium", &[])
+        );
+        let no_size = "size: huge";
+        let arguments = ["template", "orders", "--skip-schema-validation"];
+        let output = helm_on("order-queue", &program, root, &arguments, no_size);
+        let refusal = "size: found huge; allowed: small, medium, large";
+        assert!(
+            text(&output.stderr).contains(refusal),
+            "{}",
+            text(&output.stderr)
+        );
+    }
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn an_offering_refuses_what_a_check_refuses() {
+    let root = checkout();
+    let root = root.path();
+    let text = "\
+chart: rocketmq
+name: queue
+version: 1.0.0
+title: Queue
+description: A queue.
+locked: {nameServers: {source: Release, release: {name: shared}}}
+presets: {brokers: {storage: {mode: EmptyDir}}}
+exposed:
+  - {path: brokers.enabled}
+  - {path: brokers.clusterName, required: true}
+  - {path: brokers.storage.mode, choices: [EmptyDir]}
+";
+    let offering = examples::sound(text);
+    write_files(root, "queue", &offering.outputs().unwrap()).unwrap();
+    for values in [
+        "",
+        "brokers: {clusterName: a}",
+        "brokers: {enabled: false}",
+        "{brokers: {clusterName: a, heapMegabytes: 9000}}",
+        "{brokers: {clusterName: a, groups: 0}}",
+        "{brokers: {clusterName: a, storage: {mode: HostPath}}}",
+        "{brokers: {clusterName: a, pod: {terminationGracePeriodSeconds: 1}}}",
+        "nameServers: {source: Own}",
+    ] {
+        let expected = offering.validate(values, None).unwrap().is_empty();
+        for program in helms() {
+            let output = helm_on("queue", &program, root, &["template", "orders"], values);
+            let context = format!("{values}: {}", self::text(&output.stderr));
+            assert_eq!(output.status.success(), expected, "{context}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn named_templates_of_two_offerings_in_one_parent_do_not_meet() {
+    let root = checkout();
+    let root = root.path();
+    let charts = root.join("charts");
+    std::fs::create_dir_all(charts.join("parent/charts")).unwrap();
+    let about = "apiVersion: v2\nname: parent\nversion: 0.1.0\n";
+    std::fs::write(charts.join("parent/Chart.yaml"), about).unwrap();
+    for name in ["order-queue", "shared-name-servers"] {
+        let outputs = examples::named(name).outputs().unwrap();
+        write_files(&charts.join("parent"), name, &outputs).unwrap();
+    }
+    let values = "{order-queue: {size: medium}, shared-name-servers: {nameOverride: shared, nameServers: {count: 4}}}";
+    for program in helms() {
+        let of = |chart: &str| {
+            let output = helm_on("parent", &program, root, &["template", "orders"], values);
+            let rendered = text(&output.stdout);
+            assert!(output.status.success(), "{}", text(&output.stderr));
+            let source = format!("# Source: parent/charts/{chart}/templates/name-servers.yaml");
+            let own = rendered
+                .split("---\n")
+                .filter(|object| object.starts_with(&source));
+            own.collect::<String>()
+        };
+        assert!(of("order-queue").contains("replicas: 3\n"));
+        assert!(of("shared-name-servers").contains("replicas: 4\n"));
+    }
+}
