@@ -53,6 +53,11 @@ questions:
     group: "常规 – 专家"
     type: "string"
     max_length: 63
+  - variable: checkReplacements
+    label: "检查替换 Pod"
+    description: "滚动重启前，用一个临时 Pod 检查新 Pod 能否通过准入、完成调度并拉取镜像。更改随升级生效，不重启任何 Pod。"
+    group: "常规 – 专家"
+    type: "boolean"
   - variable: servers.replicas
     label: "副本数"
     description: "主节点之外的副本数量。只有一个副本时，除非 minReplicas 为 0，否则它重启期间拒绝写入。更改会增加或移除副本（change_replicas）；被移除的 Pod 若为主节点，会先进行主从切换。"
@@ -1508,13 +1513,13 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.uniqueObjects
     label: "对象名称唯一"
-    description: "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于 helm template 和装有 Flux 的集群。更改随升级生效，不重启任何 Pod。"
+    description: "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于安装、helm template 和装有 Flux 的集群。更改随升级生效，不重启任何 Pod。"
     group: "平台 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "旧版默认值"
-    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release（Argo CD 下除外）。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release；在 Argo CD 下，其 Pod 在下次重启时采用新默认值。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "平台 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

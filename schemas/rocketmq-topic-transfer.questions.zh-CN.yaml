@@ -276,13 +276,13 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.uniqueObjects
     label: "对象名称唯一"
-    description: "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于 helm template 和装有 Flux 的集群。更改随升级生效，不重启任何 Pod。"
+    description: "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于安装、helm template 和装有 Flux 的集群。更改随升级生效，不重启任何 Pod。"
     group: "平台 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "旧版默认值"
-    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release（Argo CD 下除外）。更改随升级生效，不重启任何 Pod。"
+    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release；在 Argo CD 下，其 Pod 在下次重启时采用新默认值。更改随升级生效，不重启任何 Pod。"
     group: "平台 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

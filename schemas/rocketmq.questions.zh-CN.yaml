@@ -39,6 +39,11 @@ questions:
     group: "常规 – 专家"
     type: "string"
     max_length: 63
+  - variable: checkReplacements
+    label: "检查替换 Pod"
+    description: "滚动重启前，用一个临时 Pod 检查新 Pod 能否通过准入、完成调度并拉取镜像。更改随升级生效，不重启任何 Pod。"
+    group: "常规 – 专家"
+    type: "boolean"
   - variable: networkPolicy.enabled
     label: "启用网络策略"
     description: "是否创建网络策略。启用后只有集群内的 Pod 可以连接（对外开放的服务器除外），复制端口仅限本 Release 的 Pod。更改随升级生效，不重启任何 Pod。"
@@ -1800,13 +1805,13 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.uniqueObjects
     label: "对象名称唯一"
-    description: "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于 helm template 和装有 Flux 的集群。更改随升级生效，不重启任何 Pod。"
+    description: "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于安装、helm template 和装有 Flux 的集群。更改随升级生效，不重启任何 Pod。"
     group: "平台 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "旧版默认值"
-    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release（Argo CD 下除外）。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
+    description: "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release；在 Argo CD 下，其 Pod 在下次重启时采用新默认值。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "平台 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

@@ -327,13 +327,13 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.uniqueObjects
     label: "Unique object names"
-    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to `helm template` and to clusters with Flux. Changes apply without a restart."
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs, `helm template` and clusters with Flux. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases, except under Argo CD. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

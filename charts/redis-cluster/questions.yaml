@@ -46,6 +46,11 @@ questions:
     group: "General – Expert"
     type: "string"
     max_length: 63
+  - variable: checkReplacements
+    label: "Check replacement pods"
+    description: "Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and pulled. Changes apply without a restart."
+    group: "General – Expert"
+    type: "boolean"
   - variable: shards.count
     label: "Shards"
     description: "Number of shards, each with one master. Scale-in migrates slots off the highest-numbered shards, then removes them. Changing this migrates slots online: to new shards (rebalance_slots), or off the shards being removed (drain_shards)."
@@ -1175,13 +1180,13 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.uniqueObjects
     label: "Unique object names"
-    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to `helm template` and to clusters with Flux. Changes apply without a restart."
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs, `helm template` and clusters with Flux. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases, except under Argo CD. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

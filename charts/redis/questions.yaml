@@ -40,6 +40,11 @@ questions:
     group: "General – Expert"
     type: "string"
     max_length: 63
+  - variable: checkReplacements
+    label: "Check replacement pods"
+    description: "Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and pulled. Changes apply without a restart."
+    group: "General – Expert"
+    type: "boolean"
   - variable: server.resources.requests.cpu
     label: "Resources: Requests: CPU request"
     description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
@@ -1285,13 +1290,13 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.uniqueObjects
     label: "Unique object names"
-    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to `helm template` and to clusters with Flux. Changes apply without a restart."
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs, `helm template` and clusters with Flux. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases, except under Argo CD. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
+    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

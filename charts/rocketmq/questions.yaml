@@ -39,6 +39,11 @@ questions:
     group: "General – Expert"
     type: "string"
     max_length: 63
+  - variable: checkReplacements
+    label: "Check replacement pods"
+    description: "Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and pulled. Changes apply without a restart."
+    group: "General – Expert"
+    type: "boolean"
   - variable: networkPolicy.enabled
     label: "Enable network policies"
     description: "Allow connections only from pods in the cluster, except to servers with external access. Only pods of this release can reach the replication port. Changes apply without a restart."
@@ -1800,13 +1805,13 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.uniqueObjects
     label: "Unique object names"
-    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to `helm template` and to clusters with Flux. Changes apply without a restart."
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs, `helm template` and clusters with Flux. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases, except under Argo CD. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

@@ -42,6 +42,7 @@ def each(pods: str, **metrics: float) -> State:
     return {series: value for metric, value in metrics.items() for series in on(pods, metric, value)}
 
 
+APPLIED = 'kube_configmap_metadata_resource_version{configmap="F-after"}'
 LAST_BACKUP = 'kube_cronjob_status_last_successful_time{cronjob="F-backup"}'
 BACKUP_CREATED = 'kube_cronjob_created{cronjob="F-backup"}'
 BACKUP = {"backup": {"enabled": True, "destination": {"type": "PVC", "claimName": "backups"}}}
@@ -59,6 +60,8 @@ def with_common(pod: str, own: Topology) -> Topology:
     healthy: State = {
         f"kubelet_volume_stats_capacity_bytes{claim}": 100,
         f"kubelet_volume_stats_available_bytes{claim}": 21,
+        APPLIED: 7,
+        'kube_configmap_metadata_resource_version{configmap="F-synced"}': 8,
         LAST_BACKUP: -24 * HOUR,
         BACKUP_CREATED: -100 * HOUR,
         **failed_job("backup-1", -48 * HOUR),
@@ -71,13 +74,16 @@ def with_common(pod: str, own: Topology) -> Topology:
         ("PodRestarting", on(pod, "kube_pod_container_status_restarts_total", Rising(1))),
         ("BackupTooOld", {LAST_BACKUP: -26 * HOUR}),
         ("BackupNeverSucceeded", {LAST_BACKUP: None}),
+        ("HooksSkipped", {APPLIED: 9}),
         ("OperationFailed", failed_job("after", 0)),
         ("OperationFailed", failed_job("backup-2", 0)),
         ("OperationFailed", failed_job("backup-now", 0)),
         ("OperationFailed", failed_job("drill-x7k2p", 0)),
     ]
     first_day: State = {LAST_BACKUP: None, BACKUP_CREATED: 0, **dict.fromkeys(failed_job("backup-1", 0))}
-    return Topology(own.chart, own.product, own.values | BACKUP, own.healthy | healthy, own.faults + faults, own.harmless | first_day)
+    upgrading: State = {APPLIED: 9, 'kube_job_status_active{job_name="F-after"}': 1}
+    harmless = own.harmless | first_day | upgrading
+    return Topology(own.chart, own.product, own.values | BACKUP, own.healthy | healthy, own.faults + faults, harmless)
 
 
 def role(pods: str, name: str, value: int | None = 1, policy: str = "noeviction") -> State:

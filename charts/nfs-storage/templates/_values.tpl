@@ -98,6 +98,9 @@
 {{- if deepEqual $new $current }}
 {{- else if and $isValid (not $root.midships.legacyDefaults) }}
   {{- $_ := set $group $key $new }}
+  {{- with $root.midships.legacy }}
+    {{- $_ := set .values (print "/" (replace "." "/" $target.path)) $current }}
+  {{- end }}
   {{- range $root.midships.absent }}
     {{- if hasPrefix (print . ".") (print $target.path ".") }}
       {{- $_ := set $root.midships "absent" (without $root.midships.absent .) }}

@@ -17,6 +17,7 @@ data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   gitops: {{ .midships.isGitOps | quote }}
+  creates-secrets: {{ .midships.createsSecrets | quote }}
   desired.json: {{ dict "format" 1 "chart" "nfs-storage" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" dict "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}

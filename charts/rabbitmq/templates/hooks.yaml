@@ -1,7 +1,10 @@
 {{- include "rabbitmq.prepare" . -}}
 {{/* The hook Jobs that run operations before and after an install, upgrade or rollback, with their RBAC objects. */}}
 {{- $name := include "rabbitmq.fullName" . }}
-{{- $templates := dict "server" (include "rabbitmq.serverTemplateDigest" .) }}
+{{- $pods := dict }}
+{{- $templates := dict }}
+{{- $_ := set $pods "server" (include "rabbitmq.serverTemplate" .) }}
+{{- $_ := set $templates "server" (sha256sum $pods.server) }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
@@ -160,6 +163,10 @@ spec:
                   fieldPath: metadata.labels['job-name']
             - name: MIDSHIPS_LOG
               value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+            {{- if not $.midships.isLive }}
+            - name: MIDSHIPS_RENDERED_OFFLINE
+              value: "true"
+            {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rabbitmq.resources" $.Values.hook.resources | nindent 12 }}
@@ -236,7 +243,7 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 automountServiceAccountToken: false
@@ -253,7 +260,7 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 rules:
@@ -265,6 +272,20 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-after"]
     verbs: [get]
+  {{- if and (not $.midships.isLive) $.Values.backup.enabled $.Values.backup.beforeUpgrade (eq $.Values.backup.destination.type "PVC") }}
+  # The pre-upgrade backup mounts its PVC in a second Job.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-pvc-backup"]
+    verbs: [get]
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-pvc-backup"]
+    verbs: [create, patch]
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: [get]
+  {{- end }}
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
     resources: [jobs]
@@ -311,6 +332,43 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-agent"]
     verbs: [patch]
+  {{- $isOffline := not $.midships.isLive }}
+  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") false | empty | not) }}
+  {{- if $rendering.keepsPods }}
+  # To label pods as up to date when only the chart has changed.
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range until 7 }}
+      - {{ $name }}-server-{{ . }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
+  {{- if and $.Values.checkReplacements true }}
+  {{- $_ := set $rendering "pods" (dict) }}
+  {{- range $component, $text := $pods }}
+  {{- $_ := set $rendering.pods $component (fromYaml $text) }}
+  {{- end }}
+  # To find out whether new pods can be admitted, scheduled and pulled.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [get, create, patch, delete]
+  {{- end }}
+  {{- $_ := set $rendering "siblings" (keys (default (dict) $.Release.midshipsNames) | sortAlpha) }}
+  {{- if and $.midships.isLive $.midships.uniqueObjects }}
+  {{- $_ := set $rendering "ownsHookObjects" true }}
+  # To have its own objects deleted with the Job. OpenShift requires `delete` for a new owner.
+  {{- range $group, $resources := dict "" "configmaps, serviceaccounts" "rbac.authorization.k8s.io" "roles, rolebindings" }}
+  - apiGroups: [{{ quote $group }}]
+    resources: [{{ $resources }}]
+    resourceNames: ["{{ $name }}-before"]
+    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- end }}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -324,7 +382,7 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 roleRef:
@@ -348,20 +406,20 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   gitops: {{ .midships.isGitOps | quote }}
+  creates-secrets: {{ .midships.createsSecrets | quote }}
   desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
-  # Whether extra manifests, a parent chart or a GitOps application may create Secrets in the same apply.
-  creates-secrets: {{ or (not (empty .Values.extraManifests)) (contains "/charts/" .Template.BasePath) (not .midships.isLive) | quote }}
+  rendering.json: {{ toJson $rendering | quote }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -381,7 +439,7 @@ metadata:
     {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 {{ include "rabbitmq.beforeJob" . }}
@@ -470,6 +528,10 @@ spec:
                   fieldPath: metadata.labels['job-name']
             - name: MIDSHIPS_LOG
               value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+            {{- if not $.midships.isLive }}
+            - name: MIDSHIPS_RENDERED_OFFLINE
+              value: "true"
+            {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rabbitmq.resources" $.Values.hook.resources | nindent 12 }}
@@ -516,6 +578,8 @@ spec:
                 path: ca.crt
               - key: tls.crt
                 path: tls.crt
+              - key: tls.key
+                path: tls.key
 
       {{- end }}
 {{- end }}
@@ -551,6 +615,12 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
     verbs: [get, update]
+  {{- if $.midships.createsSecrets }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [get]
+  {{- end }}
   # Helm keeps the failed Job of a hook that has been turned off.
   - apiGroups: [batch]
     resources: [jobs]
@@ -584,17 +654,15 @@ rules:
       - {{ $name }}-server-{{ . }}
       {{- end }}
     verbs: [create]
-  # To label pods as up to date when only their hook image has changed.
-  - apiGroups: [apps]
-    resources: [controllerrevisions]
-    verbs: [list]
+  {{- if eq "Delete" $.Values.persistence.storage.onScaleIn }}
   - apiGroups: [""]
-    resources: [pods]
+    resources: [persistentvolumeclaims]
     resourceNames:
       {{- range until 7 }}
-      - {{ $name }}-server-{{ . }}
+      - data-{{ $name }}-server-{{ . }}
       {{- end }}
-    verbs: [patch]
+    verbs: [delete]
+  {{- end }}
   # For the CLI commands that have no HTTP equivalent. A WebSocket exec needs get, and from Kubernetes 1.35 also create.
   - apiGroups: [""]
     resources: [pods/exec]
@@ -608,6 +676,36 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-agent"]
     verbs: [patch]
+  {{- $isOffline := not $.midships.isLive }}
+  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") true | empty | not) }}
+  {{- if $rendering.keepsPods }}
+  # To label pods as up to date when only the chart has changed.
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range until 7 }}
+      - {{ $name }}-server-{{ . }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
+  {{- if and $.Values.checkReplacements $isOffline }}
+  {{- $_ := set $rendering "pods" (dict) }}
+  # To find out whether new pods can be admitted, scheduled and pulled.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [get, create, patch, delete]
+  {{- end }}
+  {{- if $.Values.alerts.enabled }}
+  {{- $_ := set $rendering "recordsSuccess" true }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-synced"]
+    verbs: [patch]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -646,13 +744,13 @@ data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   gitops: {{ .midships.isGitOps | quote }}
+  creates-secrets: {{ .midships.createsSecrets | quote }}
   desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
-  # Whether extra manifests, a parent chart or a GitOps application may create Secrets in the same apply.
-  creates-secrets: {{ or (not (empty .Values.extraManifests)) (contains "/charts/" .Template.BasePath) (not .midships.isLive) | quote }}
+  rendering.json: {{ toJson $rendering | quote }}
 ---
 apiVersion: batch/v1
 kind: Job

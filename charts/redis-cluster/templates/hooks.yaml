@@ -1,7 +1,10 @@
 {{- include "redis-cluster.prepare" . -}}
 {{/* The hook Jobs that run operations before and after an upgrade, with exactly the rights that they need. */}}
 {{- $name := include "redis-cluster.fullName" . }}
-{{- $templates := dict "server" (include "redis-cluster.serverTemplateDigest" .) }}
+{{- $pods := dict }}
+{{- $templates := dict }}
+{{- $_ := set $pods "server" (include "redis-cluster.serverTemplate" (merge (dict "shard" 0) .)) }}
+{{- $_ := set $templates "server" (sha256sum $pods.server) }}
 {{- define "redis-cluster.afterJob" -}}
 spec:
   backoffLimit: 3
@@ -87,6 +90,10 @@ spec:
                   fieldPath: metadata.labels['job-name']
             - name: MIDSHIPS_LOG
               value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+            {{- if not $.midships.isLive }}
+            - name: MIDSHIPS_RENDERED_OFFLINE
+              value: "true"
+            {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "redis-cluster.resources" $.Values.hook.resources | nindent 12 }}
@@ -229,7 +236,7 @@ metadata:
     helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 automountServiceAccountToken: false
@@ -246,7 +253,7 @@ metadata:
     helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 rules:
@@ -258,6 +265,20 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-after"]
     verbs: [get]
+  {{- if and (not $.midships.isLive) $.Values.backup.enabled $.Values.backup.beforeUpgrade (eq $.Values.backup.destination.type "PVC") }}
+  # The pre-upgrade backup mounts its PVC in a second Job.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-pvc-backup"]
+    verbs: [get]
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-pvc-backup"]
+    verbs: [create, patch]
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: [get]
+  {{- end }}
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
     resources: [jobs]
@@ -331,6 +352,53 @@ rules:
       {{- end }}
     verbs: [patch]
   {{- end }}
+  # To keep an apply without hooks from deleting a StatefulSet that has not been drained.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      {{- range $shard := until 64 }}
+      - {{ $name }}-shard-{{ $shard }}
+      {{- end }}
+    verbs: [patch]
+  {{- $isOffline := not $.midships.isLive }}
+  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
+  {{- if $rendering.keepsPods }}
+  # To label pods as up to date when only the chart has changed.
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range $shard := until (int $.Values.shards.count) }}
+      {{- range $server := until 5 }}
+      - {{ $name }}-shard-{{ $shard }}-{{ $server }}
+      {{- end }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
+  {{- if and $.Values.checkReplacements true }}
+  {{- $_ := set $rendering "pods" (dict) }}
+  {{- range $component, $text := $pods }}
+  {{- $_ := set $rendering.pods $component (fromYaml $text) }}
+  {{- end }}
+  # To find out whether new pods can be admitted, scheduled and pulled.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [get, create, patch, delete]
+  {{- end }}
+  {{- $_ := set $rendering "siblings" (keys (default (dict) $.Release.midshipsNames) | sortAlpha) }}
+  {{- if and $.midships.isLive $.midships.uniqueObjects }}
+  {{- $_ := set $rendering "ownsHookObjects" true }}
+  # To have its own objects deleted with the Job. OpenShift requires `delete` for a new owner.
+  {{- range $group, $resources := dict "" "configmaps, serviceaccounts" "rbac.authorization.k8s.io" "roles, rolebindings" }}
+  - apiGroups: [{{ quote $group }}]
+    resources: [{{ $resources }}]
+    resourceNames: ["{{ $name }}-before"]
+    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- end }}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -344,7 +412,7 @@ metadata:
     helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 roleRef:
@@ -368,18 +436,20 @@ metadata:
     helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   gitops: {{ .midships.isGitOps | quote }}
+  creates-secrets: {{ .midships.createsSecrets | quote }}
   desired.json: {{ dict "format" 1 "chart" "redis-cluster" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+  rendering.json: {{ toJson $rendering | quote }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -399,7 +469,7 @@ metadata:
     {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
@@ -486,6 +556,10 @@ spec:
                   fieldPath: metadata.labels['job-name']
             - name: MIDSHIPS_LOG
               value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+            {{- if not $.midships.isLive }}
+            - name: MIDSHIPS_RENDERED_OFFLINE
+              value: "true"
+            {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "redis-cluster.resources" $.Values.hook.resources | nindent 12 }}
@@ -573,6 +647,10 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
     verbs: [get, update]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [get]
   # Helm keeps the failed Job of a hook that has been turned off.
   - apiGroups: [batch]
     resources: [jobs]
@@ -635,6 +713,61 @@ rules:
       {{- end }}
     verbs: [patch]
   {{- end }}
+  # To keep an apply without hooks from deleting a StatefulSet that has not been drained.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      {{- range $shard := until 64 }}
+      - {{ $name }}-shard-{{ $shard }}
+      {{- end }}
+    verbs: [patch]
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [get]
+  {{- if eq "Delete" $.Values.persistence.storage.onScaleIn }}
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      {{- range $shard := until (int $.Values.shards.count) }}
+      {{- range $server := until 5 }}
+      - data-{{ $name }}-shard-{{ $shard }}-{{ $server }}
+      {{- end }}
+      {{- end }}
+    verbs: [delete]
+  {{- end }}
+  {{- $isOffline := not $.midships.isLive }}
+  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
+  {{- if $rendering.keepsPods }}
+  # To label pods as up to date when only the chart has changed.
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range $shard := until (int $.Values.shards.count) }}
+      {{- range $server := until 5 }}
+      - {{ $name }}-shard-{{ $shard }}-{{ $server }}
+      {{- end }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
+  {{- if and $.Values.checkReplacements $isOffline }}
+  {{- $_ := set $rendering "pods" (dict) }}
+  # To find out whether new pods can be admitted, scheduled and pulled.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [get, create, patch, delete]
+  {{- end }}
+  {{- if $.Values.alerts.enabled }}
+  {{- $_ := set $rendering "recordsSuccess" true }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-synced"]
+    verbs: [patch]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -673,11 +806,13 @@ data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   gitops: {{ .midships.isGitOps | quote }}
+  creates-secrets: {{ .midships.createsSecrets | quote }}
   desired.json: {{ dict "format" 1 "chart" "redis-cluster" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+  rendering.json: {{ toJson $rendering | quote }}
 ---
 apiVersion: batch/v1
 kind: Job

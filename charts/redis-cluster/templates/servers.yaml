@@ -588,7 +588,7 @@ metadata:
     midships/shard: {{ $shard | quote }}
   annotations:
     midships/template: {{ $digest }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with include "redis-cluster.protectedAnnotations" $ | fromJson }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
@@ -601,7 +601,8 @@ spec:
   {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
   # A shard that leaves is a StatefulSet that is deleted: a rule keeps onScaleIn and onUninstall alike.
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: {{ $.Values.persistence.storage.onScaleIn }}
+    # The post-upgrade Job applies onScaleIn, and only to pods that were drained.
+    whenScaled: Retain
     whenDeleted: {{ $.Values.persistence.storage.onUninstall }}
   {{- end }}
   selector:

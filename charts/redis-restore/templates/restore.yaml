@@ -85,6 +85,10 @@ spec:
                   fieldPath: metadata.labels['job-name']
             - name: MIDSHIPS_LOG
               value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+            {{- if not $.midships.isLive }}
+            - name: MIDSHIPS_RENDERED_OFFLINE
+              value: "true"
+            {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "redis-restore.resources" $.Values.hook.resources | nindent 12 }}
@@ -188,7 +192,11 @@ age:
 {{- $_ := set $pod "serviceAccountName" .account }}
 {{- $_ := set $hook "args" (concat (list "backup" .command) $hook.args (.flags | default (list))) }}
 {{- $_ := set (first $pod.volumes).configMap "name" .desired }}
-{{- range $name, $source := include "redis-restore.storeVolumes" . | fromYaml }}
+{{- with .delegate }}
+{{- /* Kubernetes expands $(NAME) in a value. */}}
+{{- $_ := set $hook "env" (append $hook.env (dict "name" "MIDSHIPS_BACKUP_JOB" "value" (toJson . | replace "$" "$$"))) }}
+{{- end }}
+{{- range $name, $source := ternary (include "redis-restore.storeVolumes" . | fromYaml) (dict) (empty .delegate) }}
 {{- $isWritten := and (eq $name "volume") (eq $.command "create") }}
 {{- $_ := set $pod "volumes" (append $pod.volumes (set $source "name" (print "backup-" $name))) }}
 {{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" $source.name "mountPath" (print "/backup/" $name) "readOnly" (not $isWritten))) }}

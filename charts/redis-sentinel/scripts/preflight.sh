@@ -58,7 +58,7 @@ check_on_server() {
     if [ "$response" != OK ] && [ -z "$missing" ]; then
       echo "authentication.users[$index].rules: $MIDSHIPS_VERSION rejects them ($response); correct the rule"
     fi
-    # A parent chart or extraManifests may create the Secret after this Job.
+    # A parent chart, extraManifests or a GitOps sync may create the Secret after this Job.
     if [ ! -s "/config/users/$index/$key" ] && [ -z "${MIDSHIPS_CREATES_SECRETS:-}" ]; then
       echo "authentication.users[$index].secretName: Secret $secret does not exist or has no password under the key $key; create it first"
     fi

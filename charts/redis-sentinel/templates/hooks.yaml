@@ -1,7 +1,12 @@
 {{- include "redis-sentinel.prepare" . -}}
 {{/* The hook Jobs that run operations before and after an upgrade, with exactly the rights that they need. */}}
 {{- $name := include "redis-sentinel.fullName" . }}
-{{- $templates := dict "server" (include "redis-sentinel.serverTemplateDigest" .) "sentinel" (include "redis-sentinel.sentinelTemplateDigest" .) }}
+{{- $pods := dict }}
+{{- $templates := dict }}
+{{- $_ := set $pods "server" (include "redis-sentinel.serverTemplate" .) }}
+{{- $_ := set $templates "server" (sha256sum $pods.server) }}
+{{- $_ := set $pods "sentinel" (include "redis-sentinel.sentinelTemplate" .) }}
+{{- $_ := set $templates "sentinel" (sha256sum $pods.sentinel) }}
 {{- define "redis-sentinel.afterJob" -}}
 spec:
   backoffLimit: 3
@@ -87,6 +92,10 @@ spec:
                   fieldPath: metadata.labels['job-name']
             - name: MIDSHIPS_LOG
               value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+            {{- if not $.midships.isLive }}
+            - name: MIDSHIPS_RENDERED_OFFLINE
+              value: "true"
+            {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "redis-sentinel.resources" $.Values.hook.resources | nindent 12 }}
@@ -229,7 +238,7 @@ metadata:
     helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 automountServiceAccountToken: false
@@ -246,7 +255,7 @@ metadata:
     helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 rules:
@@ -258,6 +267,20 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-after"]
     verbs: [get]
+  {{- if and (not $.midships.isLive) $.Values.backup.enabled $.Values.backup.beforeUpgrade (eq $.Values.backup.destination.type "PVC") }}
+  # The pre-upgrade backup mounts its PVC in a second Job.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-pvc-backup"]
+    verbs: [get]
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-pvc-backup"]
+    verbs: [create, patch]
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: [get]
+  {{- end }}
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
     resources: [jobs]
@@ -338,6 +361,46 @@ rules:
       {{- end }}
     verbs: [patch]
   {{- end }}
+  {{- $isOffline := not $.midships.isLive }}
+  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
+  {{- if $rendering.keepsPods }}
+  # To label pods as up to date when only the chart has changed.
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range $server := until 9 }}
+      - {{ $name }}-server-{{ $server }}
+      {{- end }}
+      {{- range $sentinel := until 9 }}
+      - {{ $name }}-sentinel-{{ $sentinel }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
+  {{- if and $.Values.checkReplacements true }}
+  {{- $_ := set $rendering "pods" (dict) }}
+  {{- range $component, $text := $pods }}
+  {{- $_ := set $rendering.pods $component (fromYaml $text) }}
+  {{- end }}
+  # To find out whether new pods can be admitted, scheduled and pulled.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [get, create, patch, delete]
+  {{- end }}
+  {{- $_ := set $rendering "siblings" (keys (default (dict) $.Release.midshipsNames) | sortAlpha) }}
+  {{- if and $.midships.isLive $.midships.uniqueObjects }}
+  {{- $_ := set $rendering "ownsHookObjects" true }}
+  # To have its own objects deleted with the Job. OpenShift requires `delete` for a new owner.
+  {{- range $group, $resources := dict "" "configmaps, serviceaccounts" "rbac.authorization.k8s.io" "roles, rolebindings" }}
+  - apiGroups: [{{ quote $group }}]
+    resources: [{{ $resources }}]
+    resourceNames: ["{{ $name }}-before"]
+    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- end }}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -351,7 +414,7 @@ metadata:
     helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 roleRef:
@@ -375,18 +438,20 @@ metadata:
     helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   gitops: {{ .midships.isGitOps | quote }}
+  creates-secrets: {{ .midships.createsSecrets | quote }}
   desired.json: {{ dict "format" 1 "chart" "redis-sentinel" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+  rendering.json: {{ toJson $rendering | quote }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -406,7 +471,7 @@ metadata:
     {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
@@ -493,6 +558,10 @@ spec:
                   fieldPath: metadata.labels['job-name']
             - name: MIDSHIPS_LOG
               value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+            {{- if not $.midships.isLive }}
+            - name: MIDSHIPS_RENDERED_OFFLINE
+              value: "true"
+            {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "redis-sentinel.resources" $.Values.hook.resources | nindent 12 }}
@@ -580,6 +649,12 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
     verbs: [get, update]
+  {{- if $.midships.createsSecrets }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [get]
+  {{- end }}
   # Helm keeps the failed Job of a hook that has been turned off.
   - apiGroups: [batch]
     resources: [jobs]
@@ -641,6 +716,51 @@ rules:
       {{- end }}
     verbs: [patch]
   {{- end }}
+  {{- if eq "Delete" $.Values.persistence.storage.onScaleIn $.Values.sentinels.storage.onScaleIn }}
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      {{- range $server := until 9 }}
+      - data-{{ $name }}-server-{{ $server }}
+      {{- end }}
+      {{- range $sentinel := until 9 }}
+      - data-{{ $name }}-sentinel-{{ $sentinel }}
+      {{- end }}
+    verbs: [delete]
+  {{- end }}
+  {{- $isOffline := not $.midships.isLive }}
+  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
+  {{- if $rendering.keepsPods }}
+  # To label pods as up to date when only the chart has changed.
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range $server := until 9 }}
+      - {{ $name }}-server-{{ $server }}
+      {{- end }}
+      {{- range $sentinel := until 9 }}
+      - {{ $name }}-sentinel-{{ $sentinel }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
+  {{- if and $.Values.checkReplacements $isOffline }}
+  {{- $_ := set $rendering "pods" (dict) }}
+  # To find out whether new pods can be admitted, scheduled and pulled.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [get, create, patch, delete]
+  {{- end }}
+  {{- if $.Values.alerts.enabled }}
+  {{- $_ := set $rendering "recordsSuccess" true }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-synced"]
+    verbs: [patch]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -679,11 +799,13 @@ data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   gitops: {{ .midships.isGitOps | quote }}
+  creates-secrets: {{ .midships.createsSecrets | quote }}
   desired.json: {{ dict "format" 1 "chart" "redis-sentinel" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+  rendering.json: {{ toJson $rendering | quote }}
 ---
 apiVersion: batch/v1
 kind: Job

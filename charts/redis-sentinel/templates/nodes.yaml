@@ -17,7 +17,7 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: "-15"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 automountServiceAccountToken: false
@@ -34,7 +34,7 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: "-14"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 rules:
@@ -55,7 +55,7 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: "-13"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 roleRef:
@@ -85,12 +85,12 @@ metadata:
     {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
   backoffLimit: 3
-  activeDeadlineSeconds: {{ include "redis-sentinel.deadlineSeconds" . }}
+  activeDeadlineSeconds: {{ ternary (include "redis-sentinel.deadlineSeconds" .) 360 .midships.isLive }}
   # Helm deletes a successful Job. A failed one is kept for a day.
   ttlSecondsAfterFinished: 86400
   # Retry only crashes. With this policy, a pod is replaced only after it has terminated.
@@ -207,7 +207,7 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: "-11"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 automountServiceAccountToken: false
@@ -224,7 +224,7 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: "-10"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 rules:
@@ -245,7 +245,7 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: "-9"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 roleRef:
@@ -275,12 +275,12 @@ metadata:
     {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
   backoffLimit: 3
-  activeDeadlineSeconds: {{ include "redis-sentinel.deadlineSeconds" . }}
+  activeDeadlineSeconds: {{ ternary (include "redis-sentinel.deadlineSeconds" .) 360 .midships.isLive }}
   # Helm deletes a successful Job. A failed one is kept for a day.
   ttlSecondsAfterFinished: 86400
   # Retry only crashes. With this policy, a pod is replaced only after it has terminated.

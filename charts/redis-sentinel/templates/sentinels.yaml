@@ -536,7 +536,7 @@ metadata:
     midships/component: sentinel
   annotations:
     midships/template: {{ include "redis-sentinel.sentinelTemplateDigest" . }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with include "redis-sentinel.protectedAnnotations" $ | fromJson }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
@@ -547,7 +547,8 @@ spec:
     type: OnDelete
   {{- if eq .Values.sentinels.storage.mode "StorageClass" }}
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: {{ .Values.sentinels.storage.onScaleIn }}
+    # The post-upgrade Job applies onScaleIn, and only to pods that were drained.
+    whenScaled: Retain
     whenDeleted: {{ .Values.sentinels.storage.onUninstall }}
   {{- end }}
   selector:

@@ -563,7 +563,7 @@ metadata:
     midships/component: server
   annotations:
     midships/template: {{ include "redis-sentinel.serverTemplateDigest" . }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with include "redis-sentinel.protectedAnnotations" $ | fromJson }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
@@ -575,7 +575,8 @@ spec:
     type: OnDelete
   {{- if eq .Values.persistence.storage.mode "StorageClass" }}
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: {{ .Values.persistence.storage.onScaleIn }}
+    # The post-upgrade Job applies onScaleIn, and only to pods that were drained.
+    whenScaled: Retain
     whenDeleted: {{ .Values.persistence.storage.onUninstall }}
   {{- end }}
   selector:

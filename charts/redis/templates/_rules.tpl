@@ -536,7 +536,7 @@ server.image.tag|{{ $image.tag }} with version {{ .Values.version }}
 
 {{/*
 The violations that this install or upgrade introduces. `helm template` and Argo CD report every render as an install and cannot
-look anything up, so nothing is refused there. With a cluster, a list lookup is never empty, even if it has no items.
+look anything up, so the pre-upgrade Job refuses them there. With a cluster, a list lookup is never empty, even if it has no items.
 */}}
 {{- define "redis.newViolations" -}}
 {{- $found := include "redis.advisories" . | fromJson }}

@@ -85,6 +85,10 @@ spec:
                   fieldPath: metadata.labels['job-name']
             - name: MIDSHIPS_LOG
               value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+            {{- if not $.midships.isLive }}
+            - name: MIDSHIPS_RENDERED_OFFLINE
+              value: "true"
+            {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "redis.resources" $.Values.hook.resources | nindent 12 }}
@@ -190,7 +194,11 @@ age:
 {{- $_ := set $pod "serviceAccountName" .account }}
 {{- $_ := set $hook "args" (concat (list "backup" .command) $hook.args (.flags | default (list))) }}
 {{- $_ := set (first $pod.volumes).configMap "name" .desired }}
-{{- range $name, $source := include "redis.storeVolumes" . | fromYaml }}
+{{- with .delegate }}
+{{- /* Kubernetes expands $(NAME) in a value. */}}
+{{- $_ := set $hook "env" (append $hook.env (dict "name" "MIDSHIPS_BACKUP_JOB" "value" (toJson . | replace "$" "$$"))) }}
+{{- end }}
+{{- range $name, $source := ternary (include "redis.storeVolumes" . | fromYaml) (dict) (empty .delegate) }}
 {{- $isWritten := and (eq $name "volume") (eq $.command "create") }}
 {{- $_ := set $pod "volumes" (append $pod.volumes (set $source "name" (print "backup-" $name))) }}
 {{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" $source.name "mountPath" (print "/backup/" $name) "readOnly" (not $isWritten))) }}
@@ -308,6 +316,10 @@ spec:
       {{- include "redis.storeJob" $create | nindent 6 }}
 {{- if $backup.beforeUpgrade }}
 {{- $before := dict "root" $ "command" "create" "flags" (list "--before-upgrade") "account" (print $name "-before") "desired" (print $name "-before") "location" $backup.destination "minutes" $backup.timeoutMinutes }}
+{{- /* The same sync may create the PVC, so only a second Job mounts it. */}}
+{{- if and (not .midships.isLive) (eq $backup.destination.type "PVC") }}
+{{- $_ := set $before "delegate" (set (omit (include "redis.storeJob" $before | fromYaml) "podFailurePolicy") "backoffLimit" 0) }}
+{{- end }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -327,7 +339,7 @@ metadata:
     {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:

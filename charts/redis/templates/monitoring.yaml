@@ -25,6 +25,7 @@ sizes:
 {{- $parameters := include "redis.alertParameters" . | fromYaml }}
 {{- $backup := get .Values "backup" | default (dict) }}
 {{- $features := set $parameters.features "backup" (and $backup.enabled $backup.schedule) }}
+{{- $_ := set $features "guards" (not .midships.hasOldValues) }}
 {{- $text := .Files.Get "monitoring/alert-templates.json" | replace "@namespace@" .Release.Namespace | replace "@fullName@" $name }}
 {{- range $key, $number := merge (dict) $parameters.sizes $alerts.thresholds }}
 {{- $text = replace (print "@" $key "@") (int64 $number | toString) $text }}
@@ -61,6 +62,19 @@ groups:
 {{- $name := include "redis.fullName" . }}
 {{- if .Values.alerts.enabled }}
 {{- $operator := eq .Values.alerts.format "PrometheusRule" }}
+---
+# The post-upgrade Job records its success here, for the alert HooksSkipped.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-synced
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- mergeOverwrite (include "redis.labels" . | fromYaml) (dict) | toYaml | nindent 4 }}
+  {{- with merge (dict) (dict) .Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 ---
 apiVersion: {{ ternary "monitoring.coreos.com/v1" "v1" $operator }}
 kind: {{ .Values.alerts.format }}

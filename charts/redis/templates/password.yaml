@@ -15,7 +15,7 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "-5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 automountServiceAccountToken: false
@@ -32,7 +32,7 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "-4"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 rules:
@@ -53,7 +53,7 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "-3"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 roleRef:
@@ -83,7 +83,7 @@ metadata:
     {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:

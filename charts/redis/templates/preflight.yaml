@@ -18,7 +18,7 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: "-7"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 automountServiceAccountToken: false
@@ -41,12 +41,12 @@ metadata:
     {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
   backoffLimit: 0
-  activeDeadlineSeconds: {{ include "redis.deadlineSeconds" . }}
+  activeDeadlineSeconds: {{ ternary (include "redis.deadlineSeconds" .) 240 .midships.isLive }}
   ttlSecondsAfterFinished: 86400
   template:
     metadata:
@@ -122,8 +122,7 @@ spec:
             {{- end }}
             - name: MIDSHIPS_USERS
               value: {{ join "\n" $lines | quote }}
-            {{- $createsSecrets := or (contains "/charts/" .Template.BasePath) (get .Values "extraManifests") }}
-            {{- range $flag, $isSet := dict "NEEDS_BUNDLED" $needsBundled "HAS_MOUNTS" .Values.server.pod.volumeMounts "CREATES_SECRETS" $createsSecrets }}
+            {{- range $flag, $isSet := dict "NEEDS_BUNDLED" $needsBundled "HAS_MOUNTS" .Values.server.pod.volumeMounts "CREATES_SECRETS" .midships.createsSecrets }}
             {{- if $isSet }}
             - name: MIDSHIPS_{{ $flag }}
               value: "true"

@@ -433,7 +433,7 @@ metadata:
     midships/component: server
   annotations:
     midships/template: {{ include "redis.serverTemplateDigest" . }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with include "redis.protectedAnnotations" $ | fromJson }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:

@@ -35,6 +35,13 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create]
+  {{- if $.midships.uniqueObjects }}
+  # To stop a running transfer before an uninstall.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-transfer"]
+    verbs: [delete]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -73,6 +80,7 @@ data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   gitops: {{ .midships.isGitOps | quote }}
+  creates-secrets: {{ .midships.createsSecrets | quote }}
   desired.json: {{ dict "format" 1 "chart" "rocketmq-topic-transfer" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" dict "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
@@ -184,6 +192,10 @@ spec:
                   fieldPath: metadata.labels['job-name']
             - name: MIDSHIPS_LOG
               value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+            {{- if not $.midships.isLive }}
+            - name: MIDSHIPS_RENDERED_OFFLINE
+              value: "true"
+            {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rocketmq-topic-transfer.resources" $.Values.hook.resources | nindent 12 }}
@@ -345,6 +357,10 @@ spec:
                   fieldPath: metadata.labels['job-name']
             - name: MIDSHIPS_LOG
               value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+            {{- if not $.midships.isLive }}
+            - name: MIDSHIPS_RENDERED_OFFLINE
+              value: "true"
+            {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rocketmq-topic-transfer.resources" $.Values.hook.resources | nindent 12 }}

@@ -35,7 +35,14 @@
 {{- end }}
 {{- $_ := set .midships "openShift" (eq .Values.platform.openShift "Enabled" (ternary "Auto" "" $assignsIds)) }}
 {{- $_ := set .midships "serviceMesh" (eq .Values.platform.serviceMesh "Enabled" (ternary "Auto" "" $hasMesh)) }}
-{{- $_ := set .midships "uniqueObjects" (eq .Values.platform.uniqueObjects "Enabled" (ternary "Auto" "" .midships.isGitOps)) }}
+{{- /* helmfile renders every release as an install, with a cluster, before it runs kustomize. */}}
+{{- $_ := set .midships "uniqueObjects" (eq .Values.platform.uniqueObjects "Enabled" (ternary "Auto" "" (or .midships.isGitOps .Release.IsInstall))) }}
+{{- /* Whether extra manifests, a parent chart or a GitOps application may create Secrets in the same apply. */}}
+{{- $_ := set .midships "createsSecrets" (or (not (empty .Values.extraManifests)) (contains "/charts/" .Template.BasePath) (not $isLive)) }}
+{{- /* The hook sees the cluster, so it decides whether the release is from an older chart. */}}
+{{- if and (not $isLive) (eq .Values.platform.legacyDefaults "Auto") }}
+  {{- $_ := set .midships "legacy" (dict "values" (dict) "omitsIds" (and $assignsIds (eq .Values.platform.openShift "Auto"))) }}
+{{- end }}
 {{- end }}
 
 {{/* The default image of an unpublished chart is a Docker Hub name that this project does not own, so it is never pulled. */}}
@@ -97,4 +104,11 @@
 
 {{- define "rocketmq.serviceAccountAnnotations" -}}
 {{- mergeOverwrite (dict) .Values.commonAnnotations .Values.serviceAccount.annotations | toJson }}
+{{- end }}
+
+{{/* The common annotations, with the sync option that keeps Argo CD from pruning an object. */}}
+{{- define "rocketmq.protectedAnnotations" -}}
+{{- $key := "argocd.argoproj.io/sync-options" }}
+{{- $options := append (get .Values.commonAnnotations $key | splitList "," | compact) "Prune=false" | uniq | join "," }}
+{{- merge (dict $key $options) .Values.commonAnnotations | toJson }}
 {{- end }}

@@ -5,6 +5,7 @@ data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   gitops: {{ .midships.isGitOps | quote }}
+  creates-secrets: {{ .midships.createsSecrets | quote }}
   desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" .digests "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
@@ -26,6 +27,10 @@ or take over. Empty wherever lookup finds nothing, as under Argo CD. Takes the r
 {{- $lease := lookup "v1" "ConfigMap" $namespace (print $name "-operations") | dig "data" dict }}
 {{- $journal := lookup "v1" "ConfigMap" $namespace (print $name "-journal") }}
 {{- $isIdle := and $journal (not (dig "data" "plan" "" $journal)) (not $lease.holder) (eq (toString $lease.upgradePending) "false") }}
+{{- range $group, $number := dict "0" (add1 .Values.brokers.replicasPerGroup | int) (ternary .Values.brokers.groups 0 .Values.brokers.enabled | toString) 0 }}
+{{- $set := printf "%s-broker-%s-%s" $name $group (include "rocketmq.brokerRole" (dict "root" $ "number" $number)) }}
+{{- $isIdle = and $isIdle (not (lookup "apps/v1" "StatefulSet" $namespace $set)) }}
+{{- end }}
 {{- if and $isIdle (not (lookup "batch/v1" "Job" $namespace (print $name "-before"))) (not (lookup "batch/v1" "Job" $namespace (print $name "-after"))) -}}
 true
 {{- end }}

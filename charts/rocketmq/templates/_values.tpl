@@ -5,6 +5,8 @@
 {{- if not .midships }}
 {{- $fields := .Files.Get "fields.json" | mustFromJson }}
 {{- $_ := set . "midships" (dict "absent" (list) "warnings" (list)) }}
+{{- /* `--reuse-values` keeps the defaults of an older chart, including its hook image. */}}
+{{- $_ := set .midships "hasOldValues" (and .Values.networkPolicy (not (hasKey .Values.networkPolicy "egress"))) }}
 {{- include "rocketmq.normalize" (dict "value" .Values "shape" $fields.shape "path" "" "state" .midships) }}
 {{- include "rocketmq.detectPlatform" . }}
 {{- range $fields.globals }}
@@ -98,6 +100,9 @@
 {{- if deepEqual $new $current }}
 {{- else if and $isValid (not $root.midships.legacyDefaults) }}
   {{- $_ := set $group $key $new }}
+  {{- with $root.midships.legacy }}
+    {{- $_ := set .values (print "/" (replace "." "/" $target.path)) $current }}
+  {{- end }}
   {{- range $root.midships.absent }}
     {{- if hasPrefix (print . ".") (print $target.path ".") }}
       {{- $_ := set $root.midships "absent" (without $root.midships.absent .) }}

@@ -514,7 +514,7 @@ metadata:
     midships/component: broker
     midships/group: {{ $group | quote }}
     {{ $label }}
-  {{- with $.Values.commonAnnotations }}
+  {{- with include "rocketmq.protectedAnnotations" $ | fromJson }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -549,7 +549,7 @@ metadata:
     {{ $label }}
   annotations:
     midships/template: {{ $digest }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with include "rocketmq.protectedAnnotations" $ | fromJson }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:

@@ -139,7 +139,7 @@ metadata:
   labels:
     {{- include "rocketmq.labels" $ | nindent 4 }}
     midships/component: controller
-  {{- with $.Values.commonAnnotations }}
+  {{- with include "rocketmq.protectedAnnotations" $ | fromJson }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -153,7 +153,8 @@ spec:
     type: RollingUpdate
   {{- if eq .Values.controllers.storage.mode "StorageClass" }}
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: {{ .Values.controllers.storage.onScaleIn }}
+    # The post-upgrade Job applies onScaleIn, and only to pods that were drained.
+    whenScaled: Retain
     whenDeleted: {{ .Values.controllers.storage.onUninstall }}
   {{- end }}
   selector:
@@ -161,6 +162,29 @@ spec:
       midships/cluster: {{ include "rocketmq.fullName" . }}
       midships/component: controller
   template:
+{{- include "rocketmq.controllerTemplate" . }}
+  {{- if eq $.Values.controllers.storage.mode "StorageClass" }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+        labels:
+          midships/cluster: {{ include "rocketmq.fullName" $ }}
+      spec:
+        accessModes:
+          - {{ $.Values.controllers.storage.accessMode }}
+        {{- with $.Values.controllers.storage.className }}
+        storageClassName: {{ . | quote }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ $.Values.controllers.storage.size }}
+  {{- end }}
+{{- end }}
+
+{{- /* The pod template of the controllers. */}}
+{{- define "rocketmq.controllerTemplate" }}
     metadata:
       labels:
         {{- include "rocketmq.podLabels" . | nindent 8 }}
@@ -448,22 +472,4 @@ spec:
         {{- with $.Values.controllers.pod.volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-  {{- if eq $.Values.controllers.storage.mode "StorageClass" }}
-  volumeClaimTemplates:
-    - apiVersion: v1
-      kind: PersistentVolumeClaim
-      metadata:
-        name: data
-        labels:
-          midships/cluster: {{ include "rocketmq.fullName" $ }}
-      spec:
-        accessModes:
-          - {{ $.Values.controllers.storage.accessMode }}
-        {{- with $.Values.controllers.storage.className }}
-        storageClassName: {{ . | quote }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ $.Values.controllers.storage.size }}
-  {{- end }}
 {{- end }}

@@ -105,7 +105,7 @@ metadata:
     helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "-100"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:

@@ -1,12 +1,18 @@
 {{- include "rocketmq.prepare" . -}}
 {{/* The hook Jobs that run operations before and after an upgrade, with exactly the rights that they need. */}}
 {{- $name := include "rocketmq.fullName" . }}
+{{- $pods := dict }}
 {{- $templates := dict }}
 {{- if eq .Values.nameServers.source "Own" }}
-{{- $_ := set $templates "nameServer" (include "rocketmq.nameServerTemplate" . | sha256sum) }}
+{{- $_ := set $pods "nameServer" (include "rocketmq.nameServerTemplate" .) }}
+{{- $_ := set $templates "nameServer" (sha256sum $pods.nameServer) }}
 {{- end }}
 {{- if .Values.brokers.enabled }}
-{{- $_ := set $templates "broker" (include "rocketmq.brokerTemplateDigest" .) }}
+{{- $_ := set $pods "broker" (include "rocketmq.brokerTemplate" (merge (dict "group" 0 "number" 0) .)) }}
+{{- $_ := set $templates "broker" (sha256sum $pods.broker) }}
+{{- end }}
+{{- if and .Values.brokers.enabled .Values.controllers.enabled }}
+{{- $_ := set $pods "controller" (include "rocketmq.controllerTemplate" .) }}
 {{- end }}
 {{- $isUnchanged := include "rocketmq.isUnchanged" (merge (dict "digests" $templates) .) }}
 {{- $checksInstall := or .Values.accessControl.secretName (and .Values.brokers.enabled (or .Values.topics .Values.consumerGroups (ne .Values.nameServers.source "Own"))) }}
@@ -95,6 +101,10 @@ spec:
                   fieldPath: metadata.labels['job-name']
             - name: MIDSHIPS_LOG
               value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+            {{- if not $.midships.isLive }}
+            - name: MIDSHIPS_RENDERED_OFFLINE
+              value: "true"
+            {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
@@ -243,7 +253,7 @@ metadata:
     helm.sh/hook: {{ if and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 automountServiceAccountToken: false
@@ -260,7 +270,7 @@ metadata:
     helm.sh/hook: {{ if and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 rules:
@@ -272,6 +282,20 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-after"]
     verbs: [get]
+  {{- if and (not $.midships.isLive) $.Values.backup.enabled $.Values.backup.beforeUpgrade (eq $.Values.backup.destination.type "PVC") }}
+  # The pre-upgrade backup mounts its PVC in a second Job.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-pvc-backup"]
+    verbs: [get]
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-pvc-backup"]
+    verbs: [create, patch]
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: [get]
+  {{- end }}
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
     resources: [jobs]
@@ -459,6 +483,120 @@ rules:
       {{- end }}
     verbs: [patch]
   {{- end }}
+  # To keep an apply without hooks from deleting a StatefulSet that has not been drained.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      {{- range $group := until 32 }}
+      {{- if true }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
+      {{- end }}
+      {{- end }}
+      {{- end }}
+      {{- range $group := until 32 }}
+      {{- if false }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
+      {{- end }}
+      {{- end }}
+      {{- end }}
+      {{- if ne $.Values.nameServers.source "Own" }}
+      - {{ $name }}-name-server
+      {{- end }}
+      - {{ $name }}-controller
+    verbs: [patch]
+  # A broker can be drained only through its Service.
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames:
+      {{- range $group := until 32 }}
+      {{- if true }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
+      {{- end }}
+      {{- end }}
+      {{- end }}
+      {{- range $group := until 32 }}
+      {{- if false }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
+      {{- end }}
+      {{- end }}
+      {{- end }}
+    verbs: [patch]
+  {{- $isOffline := not $.midships.isLive }}
+  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.brokers.storage.mode "EmptyDir") false | empty | not) }}
+  {{- if $rendering.keepsPods }}
+  # To label pods as up to date when only the chart has changed.
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range $group := until 32 }}
+      {{- if $.Values.controllers.enabled }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master-0
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
+      {{- end }}
+      {{- end }}
+      {{- end }}
+      {{- range $number := until 9 }}
+      - {{ $name }}-name-server-{{ $number }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
+  {{- if and $.Values.checkReplacements true }}
+  {{- $_ := set $rendering "pods" (dict) }}
+  {{- range $component, $text := $pods }}
+  {{- $_ := set $rendering.pods $component (fromYaml $text) }}
+  {{- end }}
+  # To find out whether new pods can be admitted, scheduled and pulled.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [get, create, patch, delete]
+  {{- end }}
+  {{- $_ := set $rendering "siblings" (keys (default (dict) $.Release.midshipsNames) | sortAlpha) }}
+  {{- if and $.midships.isLive $.midships.uniqueObjects }}
+  {{- $_ := set $rendering "ownsHookObjects" true }}
+  # To have its own objects deleted with the Job. OpenShift requires `delete` for a new owner.
+  {{- range $group, $resources := dict "" "configmaps, serviceaccounts" "rbac.authorization.k8s.io" "roles, rolebindings" }}
+  - apiGroups: [{{ quote $group }}]
+    resources: [{{ $resources }}]
+    resourceNames: ["{{ $name }}-before"]
+    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- end }}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -472,7 +610,7 @@ metadata:
     helm.sh/hook: {{ if and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 roleRef:
@@ -496,18 +634,20 @@ metadata:
     helm.sh/hook: {{ if and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   gitops: {{ .midships.isGitOps | quote }}
+  creates-secrets: {{ .midships.createsSecrets | quote }}
   desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}},\"console\":{\"image\":{\"repository\":\"apacherocketmq/rocketmq-dashboard\",\"tag\":\"2.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+  rendering.json: {{ toJson $rendering | quote }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -527,7 +667,7 @@ metadata:
     {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
     helm.sh/hook-output-log-policy: hook-failed
     {{- end }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
@@ -614,6 +754,10 @@ spec:
                   fieldPath: metadata.labels['job-name']
             - name: MIDSHIPS_LOG
               value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+            {{- if not $.midships.isLive }}
+            - name: MIDSHIPS_RENDERED_OFFLINE
+              value: "true"
+            {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}
@@ -707,6 +851,10 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
     verbs: [get, update]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [get]
   # Helm keeps the failed Job of a hook that has been turned off.
   - apiGroups: [batch]
     resources: [jobs]
@@ -791,28 +939,18 @@ rules:
       {{- end }}
       {{- end }}
     verbs: [delete]
-  {{- if or $.Values.tls.secretName (eq (toString $.Values.outside.advertise) "LoadBalancer") }}
-  # To label pods as up to date when only their hook image has changed.
-  - apiGroups: [apps]
-    resources: [controllerrevisions]
-    verbs: [list]
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames:
-      {{- range $group := until 32 }}
-      {{- if $.Values.controllers.enabled }}
-      {{- range $number := until 5 }}
-      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
-      {{- end }}
-      {{- else }}
-      - {{ $name }}-broker-{{ $group }}-master-0
-      {{- range $number := untilStep 1 5 1 }}
-      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
-      {{- end }}
-      {{- end }}
-      {{- end }}
-    verbs: [patch]
   {{- end }}
+  {{- if eq "Delete" $.Values.nameServers.storage.onScaleIn $.Values.controllers.storage.onScaleIn }}
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      {{- range $number := until 9 }}
+      - data-{{ $name }}-name-server-{{ $number }}
+      {{- end }}
+      {{- range $number := until 7 }}
+      - data-{{ $name }}-controller-{{ $number }}
+      {{- end }}
+    verbs: [delete]
   {{- end }}
   {{- if and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "HostPath") }}
   # To pin pods to the nodes that hold their HostPath data.
@@ -879,6 +1017,101 @@ rules:
       {{- end }}
     verbs: [patch]
   {{- end }}
+  # To keep an apply without hooks from deleting a StatefulSet that has not been drained.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      {{- range $group := until 32 }}
+      {{- if $.Values.controllers.enabled }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
+      {{- end }}
+      {{- end }}
+      {{- end }}
+    verbs: [patch]
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [get]
+  # A broker can be drained only through its Service.
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames:
+      {{- range $group := until 32 }}
+      {{- if true }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
+      {{- end }}
+      {{- end }}
+      {{- end }}
+      {{- range $group := until 32 }}
+      {{- if false }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
+      {{- end }}
+      {{- end }}
+      {{- end }}
+    verbs: [patch, delete]
+  {{- $isOffline := not $.midships.isLive }}
+  {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.brokers.storage.mode "EmptyDir") $.Values.tls.secretName (eq (toString $.Values.outside.advertise) "LoadBalancer") | empty | not) }}
+  {{- if $rendering.keepsPods }}
+  # To label pods as up to date when only the chart has changed.
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames:
+      {{- range $group := until 32 }}
+      {{- if $.Values.controllers.enabled }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master-0
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
+      {{- end }}
+      {{- end }}
+      {{- end }}
+      {{- range $number := until 9 }}
+      - {{ $name }}-name-server-{{ $number }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
+  {{- if and $.Values.checkReplacements $isOffline }}
+  {{- $_ := set $rendering "pods" (dict) }}
+  # To find out whether new pods can be admitted, scheduled and pulled.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: ["{{ $name }}-probe"]
+    verbs: [get, create, patch, delete]
+  {{- end }}
+  {{- if $.Values.alerts.enabled }}
+  {{- $_ := set $rendering "recordsSuccess" true }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-synced"]
+    verbs: [patch]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -917,11 +1150,13 @@ data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
   gitops: {{ .midships.isGitOps | quote }}
+  creates-secrets: {{ .midships.createsSecrets | quote }}
   desired.json: {{ dict "format" 1 "chart" "rocketmq" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}},\"console\":{\"image\":{\"repository\":\"apacherocketmq/rocketmq-dashboard\",\"tag\":\"2.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+  rendering.json: {{ toJson $rendering | quote }}
 ---
 apiVersion: batch/v1
 kind: Job

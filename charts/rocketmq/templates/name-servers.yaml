@@ -334,7 +334,7 @@ metadata:
     midships/component: name-server
   annotations:
     midships/template: {{ include "rocketmq.nameServerTemplate" . | sha256sum }}
-    {{- with $.Values.commonAnnotations }}
+    {{- with include "rocketmq.protectedAnnotations" $ | fromJson }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
@@ -345,7 +345,8 @@ spec:
     type: OnDelete
   {{- if eq .Values.nameServers.storage.mode "StorageClass" }}
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: {{ .Values.nameServers.storage.onScaleIn }}
+    # The post-upgrade Job applies onScaleIn, and only to pods that were drained.
+    whenScaled: Retain
     whenDeleted: {{ .Values.nameServers.storage.onUninstall }}
   {{- end }}
   selector:

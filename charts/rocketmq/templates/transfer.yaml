@@ -84,6 +84,10 @@ spec:
                   fieldPath: metadata.labels['job-name']
             - name: MIDSHIPS_LOG
               value: {{ eq ($.Values.hook.outputLogs | default "Auto") "Always" | ternary "full" "brief" }}
+            {{- if not $.midships.isLive }}
+            - name: MIDSHIPS_RENDERED_OFFLINE
+              value: "true"
+            {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- include "rocketmq.resources" $.Values.hook.resources | nindent 12 }}

@@ -55,6 +55,16 @@ pub enum Action {
     /// Check that there are enough nodes for hard anti-affinity. Runs in one pod per required node.
     #[command(hide = true)]
     CountNodes(CountNodes),
+    /// Repeat the reason of a failed hook Job, so that Argo CD shows it in the Application's status.
+    #[command(hide = true)]
+    ReportFailure {
+        /// Namespace of the Jobs
+        #[arg(long)]
+        namespace: String,
+        /// Names of the hook Jobs
+        #[arg(required = true)]
+        jobs: Vec<String>,
+    },
     /// Copy this program into a directory, for pod scripts that need a TLS client.
     #[command(hide = true)]
     Place(Place),

@@ -4,6 +4,7 @@
 //! such a Job, it reads `--desired`. With `--store`, it runs locally and needs no Kubernetes.
 
 mod create;
+mod delegate;
 mod gate;
 mod inspect;
 mod job;

@@ -194,9 +194,16 @@ impl File {
         std::fs::read_to_string(Path::new(&self.path).with_file_name(key)).ok()
     }
 
-    /// Replaces the pod template digests.
-    pub fn set_templates(&mut self, templates: Value) {
-        self.document["templates"] = templates;
+    /// A key of the same ConfigMap that holds JSON.
+    pub fn sibling_json<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
+        serde_json::from_str(&self.sibling(key)?).ok()
+    }
+
+    /// Replaces the field at a JSON pointer, if it exists.
+    pub fn set(&mut self, pointer: &str, value: Value) {
+        if let Some(field) = self.document.pointer_mut(pointer) {
+            *field = value;
+        }
     }
 
     /// The chart name, or an empty string.

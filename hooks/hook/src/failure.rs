@@ -6,8 +6,8 @@ use midships_engine::step::Problem;
 
 use crate::clock::Clock;
 use crate::exit::Exit;
-use crate::log;
 use crate::succession::job_name;
+use crate::{deployer, log};
 
 /// An unsuccessful end of `run` or `plan`.
 #[derive(Debug)]
@@ -54,7 +54,7 @@ impl Failure {
             Self::Ended(outcome, findings) => (outcome, findings),
         };
         if let Some(summary) = summary(&outcome, &findings, note) {
-            log::say(&summary);
+            log::say(&deployer::adapt(&summary));
         }
         Exit::from(&outcome)
     }

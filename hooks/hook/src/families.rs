@@ -20,20 +20,21 @@ fn charts() -> impl Iterator<Item = &'static Chart> {
     FAMILIES.iter().flat_map(|family| family.charts)
 }
 
-fn chart_of(file: &File) -> Option<&'static Chart> {
-    charts().find(|chart| chart.name == file.chart())
+/// The chart with this name.
+pub fn chart(name: &str) -> Option<&'static Chart> {
+    charts().find(|chart| chart.name == name)
 }
 
 /// Validates a desired state with the model of its chart.
 pub fn release(file: &File) -> Result<Box<dyn Release>, desired::Error> {
-    let chart = chart_of(file)
+    let chart = chart(file.chart())
         .ok_or_else(|| file.unknown_chart(charts().map(|chart| chart.name).collect()))?;
     (chart.read)(file)
 }
 
 /// The desired state of a cluster chart with untyped values. `None` for an operation chart.
 pub fn cluster(file: &File) -> Option<Desired<Value>> {
-    chart_of(file).filter(|chart| chart.is_cluster)?;
+    chart(file.chart()).filter(|chart| chart.is_cluster)?;
     file.untyped()
 }
 

@@ -1,17 +1,22 @@
 //! What exists of a release when a run starts, and the checks that depend on it. The same for every family.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use midships_client_kubernetes::{Answer, Client, Error, Query};
 use midships_engine::step::{Moment, Problem};
+use midships_model::change::Change;
+use midships_model::description::Description;
 use midships_model::desired::Desired;
+use midships_model::model::Model;
 use serde_json::Value;
 
 use crate::arguments::Phase;
-use crate::families;
+use crate::desired::File;
+use crate::guards::rollout::Rollout;
+use crate::registration::Workload;
 use crate::secrets::{Flaw, SecretReference};
 use crate::succession::{Succession, Trigger};
+use crate::{deployer, families, late_secrets};
 
 /// A release of a cluster chart.
 #[derive(Debug)]
@@ -33,8 +38,10 @@ pub struct Applied {
     pub revision: Option<u64>,
     /// Whether both the journal and the lease exist.
     pub has_store: bool,
-    /// The data of the applied hook ConfigMap.
-    pub data: BTreeMap<String, String>,
+    /// The applied `desired.json`, or null.
+    desired: Value,
+    /// The applied `manifest.json`, or null.
+    manifest: Value,
     has_workloads: bool,
     secret: Option<SecretReference>,
 }
@@ -49,9 +56,12 @@ impl Applied {
             })
         };
         let last = data("after").await?.unwrap_or_default();
-        let desired = last
-            .get("desired.json")
-            .and_then(|text| serde_json::from_str::<Value>(text).ok());
+        let parse = |key: &str| {
+            last.get(key)
+                .and_then(|text| serde_json::from_str::<Value>(text).ok())
+                .unwrap_or_default()
+        };
+        let desired = parse("desired.json");
         let sets = client
             .ask(&Query::StatefulSets {
                 cluster: full_name.to_owned(),
@@ -61,11 +71,26 @@ impl Applied {
             revision: last.get("revision").and_then(|text| text.parse().ok()),
             has_store: data("journal").await?.is_some() && data("operations").await?.is_some(),
             has_workloads: sets != Answer::StatefulSets(Vec::new()),
-            secret: desired.and_then(|desired| {
-                families::secret(desired["chart"].as_str()?, desired.get("values")?)
-            }),
-            data: last,
+            secret: desired["chart"]
+                .as_str()
+                .and_then(|chart| families::secret(chart, &desired["values"])),
+            manifest: parse("manifest.json"),
+            desired,
         })
+    }
+}
+
+/// Replaces defaults with stored values, which may lack newer fields.
+fn overlay(defaults: &mut Value, values: &Value) {
+    match defaults.as_object_mut().filter(|fields| !fields.is_empty()) {
+        Some(fields) => {
+            for (key, default) in fields {
+                if let Some(value) = values.get(key) {
+                    overlay(default, value);
+                }
+            }
+        }
+        None => defaults.clone_from(values),
     }
 }
 
@@ -134,11 +159,78 @@ impl Installation {
         self.revision.is_some() && self.revision < applied
     }
 
-    /// How to unblock Helm if this hook fails during a rollback.
+    /// The input of the guards. `None` for an older chart.
+    pub fn rollout(&self, file: &File, workloads: Vec<Workload>) -> Option<Rollout> {
+        Some(Rollout {
+            rendering: file.sibling_json("rendering.json")?,
+            desired: self.desired.clone(),
+            defaults: (families::chart(&self.desired.chart)?.defaults)(),
+            workloads,
+            applied: self
+                .applied
+                .as_ref()
+                .map(|applied| [applied.desired.clone(), applied.manifest.clone()]),
+            creates_objects: late_secrets::are_expected(file),
+        })
+    }
+
+    /// Calls `compare` with the applied and the desired values, if the applied ones are known.
+    fn compare<T>(&self, compare: impl Fn(&Model, &Value, &Value, &Description) -> T) -> Option<T> {
+        let chart = families::chart(&self.desired.chart)?;
+        let mut old = (chart.defaults)();
+        if !self.is_new() {
+            overlay(&mut old, self.applied.as_ref()?.desired.get("values")?);
+        }
+        let mut new = (chart.defaults)();
+        overlay(&mut new, &self.desired.values);
+        Some(compare(
+            &chart.model,
+            &old,
+            &new,
+            &chart.model.description().ok()?,
+        ))
+    }
+
+    /// The fields that this upgrade changes.
+    pub fn changes(&self) -> Result<Vec<Change>, Problem> {
+        let unknown = || {
+            Problem::new(
+                format!("ConfigMap {}-after", self.desired.full_name),
+                "the applied values are missing",
+                "create the Secrets first",
+            )
+        };
+        self.compare(Model::assess)
+            .map(|assessment| assessment.changes)
+            .ok_or_else(unknown)
+    }
+
+    /// Refuses new violations of advisory rules, which the templates can tell from existing ones only with `lookup`.
+    pub fn check_advisories(&self) -> Result<(), Problem> {
+        let findings: Vec<_> = self
+            .compare(Model::new_violations)
+            .iter()
+            .flatten()
+            .map(ToString::to_string)
+            .collect();
+        if findings.is_empty() {
+            return Ok(());
+        }
+        Err(Problem::new(
+            "invalid values",
+            findings.join("; "),
+            "correct these values and sync again",
+        ))
+    }
+
+    /// How to unblock the deployment tool if this hook fails.
     ///
     /// Helm runs the same hook for upgrades and rollbacks and does not say which, so the advice is conditional.
-    pub fn rollback_advice(&self) -> Option<String> {
-        if self.is_new() || !self.trigger().is_some_and(Trigger::is_hook) {
+    pub fn advice(&self) -> Option<String> {
+        if deployer::is_offline() && self.trigger() == Some(Trigger::PostUpgrade) {
+            return Some(deployer::SYNC_ADVICE.to_owned());
+        }
+        if deployer::is_gitops() || self.is_new() || !self.trigger().is_some_and(Trigger::is_hook) {
             return None;
         }
         let Desired {

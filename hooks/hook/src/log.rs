@@ -5,9 +5,17 @@ use std::io::Write;
 use jiff::Timestamp;
 use midships_engine::step::Moment;
 
+use crate::clock::Clock;
+use crate::deployer;
+
 /// Says one line of the log.
 pub fn line(moment: Moment, text: &str) {
-    say(&format!("{} {text}", time(moment)));
+    say(&format!("{} {}", time(moment), deployer::adapt(text)));
+}
+
+/// Writes a line to the log with the current time.
+pub fn note(text: &str) {
+    line(Clock::start().now(), text);
 }
 
 /// Says a text to whoever asked for it.

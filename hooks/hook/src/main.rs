@@ -5,19 +5,22 @@ mod arguments;
 mod backup;
 mod backup_subject;
 mod certificates;
-mod chart_update;
 mod check;
 mod clock;
 mod clusters;
+mod deployer;
 mod desired;
 mod exit;
 mod failure;
 mod families;
 mod family;
+mod guards;
 mod installation;
+mod late_secrets;
 mod log;
 mod log_filter;
 mod nodes;
+mod objects;
 mod operate;
 mod password;
 mod plan;
@@ -32,8 +35,10 @@ mod run;
 mod secrets;
 mod session;
 mod signing;
+mod stall;
 mod status;
 mod succession;
+mod sync_failure;
 mod unlock;
 mod watch;
 mod world;
@@ -84,6 +89,7 @@ fn dispatch() -> Result<Exit, clap::Error> {
         Action::Completions { shell } => completions(shell),
         Action::MakePassword(arguments) => password::make(&arguments),
         Action::CountNodes(arguments) => nodes::count(&arguments),
+        Action::ReportFailure { namespace, jobs } => sync_failure::report(&namespace, &jobs),
         Action::Place(arguments) => pod::place(&arguments),
     })
 }

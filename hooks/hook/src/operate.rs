@@ -30,6 +30,16 @@ pub fn world<F: Family>(
         .map_err(|error| Failure::Crash(format!("unable to listen for signals: {error}")))
 }
 
+/// Connects to Kubernetes and runs `work`. Call it outside any async runtime.
+pub fn with_client<T>(
+    namespace: &str,
+    work: impl AsyncFnOnce(&Client) -> Result<T, Failure>,
+) -> Result<T, Failure> {
+    runtime()
+        .map_err(Failure::Crash)?
+        .block_on(async { work(&Client::connect(Some(namespace)).await?).await })
+}
+
 /// One thread is enough: the program waits most of the time.
 pub fn runtime() -> Result<Runtime, String> {
     tokio::runtime::Builder::new_current_thread()

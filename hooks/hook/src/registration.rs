@@ -2,6 +2,7 @@
 
 use clap::{ArgMatches, Command, Subcommand};
 use midships_engine::step::Problem;
+use midships_model::model::{ChartValues, Model};
 use serde_json::Value;
 
 use crate::arguments::{Access, Phase};
@@ -10,6 +11,7 @@ use crate::clock::Clock;
 use crate::desired::{self, File};
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::late_secrets;
 use crate::secrets::SecretReference;
 use crate::session::Session;
 
@@ -33,24 +35,59 @@ pub struct Chart {
     pub is_cluster: bool,
     /// Deserializes and validates the desired state.
     pub read: Reader,
+    /// The model of its values.
+    pub model: Model,
+    /// Its default values.
+    pub defaults: fn() -> Value,
 }
 
 impl Chart {
     /// A chart that installs servers.
-    pub const fn cluster(name: &'static str, read: Reader) -> Self {
+    pub const fn cluster<V: ChartValues>(read: Reader) -> Self {
         Self {
-            name,
+            name: V::CHART,
             is_cluster: true,
             read,
+            model: Model::of::<V>(),
+            defaults: || serde_json::json!(V::default()),
         }
     }
 
     /// A chart that runs one operation on other releases.
-    pub const fn operation(name: &'static str, read: Reader) -> Self {
+    pub const fn operation<V: ChartValues>(read: Reader) -> Self {
         Self {
-            name,
             is_cluster: false,
-            read,
+            ..Self::cluster::<V>(read)
+        }
+    }
+}
+
+/// A StatefulSet that the values ask for.
+#[derive(Debug)]
+pub struct Workload {
+    /// The key of its pod template in `desired.json`.
+    pub component: &'static str,
+    /// Its name.
+    pub name: String,
+    /// Its number of pods.
+    pub replicas: usize,
+}
+
+impl Workload {
+    /// A StatefulSet of a component.
+    pub fn new(component: &'static str, name: impl Into<String>, replicas: usize) -> Self {
+        Self {
+            component,
+            name: name.into(),
+            replicas,
+        }
+    }
+
+    /// The top-level section of the values that has its `storage`.
+    pub fn section(&self) -> String {
+        match self.component {
+            "server" => "persistence".to_owned(),
+            component => format!("{component}s"),
         }
     }
 }
@@ -71,6 +108,19 @@ pub struct Context<'a> {
 pub trait Release {
     /// The `host:port` of each server that the Jobs connect to.
     fn addresses(&self) -> Vec<String>;
+
+    /// The StatefulSets that the values ask for. The guards let an apply delete all others.
+    fn workloads(&self) -> Vec<Workload>;
+
+    /// Names a Secret that the Job mounts and that does not exist.
+    fn missing_secret(&self, access: &Access) -> Option<String> {
+        late_secrets::missing(access)
+    }
+
+    /// Whether the Jobs need the user's Secrets to reach the servers.
+    fn needs_secrets(&self) -> bool {
+        true
+    }
 
     /// Checks the values against running servers. It runs in both phases, since the first can be skipped, but not on a schedule.
     fn preflight(&self, _values: &Value, _access: &Access) -> Result<(), Failure> {

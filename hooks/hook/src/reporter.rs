@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use midships_client_kubernetes::diagnosis::Finding;
 use midships_client_kubernetes::{Reason, Store};
 use midships_engine::report::{Outcome, Report};
-use midships_engine::step::Moment;
+use midships_engine::step::{Moment, Problem};
 
-use crate::log;
 use crate::log_filter::{self, LogFilter};
+use crate::stall::Stall;
+use crate::{deployer, log};
 
 /// Milliseconds between two diagnoses. Also the delay before the first, which lets new pods be scheduled.
 const DIAGNOSIS_INTERVAL: u64 = 8_000;
@@ -26,6 +27,8 @@ pub struct Reporter {
     findings: Vec<Finding>,
     /// The objects and reasons that already have an Event.
     published: BTreeSet<(String, String)>,
+    stall: Option<Stall>,
+    stalled: Option<Problem>,
 }
 
 impl Reporter {
@@ -39,7 +42,19 @@ impl Reporter {
             next_diagnosis: None,
             findings: Vec::new(),
             published: BTreeSet::new(),
+            stall: None,
+            stalled: None,
         }
+    }
+
+    /// Starts to track servers that cannot start.
+    pub fn watch_stalls(&mut self) {
+        self.stall = Some(Stall::default());
+    }
+
+    /// The server that has been unable to start for too long.
+    pub fn stalled(&self) -> Option<&Problem> {
+        self.stalled.as_ref()
     }
 
     /// The result of the last diagnosis.
@@ -88,6 +103,23 @@ impl Reporter {
         };
         self.next_diagnosis = Some(now + DIAGNOSIS_INTERVAL);
         self.findings = store.client().diagnose(cluster).await;
+        if let Some(stall) = &mut self.stall {
+            self.stalled = stall
+                .observe(store.client(), cluster, &self.findings, now)
+                .await;
+        }
+        if let Some(problem) = &self.stalled {
+            self.event(
+                store,
+                Reason::OperationStuck,
+                &Outcome::Stuck(problem.clone()).to_string(),
+                now,
+            )
+            .await;
+        }
+        if deployer::is_offline() && self.published.is_empty() && !self.findings.is_empty() {
+            log::line(now, deployer::SYNC_ADVICE);
+        }
         let mut news = Vec::new();
         for finding in &self.findings {
             if self
@@ -107,7 +139,10 @@ impl Reporter {
 
     /// Creates an Event. A failure is only logged.
     pub async fn event(&self, store: &Store, reason: Reason, text: &str, now: Moment) {
-        if let Err(error) = store.create_event(reason, text, &self.identity).await {
+        if let Err(error) = store
+            .create_event(reason, &deployer::adapt(text), &self.identity)
+            .await
+        {
             log::line(now, &format!("warning: cannot create an Event: {error}"));
         }
     }

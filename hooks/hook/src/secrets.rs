@@ -106,8 +106,7 @@ impl SecretReference {
         let (why, remedy) = match flaw {
             Flaw::Missing => (
                 format!("Secret {name} does not exist or has no key `{key}`"),
-                "create it in the release's namespace, or correct the name in the values; \
-                 if this release creates it, add it in one upgrade and use it in the next",
+                "create it in the release's namespace, or correct the name in the values",
             ),
             Flaw::TrailingNewline => (
                 format!(

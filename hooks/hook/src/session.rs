@@ -3,7 +3,8 @@
 pub mod execution;
 mod preview;
 
-use midships_engine::step::Step;
+use midships_engine::runner;
+use midships_engine::step::{Planning, Problem, Step};
 
 use self::execution::Execution;
 use crate::arguments::Phase;
@@ -19,6 +20,9 @@ pub trait Session {
 
     /// Prints the plans of these phases without changing anything.
     fn plan(self: Box<Self>, phases: &[Phase]) -> Exit;
+
+    /// The first refusal of a phase, without waiting for or changing anything.
+    fn refusal(self: Box<Self>, phase: Phase) -> Option<Problem>;
 }
 
 /// Pairs a family's connections with the work that it does in each phase.
@@ -53,5 +57,21 @@ where
     fn plan(self: Box<Self>, phases: &[Phase]) -> Exit {
         let Self { world, work } = *self;
         preview::tell_plans(world, phases.iter().copied().map(work))
+    }
+
+    fn refusal(self: Box<Self>, phase: Phase) -> Option<Problem> {
+        let Self { mut world, work } = *self;
+        world.glance();
+        work(phase).operations().iter().find_map(|operation| {
+            // Forgets the wait that interrupted the previous operation.
+            world.awaited();
+            match runner::plan_only(&mut world, operation.as_ref())
+                .ok()?
+                .planning
+            {
+                Planning::Refused(problem) => Some(problem),
+                _ => None,
+            }
+        })
     }
 }

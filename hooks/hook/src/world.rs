@@ -9,7 +9,7 @@ use futures::{StreamExt, stream};
 use midships_client_kubernetes::diagnosis::Finding;
 use midships_client_kubernetes::{Store, TIMEOUT};
 use midships_engine::report::Report;
-use midships_engine::step::{Moment, Unanswered};
+use midships_engine::step::{Moment, Problem, Unanswered};
 use midships_engine::world::{
     CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, Stored, World,
 };
@@ -89,9 +89,17 @@ impl<F: Family> RealWorld<F> {
     }
 
     /// Makes this a run on a cluster: its pods are diagnosed, and its Jobs are ranked.
-    pub fn join(&mut self, cluster: &str, succession: Option<Succession>) {
+    pub fn join(&mut self, cluster: &str, succession: Option<Succession>, ends_on_stall: bool) {
         self.reporter = Reporter::new(self.identity.clone(), Some(cluster.to_owned()));
         self.succession = succession;
+        if ends_on_stall {
+            self.reporter.watch_stalls();
+        }
+    }
+
+    /// The server that the run has stopped waiting for.
+    pub fn stalled(&self) -> Option<&Problem> {
+        self.reporter.stalled()
     }
 
     /// Ranks this Job among the others, without diagnosing pods.
@@ -239,6 +247,11 @@ impl<F: Family> World for RealWorld<F> {
     }
 
     fn pause(&mut self, milliseconds: u64) -> Result<(), Interrupted> {
+        if let Some(problem) = self.reporter.stalled() {
+            self.stopped = Some(Interrupted {
+                why: problem.why.clone(),
+            });
+        }
         if let Some(why) = &self.awaited {
             return Err(Interrupted { why: why.clone() });
         }

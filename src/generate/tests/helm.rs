@@ -8,6 +8,7 @@
 mod catalogue;
 mod examples;
 mod existing_releases;
+mod gitops;
 mod hidden_fields;
 mod hook_jobs;
 mod hook_objects;

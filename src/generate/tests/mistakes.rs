@@ -211,7 +211,7 @@ fn rules_page() -> String {
     text += "\n## Advisories\n\n\
         `helm install` and `helm upgrade` refuse a new violation of these rules, as do `midships change` and\n\
         `midships check --before`. A field that already violates one gets a warning in NOTES. Plain `midships check` always\n\
-        warns. `helm template` and Argo CD cannot see the existing release and accept the value.\n";
+        warns. Under Argo CD, the pre-upgrade Job makes this decision.\n";
     text + &rule_table(Model::advisories)
 }
 

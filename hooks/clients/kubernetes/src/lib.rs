@@ -7,6 +7,7 @@ mod apply;
 pub mod client;
 pub mod degradation;
 pub mod diagnosis;
+pub mod dynamic;
 pub mod error;
 pub mod event;
 pub mod exec;
@@ -17,7 +18,6 @@ mod kubeconfig;
 pub mod objects;
 pub mod pinning;
 pub mod release;
-mod revisions;
 pub mod store;
 
 pub use client::{Client, TIMEOUT};

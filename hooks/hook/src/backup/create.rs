@@ -16,11 +16,12 @@ use midships_engine::world::Stored;
 use midships_model::backup as values;
 
 use super::job::{LOCAL_PATIENCE, Settings, note, succeeded};
-use super::{restore, storage};
+use super::{delegate, restore, storage};
 use crate::arguments::Access;
 use crate::arguments::backup::{self as flags, Create};
 use crate::backup_subject::Subject;
 use crate::failure::Failure;
+use crate::late_secrets;
 use crate::operate::told;
 use crate::succession::job_name;
 
@@ -100,7 +101,28 @@ fn before_upgrade(
     if restore::is_pending(settings, &journal)? {
         return Ok("WARNING: no backup taken: the restore has not finished".to_owned());
     }
-    Request::of_release(settings, access, &journal, "upgrade")?.run(control)
+    let second_job = delegate::spec();
+    let missing = match second_job {
+        Some(_) => delegate::missing_claim(
+            &settings.release,
+            &settings.backup()?.common.destination.claim_name,
+        )?,
+        None => storage::missing_secret().filter(|_| late_secrets::are_expected(&settings.file)),
+    };
+    let old = applied.backup()?.common;
+    match (missing, second_job) {
+        (Some(missing), _) if old.enabled && old.before_upgrade => Err(Problem::new(
+            "backup.destination",
+            format!("{missing} does not exist"),
+            "create it first, or correct the name",
+        )),
+        // Only the upgrade that turns this backup on may go without it.
+        (Some(missing), _) => Ok(format!(
+            "WARNING: no backup taken: {missing} does not exist yet"
+        )),
+        (None, Some(spec)) => delegate::run(control, &settings.release, &spec),
+        (None, None) => Request::of_release(settings, access, &journal, "upgrade")?.run(control),
+    }
 }
 
 impl Request {

@@ -24,16 +24,12 @@ use crate::clock::Clock;
 use crate::desired::File;
 use crate::failure::Failure;
 use crate::family::Family;
+pub use crate::log::note;
 use crate::succession::{Succession, Trigger};
-use crate::{families, log, operate};
+use crate::{families, operate};
 
 /// How long a local command waits for its servers.
 pub const LOCAL_PATIENCE: Duration = Duration::from_secs(4);
-
-/// Writes a line to the log.
-pub fn note(text: &str) {
-    log::line(Clock::start().now(), text);
-}
 
 /// Turns an outcome other than Done into a failure.
 pub fn succeeded(outcome: Outcome) -> Result<(), Failure> {

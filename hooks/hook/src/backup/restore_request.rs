@@ -96,6 +96,9 @@ impl<'a> Request<'a> {
         overwrite: Overwrite,
         access: &Access,
     ) -> Result<Self, Problem> {
+        if crate::deployer::is_offline() {
+            crate::late_secrets::wait(storage::missing_secret);
+        }
         Ok(Self {
             subject: target.subject(access)?,
             store: storage::mounted(&wanted.source)?.child(&directory(target, wanted)),

@@ -12,6 +12,7 @@ use midships_model::backup::Location;
 use midships_model::backup::location::{Addressing, Authentication, Checksum, S3, StoreType};
 
 use crate::arguments::backup::Place;
+use crate::late_secrets;
 
 // The mount points in the template shared/backup.
 const VOLUME: &str = "/backup/volume";
@@ -19,6 +20,19 @@ const CREDENTIALS: &str = "/backup/credentials";
 const AUTHORITY: &str = "/backup/ca/ca.crt";
 const SPOOL: &str = "/backup/spool";
 const IDENTITY: &str = "/backup/age/identity";
+
+/// Names a Secret of the store that the Job mounts and that does not exist.
+pub fn missing_secret() -> Option<String> {
+    let mounts = [
+        (Some(Path::new(CREDENTIALS)), "S3 credentials"),
+        (Path::new(AUTHORITY).parent(), "S3 CA"),
+        (Path::new(IDENTITY).parent(), "age identity"),
+    ];
+    mounts
+        .into_iter()
+        .find(|(mount, _)| mount.is_some_and(late_secrets::is_empty))
+        .map(|(_, content)| format!("the Secret with the {content}"))
+}
 
 /// The prefix of a location in the values.
 pub fn mounted(location: &Location) -> Result<Store> {

@@ -13,8 +13,6 @@ mod queries;
 mod tls;
 mod volume;
 
-use std::time::Duration;
-
 use clap::Subcommand;
 use midships_engine::runner::Surveys;
 use midships_engine::step::{Operation, Phase, Problem};
@@ -31,18 +29,20 @@ use crate::backup_subject::Subject;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::family::Work;
-use crate::log;
+use crate::late_secrets;
 use crate::operate::{runtime, world};
-use crate::registration::{Chart, Commands, Context, FamilyCommand, Registration, Release};
+use crate::registration::{
+    Chart, Commands, Context, FamilyCommand, Registration, Release, Workload,
+};
 use crate::session::{self, Session};
 
 /// The registry entry.
 pub const FAMILY: Registration = Registration {
-    charts: &[Chart::cluster(rabbitmq::CHART, |file| {
+    charts: &[Chart::cluster::<rabbitmq::Values>(|file| {
         Ok(Box::new(RabbitmqRelease {
             file: file.typed()?,
             revision: file.revision,
-            creates_secrets: file.sibling("creates-secrets").as_deref() == Some("true"),
+            creates_secrets: late_secrets::are_expected(file),
         }))
     })],
     // A release has many Secrets, which `credentials` checks.
@@ -74,9 +74,6 @@ impl FamilyCommand for RabbitmqCommand {
     }
 }
 
-/// How long a controller may need to create a Secret, and the kubelet to mount it.
-const MOUNT_SECONDS: u32 = 150;
-
 struct RabbitmqRelease {
     file: rabbitmq::Desired,
     revision: Option<u64>,
@@ -95,40 +92,10 @@ impl RabbitmqRelease {
         let directory = access
             .tls
             .as_deref()
-            .filter(|directory| !may_be_missing || credentials::has_keys(directory));
+            .filter(|directory| !may_be_missing || !late_secrets::is_empty(directory));
         directory.map_or(Ok(()), |directory| {
             tls::check(directory, &self.file.values.tls)
         })
-    }
-
-    /// Waits for the Secrets of the same apply, so that no node restarts without them.
-    fn await_secrets(&self, Context { access, clock, .. }: &Context<'_>) -> Result<(), Problem> {
-        let lacks_tls = || {
-            access
-                .tls
-                .as_deref()
-                .is_some_and(|directory| !credentials::has_keys(directory))
-        };
-        for second in 0..MOUNT_SECONDS {
-            let missing = credentials::unmounted(&self.file, credentials::directory(access));
-            let Some(missing) =
-                missing.or_else(|| lacks_tls().then(|| "the Secret in tls.secretName".to_owned()))
-            else {
-                break;
-            };
-            if second % 30 == 0 {
-                log::line(
-                    clock.now(),
-                    &format!("waiting for {missing}; create it, or correct the name"),
-                );
-            }
-            std::thread::sleep(Duration::from_secs(1));
-        }
-        if lacks_tls() {
-            self.check_tls(access, false)
-        } else {
-            Ok(())
-        }
     }
 }
 
@@ -138,6 +105,25 @@ impl Release for RabbitmqRelease {
         (0..self.file.values.replicas)
             .map(|ordinal| names.address(ordinal, rabbitmq::AGENT_PORT))
             .collect()
+    }
+
+    fn workloads(&self) -> Vec<Workload> {
+        let names = Desired::new(&self.file, None, String::new()).names;
+        vec![Workload::new(
+            "server",
+            names.stateful_set,
+            self.file.values.replicas as usize,
+        )]
+    }
+
+    fn missing_secret(&self, access: &Access) -> Option<String> {
+        credentials::unmounted(&self.file, credentials::directory(access))
+            .or_else(|| late_secrets::missing(access))
+    }
+
+    // The Jobs have their own user.
+    fn needs_secrets(&self) -> bool {
+        false
     }
 
     fn check_new(&self, access: &Access) -> Result<(), Problem> {
@@ -163,8 +149,16 @@ impl Release for RabbitmqRelease {
     fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
         let file = &self.file;
         let is_before = context.phase == Some(crate::arguments::Phase::Before);
-        if self.creates_secrets && context.is_run && !is_before {
-            self.await_secrets(context)?;
+        if self.creates_secrets
+            && context.is_run
+            && !is_before
+            && context
+                .access
+                .tls
+                .as_deref()
+                .is_some_and(late_secrets::is_empty)
+        {
+            self.check_tls(context.access, false)?;
         }
         let is_early = is_before && self.creates_secrets;
         let credentials =

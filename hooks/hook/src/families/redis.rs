@@ -20,7 +20,9 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::operate::{runtime, world};
 use crate::redis::{Redis, RedisWork};
-use crate::registration::{Chart, Commands, Context, FamilyCommand, Registration, Release};
+use crate::registration::{
+    Chart, Commands, Context, FamilyCommand, Registration, Release, Workload,
+};
 use crate::secrets::{SecretReference, text_at};
 use crate::session::{self, Session};
 use crate::{arguments, certificates, questions, signing};
@@ -28,9 +30,9 @@ use crate::{arguments, certificates, questions, signing};
 /// The registry entry.
 pub const FAMILY: Registration = Registration {
     charts: &[
-        Chart::cluster(redis::CHART, |file| Ok(Box::new(standalone(file)?))),
-        Chart::cluster(redis_cluster::CHART, |file| Ok(Box::new(cluster(file)?))),
-        Chart::cluster(redis_sentinel::CHART, |file| Ok(Box::new(sentinel(file)?))),
+        Chart::cluster::<redis::Values>(|file| Ok(Box::new(standalone(file)?))),
+        Chart::cluster::<redis_cluster::Values>(|file| Ok(Box::new(cluster(file)?))),
+        Chart::cluster::<redis_sentinel::Values>(|file| Ok(Box::new(sentinel(file)?))),
     ],
     secret,
     commands: Commands::of::<RedisCommand>(),
@@ -102,6 +104,23 @@ impl Release for Desired {
             .chain(sentinels)
             .map(|server| server.address.clone())
             .chain((replication.role == Role::Standby).then_some(primary))
+            .collect()
+    }
+
+    fn workloads(&self) -> Vec<Workload> {
+        let servers = self.shards.iter().map(|shard| {
+            Workload::new(
+                "server",
+                self.stateful_set(shard.number),
+                shard.servers.len(),
+            )
+        });
+        servers
+            .chain(
+                self.watch().map(|watch| {
+                    Workload::new("sentinel", &watch.stateful_set, watch.sentinels.len())
+                }),
+            )
             .collect()
     }
 

@@ -15,23 +15,26 @@ use crate::backup_subject::Subject;
 use crate::desired::Wanted;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::operate::{runtime, world};
-use crate::registration::{Chart, Commands, Context, FamilyCommand, Registration, Release};
+use crate::operate::{runtime, with_client, world};
+use crate::registration::{
+    Chart, Commands, Context, FamilyCommand, Registration, Release, Workload,
+};
 use crate::rocketmq::{Rocketmq, RocketmqWork};
 use crate::secrets::{SecretReference, text_at};
 use crate::session::{self, Session};
+use crate::succession::job_name;
 use crate::{certificates, check, pod, questions, signing};
 
 /// The registry entry.
 pub const FAMILY: Registration = Registration {
     charts: &[
-        Chart::cluster(rocketmq::CHART, |file| {
+        Chart::cluster::<rocketmq::Values>(|file| {
             Ok(Box::new(Wanted::Rocketmq {
                 file: Box::new(file.typed()?),
                 revision: file.revision,
             }))
         }),
-        Chart::operation(rocketmq_topic_transfer::CHART, |file| {
+        Chart::operation::<rocketmq_topic_transfer::Values>(|file| {
             Ok(Box::new(Wanted::TopicTransfer(Box::new(file.typed()?))))
         }),
     ],
@@ -89,6 +92,33 @@ impl Release for Wanted {
         }
     }
 
+    fn workloads(&self) -> Vec<Workload> {
+        let Self::Rocketmq { file, .. } = self else {
+            return Vec::new();
+        };
+        let desired = midships_operations_rocketmq::Desired::of(file, None);
+        let brokers = desired
+            .brokers
+            .iter()
+            .map(|broker| Workload::new("broker", broker.stateful_set(), 1));
+        let others = [
+            Workload::new(
+                "nameServer",
+                desired.name_server_set(),
+                desired.own_name_servers.len(),
+            ),
+            Workload::new(
+                "controller",
+                desired.controller_set(),
+                desired.controllers.len(),
+            ),
+        ];
+        brokers
+            .chain(others)
+            .filter(|workload| workload.replicas > 0)
+            .collect()
+    }
+
     fn check_new(&self, access: &Access) -> Result<(), Problem> {
         if let Self::Rocketmq { file, .. } = self {
             let mount = access.credentials.as_deref();
@@ -118,6 +148,9 @@ impl Release for Wanted {
     fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
         let (desired, phase) = (*self, context.phase);
         let is_delete = phase == Some(Phase::Delete);
+        if is_delete && context.is_run {
+            stop_transfer(desired.place())?;
+        }
         let family = of_rocketmq(&desired, context.access, is_delete, context.is_run)?;
         let runtime = runtime().map_err(Failure::Crash)?;
         if !is_delete {
@@ -141,6 +174,20 @@ impl Release for Wanted {
             RocketmqWork::new(&desired, phase)
         }))
     }
+}
+
+/// Helm stops a running transfer before an uninstall only if both Jobs have the same name.
+fn stop_transfer((namespace, full_name): (&str, &str)) -> Result<(), Failure> {
+    if job_name() != Some(format!("{full_name}-undo")) {
+        return Ok(());
+    }
+    with_client(namespace, async |client| {
+        match client.delete_job(&format!("{full_name}-transfer")).await {
+            // The Role of an older chart does not allow this, so the Job waits for the lease.
+            Ok(_) | Err(midships_client_kubernetes::Error::Refused { code: 403, .. }) => Ok(()),
+            Err(error) => Err(error.into()),
+        }
+    })
 }
 
 /// How brokers and name servers are talked to, once it is seen that the Secrets for it are fit.

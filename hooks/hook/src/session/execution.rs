@@ -32,6 +32,8 @@ pub struct Execution<'a> {
     pub is_scheduled: bool,
     /// Whether the journal or the lease is missing before an upgrade.
     pub lacks_store: bool,
+    /// Whether to stop waiting for a server that cannot start.
+    pub ends_on_stall: bool,
 }
 
 impl Execution<'_> {
@@ -46,7 +48,7 @@ impl Execution<'_> {
         F: Family<Query = S::Query, Answer = S::Answer, Command = S::Command>,
     {
         if let Some(cluster) = self.cluster {
-            world.join(cluster, self.succession.cloned());
+            world.join(cluster, self.succession.cloned(), self.ends_on_stall);
         }
         let ended = if self.is_scheduled {
             self.heal(&mut world, &work.repairs())
@@ -67,6 +69,12 @@ impl Execution<'_> {
             Ok(outcome) => Err(Failure::Ended(outcome, world.findings().to_vec())),
             Err(Interrupted { why }) => {
                 world.leave();
+                if let Some(problem) = world.stalled() {
+                    return Err(Failure::Ended(
+                        Outcome::Stuck(problem.clone()),
+                        world.findings().to_vec(),
+                    ));
+                }
                 Err(Failure::Crash(format!(
                     "interrupted: {why}; the next run resumes from the journal"
                 )))

@@ -159,6 +159,11 @@ pub(crate) const SHARED: &[Source] = &[
         "shared/redis-standby",
         include_str!("../templates/shared/redis-standby"),
     ),
+    ("shared/guards", include_str!("../templates/shared/guards")),
+    (
+        "shared/sync-failure",
+        include_str!("../templates/shared/sync-failure"),
+    ),
     ("shared/zones", include_str!("../templates/shared/zones")),
     ("shared/notes", include_str!("../templates/shared/notes")),
     ("shared/rules", include_str!("../templates/shared/rules")),

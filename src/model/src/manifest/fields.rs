@@ -92,16 +92,34 @@ struct Platform {
     #[schemars(title = "Service mesh")]
     #[schemars(extend("x-title-zh" = "服务网格", "x-help-zh" = "为 Job 请求原生 sidecar，并在网络策略中放行网格隧道端口。Auto 检测 Istio 和 Linkerd。", "x-mutability" = "online"))]
     service_mesh: Adaptation,
-    /// Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to `helm template` and to clusters
-    /// with Flux.
+    /// Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs, `helm template` and
+    /// clusters with Flux.
     #[schemars(title = "Unique object names")]
-    #[schemars(extend("x-title-zh" = "对象名称唯一", "x-help-zh" = "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于 helm template 和装有 Flux 的集群。", "x-mutability" = "online"))]
+    #[schemars(extend("x-title-zh" = "对象名称唯一", "x-help-zh" = "不渲染类型和名称相同的两个 Hook，kustomize 会拒绝它们。Auto 适用于安装、helm template 和装有 Flux 的集群。", "x-mutability" = "online"))]
     unique_objects: Adaptation,
     /// Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a
-    /// restart. `Auto` detects such releases, except under Argo CD.
+    /// restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults at their next restart.
     #[schemars(title = "Legacy defaults")]
-    #[schemars(extend("x-title-zh" = "旧版默认值", "x-help-zh" = "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release（Argo CD 下除外）。"))]
+    #[schemars(extend("x-title-zh" = "旧版默认值", "x-help-zh" = "保留短镜像名和固定用户 ID 并忽略 global，使旧版 Chart 安装的 Release 升级时无需重启。Auto 自动检测此类 Release；在 Argo CD 下，其 Pod 在下次重启时采用新默认值。"))]
     legacy_defaults: Adaptation,
+}
+
+/// Top-level fields of the charts that have servers.
+#[derive(JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct ServerChecks {
+    /// Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and pulled.
+    #[schemars(title = "Check replacement pods")]
+    #[schemars(extend("x-title-zh" = "检查替换 Pod", "x-help-zh" = "滚动重启前，用一个临时 Pod 检查新 Pod 能否通过准入、完成调度并拉取镜像。", "x-mutability" = "online", "x-since" = "0.2.0"))]
+    check_replacements: bool,
+}
+
+impl Default for ServerChecks {
+    fn default() -> Self {
+        Self {
+            check_replacements: true,
+        }
+    }
 }
 
 /// Fields of every `pod` group and of `hook`.

@@ -13,7 +13,7 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use self::egress::{OperationPolicy, Policy};
-use self::fields::{OtherResources, PodAdditions, Root, Security};
+use self::fields::{OtherResources, PodAdditions, Root, Security, ServerChecks};
 use crate::fields::quantity::BYTES_OR_ZERO_PATTERN;
 
 /// A string that can render to a manifest: it has a `kind` or a template action.
@@ -49,6 +49,7 @@ impl Extension {
             "" => vec![
                 Self::of::<Root>("imagePullSecrets"),
                 Self::of::<OperationPolicy>("target"),
+                Self::of::<ServerChecks>("selfHealing"),
             ],
             "networkPolicy" => vec![Self::of::<Policy>("enabled")],
             "hook" => vec![Self::of::<Security>("tolerations")],

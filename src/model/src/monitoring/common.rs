@@ -98,6 +98,20 @@ pub(super) const ALERTS: &[Alert] = &[
         description: "Backups were scheduled {{ $value | humanizeDuration }} ago, but none has \
                       succeeded.",
     },
+    // A successful post-upgrade Job updates the ConfigMap `synced`, after the apply has updated `after`.
+    Alert {
+        name: "HooksSkipped",
+        severity: Warning,
+        duration: "5m",
+        requires: "guards",
+        trigger: When(
+            r#"max(kube_configmap_metadata_resource_version{@scope@,configmap="@fullName@-after"})
+            > max(kube_configmap_metadata_resource_version{@scope@,configmap="@fullName@-synced"})
+            unless max(kube_job_status_active{@scope@,job_name=~"@fullName@-(before|after)"}) > 0"#,
+        ),
+        summary: "Values were applied without their hook Jobs",
+        description: "No post-upgrade Job has succeeded since the values changed. If they removed servers, those were not drained.",
+    },
     // A CronJob keeps its last failed Job, so a later success must clear the alert. On-demand Jobs end in `now` or a generated suffix.
     Alert {
         name: "OperationFailed",

@@ -49,12 +49,6 @@ pub fn cookie_digest(cookie: &SecretString) -> String {
     hash(cookie.expose_secret().trim_end())
 }
 
-/// Whether an optional Secret volume has any key. The kubelet's own entries start with two dots.
-pub fn has_keys(directory: &Path) -> bool {
-    let mut entries = fs::read_dir(directory).into_iter().flatten().flatten();
-    entries.any(|entry| !entry.file_name().to_string_lossy().starts_with(".."))
-}
-
 /// One key of a Secret or ConfigMap.
 struct Source {
     field: String,
@@ -223,7 +217,8 @@ impl Source {
 /// Validates the Secrets that exist before a first install. A parent chart may still create the others.
 pub fn check_new(file: &Desired, directory: &Path) -> Result<(), Problem> {
     let exists = |source: &Source| {
-        source.is_mounted(directory) || has_keys(&Path::new(WHOLE_SECRETS).join(&source.file))
+        let whole = Path::new(WHOLE_SECRETS).join(&source.file);
+        source.is_mounted(directory) || (whole.exists() && !crate::late_secrets::is_empty(&whole))
     };
     Source::all(file)
         .into_iter()

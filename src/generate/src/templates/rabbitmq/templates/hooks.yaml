@@ -1,6 +1,7 @@
 {{/* The hook Jobs that run operations before and after an install, upgrade or rollback, with their RBAC objects. */}}
 <% from "shared/macros" import hook_job %>
-<% from "shared/hooks" import bound, common_rules, object, on_demand, relabeling_rules, removals %>
+<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods %>
+<% from "shared/hooks" import bound, common_rules, object, on_demand, removals %>
 <# Every pod that a release can have. The values alone do not name the pods that a scale-in removes. #>
 <% macro pods(prefix="") %>
       {{- range until << maxReplicas >> }}
@@ -8,13 +9,14 @@
       {{- end }}
 <%- endmacro %>
 {{- $name := include "rabbitmq.fullName" . }}
-{{- $templates := dict "server" (include "rabbitmq.serverTemplateDigest" .) }}
+<< no_pods() >>
+<< add_pod("server") >>
 << removals() >>
 <% for phase, events in [("before", "pre-install,pre-upgrade,pre-rollback"), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# The objects of the pre-upgrade Job must be hooks too, because it runs before Helm applies the release. #>
 <% set needs = events if phase == "before" else "" %>
 {{- define "rabbitmq.<< phase >>Job" -}}
-<< hook_job(phase, "run, --phase, " ~ phase ~ ", --desired, /etc/midships/desired.json", '{{ include "rabbitmq.fullName" . }}-' ~ phase, has_private_key=(phase == "before")) >>
+<< hook_job(phase, "run, --phase, " ~ phase ~ ", --desired, /etc/midships/desired.json", '{{ include "rabbitmq.fullName" . }}-' ~ phase, has_private_key=true) >>
 {{- end }}
 ---
 apiVersion: v1
@@ -33,7 +35,7 @@ rules:
     resourceNames:
 << pods() >>
     verbs: [create]
-<< relabeling_rules(pods()) >>
+<< claim_rules(["persistence"], pods("data-")) >>
 <% endif %>
   # For the CLI commands that have no HTTP equivalent. A WebSocket exec needs get, and from Kubernetes 1.35 also create.
   - apiGroups: [""]
@@ -58,9 +60,8 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-agent"]
     verbs: [patch]
+<< guard_rules(phase, pods(), "true") >>
 << bound(phase, needs) >>
-  # Whether extra manifests, a parent chart or a GitOps application may create Secrets in the same apply.
-  creates-secrets: {{ or (not (empty .Values.extraManifests)) (contains "/charts/" .Template.BasePath) (not .midships.isLive) | quote }}
 ---
 apiVersion: batch/v1
 kind: Job

@@ -1,4 +1,5 @@
 {{/* The StatefulSet of the nodes, with its ServiceAccount and PodDisruptionBudget. */}}
+<% from "shared/guards" import protected %>
 <% from "shared/macros" import affinity, claims, container_security, metadata, pod_start, tls_keys %>
 <% from "shared/pods" import init_containers, service_account, sidecars %>
 <% macro node_name() %>
@@ -183,7 +184,7 @@
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-<< metadata("{{ $name }}-server", "server", [], ['midships/template: {{ include "rabbitmq.serverTemplateDigest" . }}']) >>
+<< protected("{{ $name }}-server", "server", [], ['midships/template: {{ include "rabbitmq.serverTemplateDigest" . }}']) >>
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ int .Values.replicas }}
@@ -193,7 +194,8 @@ spec:
     type: OnDelete
   {{- if eq .Values.persistence.storage.mode "StorageClass" }}
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: {{ .Values.persistence.storage.onScaleIn }}
+    # The post-upgrade Job applies onScaleIn, and only to pods that were drained.
+    whenScaled: Retain
     whenDeleted: {{ .Values.persistence.storage.onUninstall }}
   {{- end }}
   selector:

@@ -1,5 +1,6 @@
 {{/* The servers: a Service for clients, a headless one of all pods, a PodDisruptionBudget, and a StatefulSet for each shard. Which of a
      shard's servers is its master is for the cluster to say. */}}
+<% from "shared/guards" import protected %>
 <% from "shared/macros" import claims, metadata %>
 <% from "macros" import ports, server_template %>
 <% set of_shard = ["midships/shard: {{ $shard | quote }}"] %>
@@ -69,7 +70,7 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-<< metadata("{{ $name }}-shard-{{ $shard }}", "server", of_shard, ["midships/template: {{ $digest }}"]) >>
+<< protected("{{ $name }}-shard-{{ $shard }}", "server", of_shard, ["midships/template: {{ $digest }}"]) >>
 spec:
   serviceName: {{ $name }}-servers
   replicas: {{ add (int $.Values.shards.replicasPerShard) 1 }}
@@ -80,7 +81,8 @@ spec:
   {{- if eq $.Values.persistence.storage.mode "StorageClass" }}
   # A shard that leaves is a StatefulSet that is deleted: a rule keeps onScaleIn and onUninstall alike.
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: {{ $.Values.persistence.storage.onScaleIn }}
+    # The post-upgrade Job applies onScaleIn, and only to pods that were drained.
+    whenScaled: Retain
     whenDeleted: {{ $.Values.persistence.storage.onUninstall }}
   {{- end }}
   selector:

@@ -1,4 +1,5 @@
 {{/* The Sentinels: a Service for clients, one for each pod, a headless one, a PodDisruptionBudget and a StatefulSet. */}}
+<% from "shared/guards" import protected %>
 <% from "shared/macros" import affinity, claims, container_security, metadata, pod_start, tls_keys %>
 <% from "shared/security" import owner_ids %>
 <% from "shared/pods" import init_containers, sidecars %>
@@ -206,7 +207,7 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-<< metadata("{{ $name }}", "sentinel", [], ['midships/template: {{ include "' ~ chart ~ '.sentinelTemplateDigest" . }}']) >>
+<< protected("{{ $name }}", "sentinel", [], ['midships/template: {{ include "' ~ chart ~ '.sentinelTemplateDigest" . }}']) >>
 spec:
   serviceName: {{ $name }}-pods
   replicas: {{ int .Values.sentinels.count }}
@@ -215,7 +216,8 @@ spec:
     type: OnDelete
   {{- if eq .Values.sentinels.storage.mode "StorageClass" }}
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: {{ .Values.sentinels.storage.onScaleIn }}
+    # The post-upgrade Job applies onScaleIn, and only to pods that were drained.
+    whenScaled: Retain
     whenDeleted: {{ .Values.sentinels.storage.onUninstall }}
   {{- end }}
   selector:

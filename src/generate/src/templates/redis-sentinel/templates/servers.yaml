@@ -1,5 +1,6 @@
 {{/* The servers: a Service for clients, one for each pod, a headless one, a PodDisruptionBudget and a StatefulSet. Which of them is the
      master is for the Sentinels to say. */}}
+<% from "shared/guards" import protected %>
 <% from "shared/macros" import claims, metadata %>
 <% from "macros" import ports, server_template %>
 {{/* The pod of a server, as its StatefulSet has it. */}}
@@ -65,7 +66,7 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-<< metadata("{{ $name }}", "server", [], ['midships/template: {{ include "' ~ chart ~ '.serverTemplateDigest" . }}']) >>
+<< protected("{{ $name }}", "server", [], ['midships/template: {{ include "' ~ chart ~ '.serverTemplateDigest" . }}']) >>
 spec:
   serviceName: {{ $name }}-pods
   replicas: {{ add (int .Values.servers.replicas) 1 }}
@@ -75,7 +76,8 @@ spec:
     type: OnDelete
   {{- if eq .Values.persistence.storage.mode "StorageClass" }}
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: {{ .Values.persistence.storage.onScaleIn }}
+    # The post-upgrade Job applies onScaleIn, and only to pods that were drained.
+    whenScaled: Retain
     whenDeleted: {{ .Values.persistence.storage.onUninstall }}
   {{- end }}
   selector:

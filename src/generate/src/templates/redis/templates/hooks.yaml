@@ -1,4 +1,5 @@
 <% from "shared/macros" import hook_job %>
+<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules %>
 <% from "shared/hooks" import bound, common_rules, object, on_demand, pinning_rules, removals %>
 <# Every pod that a release can have, with a prefix. The values alone do not name the pods that a scale-in removes. #>
 <% macro pods(prefix, shards=none) %>
@@ -37,7 +38,11 @@
 <%- endmacro %>
 {{/* The hook Jobs that run operations before and after an upgrade, with exactly the rights that they need. */}}
 {{- $name := include "<< chart >>.fullName" . }}
-{{- $templates := dict "server" (include "<< chart >>.serverTemplateDigest" .)<% if isSentinel %> "sentinel" (include "<< chart >>.sentinelTemplateDigest" .)<% endif %> }}
+<< no_pods() >>
+<< add_pod("server", '(merge (dict "shard" 0) .)' if isCluster else ".") >>
+<% if isSentinel %>
+<< add_pod("sentinel") >>
+<% endif %>
 {{- define "<< chart >>.afterJob" -}}
 << job("after") >>
 {{- end }}
@@ -101,6 +106,13 @@ rules:
   {{- if eq "HostPath" $.Values.persistence.storage.mode<% if isSentinel %> $.Values.sentinels.storage.mode<% endif %> }}
 << pinning_rules(sets(), pods("")) >>
   {{- end }}
+<% if isCluster %>
+<< pruning_rules(phase, sets()) >>
+<% endif %>
+<% if phase == "after" and (isCluster or isSentinel) %>
+<< claim_rules(["persistence", "sentinels"] if isSentinel else ["persistence"], pods("data-", "(int $.Values.shards.count)")) >>
+<% endif %>
+<< guard_rules(phase, pods("", "(int $.Values.shards.count)")) >>
 << bound(phase, needs) >>
 ---
 apiVersion: batch/v1

@@ -1,4 +1,4 @@
-<% from "shared/macros" import container_security, hook_pod_start, hook_pod_metadata %>
+<% from "shared/macros" import check_deadline, container_security, hook_pod_start, hook_pod_metadata %>
 <% from "shared/hooks" import object %>
 {{/* The hook Job that refuses what no server would start with, before anything is made or changed. It has the servers' image, which alone
      knows its settings, and no rights. */}}
@@ -19,7 +19,7 @@ kind: Job
 << object("preflight", events, -6, policy=gone, job=true) >>
 spec:
   backoffLimit: 0
-  activeDeadlineSeconds: {{ include "<< chart >>.deadlineSeconds" . }}
+  activeDeadlineSeconds: << check_deadline(240) >>
   ttlSecondsAfterFinished: 86400
   template:
 << hook_pod_metadata() >>
@@ -48,8 +48,7 @@ spec:
             {{- end }}
             - name: MIDSHIPS_USERS
               value: {{ join "\n" $lines | quote }}
-            {{- $createsSecrets := or (contains "/charts/" .Template.BasePath) (get .Values "extraManifests") }}
-            {{- range $flag, $isSet := dict "NEEDS_BUNDLED" $needsBundled "HAS_MOUNTS" .Values.server.pod.volumeMounts "CREATES_SECRETS" $createsSecrets }}
+            {{- range $flag, $isSet := dict "NEEDS_BUNDLED" $needsBundled "HAS_MOUNTS" .Values.server.pod.volumeMounts "CREATES_SECRETS" .midships.createsSecrets }}
             {{- if $isSet }}
             - name: MIDSHIPS_{{ $flag }}
               value: "true"

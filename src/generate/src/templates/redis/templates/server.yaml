@@ -1,5 +1,6 @@
 {{/* The server: a Service for clients, a headless one of the pod, and a StatefulSet of one. A budget would have nothing to say: with
      one pod it could only forbid that a node is drained. */}}
+<% from "shared/guards" import protected %>
 <% from "shared/macros" import claims, metadata %>
 <% from "macros" import ports, server_template %>
 {{/* The pod of the server, as its StatefulSet has it. */}}
@@ -37,7 +38,7 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-<< metadata("{{ $name }}", "server", [], ['midships/template: {{ include "redis.serverTemplateDigest" . }}']) >>
+<< protected("{{ $name }}", "server", [], ['midships/template: {{ include "redis.serverTemplateDigest" . }}']) >>
 spec:
   serviceName: {{ $name }}
   replicas: 1

@@ -1,4 +1,5 @@
 {{/* The brokers: a headless Service and a PodDisruptionBudget for all, a Service and a StatefulSet for each of them. */}}
+<% from "shared/guards" import protected %>
 <% from "shared/macros" import metadata, container_security, pod_start, prefer, require, claims %>
 <% from "macros" import before, environment, mounts, listens, probes, replicaWait, volumes, metered, metrics_port %>
 {{/* A digest of what a broker's pod is made of, by which the hook program knows whether an upgrade changes it. */}}
@@ -173,7 +174,7 @@ spec:
 # would go on trying a pod that is gone for as long.
 apiVersion: v1
 kind: Service
-<< metadata("{{ $name }}", "broker", ["midships/group: {{ $group | quote }}", "{{ $label }}"]) >>
+<< protected("{{ $name }}", "broker", ["midships/group: {{ $group | quote }}", "{{ $label }}"]) >>
 spec:
   # A broker registers itself before it is ready.
   publishNotReadyAddresses: true
@@ -195,7 +196,7 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-<< metadata("{{ $name }}", "broker", ["midships/group: {{ $group | quote }}", "{{ $label }}"], ["midships/template: {{ $digest }}"]) >>
+<< protected("{{ $name }}", "broker", ["midships/group: {{ $group | quote }}", "{{ $label }}"], ["midships/template: {{ $digest }}"]) >>
 spec:
   serviceName: {{ $service }}
   replicas: 1

@@ -1,4 +1,5 @@
 {{/* The controllers: a Service of each of them, a headless one, a PodDisruptionBudget and a StatefulSet. */}}
+<% from "shared/guards" import protected %>
 <% from "shared/macros" import metadata, container_security, pod_start, affinity, claims %>
 <% from "macros" import before, environment, mounts, probes, volumes, metered, metrics_port %>
 {{/* What a controller reads at start, but who it is: that its start script knows. */}}
@@ -98,7 +99,7 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-<< metadata("{{ $name }}", "controller") >>
+<< protected("{{ $name }}", "controller") >>
 spec:
   serviceName: {{ $name }}
   replicas: {{ int .Values.controllers.count }}
@@ -109,7 +110,8 @@ spec:
     type: RollingUpdate
   {{- if eq .Values.controllers.storage.mode "StorageClass" }}
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: {{ .Values.controllers.storage.onScaleIn }}
+    # The post-upgrade Job applies onScaleIn, and only to pods that were drained.
+    whenScaled: Retain
     whenDeleted: {{ .Values.controllers.storage.onUninstall }}
   {{- end }}
   selector:
@@ -117,6 +119,12 @@ spec:
       midships/cluster: {{ include "rocketmq.fullName" . }}
       midships/component: controller
   template:
+{{- include "rocketmq.controllerTemplate" . }}
+<< claims("controllers") >>
+{{- end }}
+
+{{- /* The pod template of the controllers. */}}
+{{- define "rocketmq.controllerTemplate" }}
     metadata:
       labels:
         {{- include "rocketmq.podLabels" . | nindent 8 }}
@@ -162,5 +170,4 @@ spec:
 << container_security(10) >>
 << mounts("controllers") >>
 << volumes("controllers") >>
-<< claims("controllers") >>
 {{- end }}

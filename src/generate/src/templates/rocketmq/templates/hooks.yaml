@@ -1,9 +1,10 @@
 <% from "shared/macros" import hook_job %>
-<% from "shared/hooks" import bound, common_rules, object, on_demand, pinning_rules, relabeling_rules, removals %>
+<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules %>
+<% from "shared/hooks" import bound, common_rules, object, on_demand, pinning_rules, removals %>
 <# Every broker that a release may have, not only those of its values, which no longer name what leaves; with text around. #>
-<% macro brokers(before, after) %>
+<% macro brokers(before, after, is_elected="$.Values.controllers.enabled") %>
       {{- range $group := until << mostGroups >> }}
-      {{- if $.Values.controllers.enabled }}
+      {{- if << is_elected >> }}
       {{- range $number := until << mostReplicas + 1 >> }}
       - << before >>{{ $name }}-broker-{{ $group }}-{{ $number }}<< after >>
       {{- end }}
@@ -21,17 +22,26 @@
       - << before >>{{ $name }}-<< component >>-{{ $number }}
       {{- end }}
 <%- endmacro %>
+<% macro removed_sets() %>
+      {{- if ne $.Values.nameServers.source "Own" }}
+      - {{ $name }}-name-server
+      {{- end }}
+      - {{ $name }}-controller
+<%- endmacro %>
 <% macro job(phase) %>
 << hook_job(phase, "run, --phase, " ~ phase ~ ", --desired, /etc/midships/desired.json", '{{ include "' ~ chart ~ '.fullName" . }}-' ~ phase, has_private_key=true) >>
 <%- endmacro %>
 {{/* The hook Jobs that run operations before and after an upgrade, with exactly the rights that they need. */}}
 {{- $name := include "rocketmq.fullName" . }}
-{{- $templates := dict }}
+<< no_pods() >>
 {{- if eq .Values.nameServers.source "Own" }}
-{{- $_ := set $templates "nameServer" (include "rocketmq.nameServerTemplate" . | sha256sum) }}
+<< add_pod("nameServer") >>
 {{- end }}
 {{- if .Values.brokers.enabled }}
-{{- $_ := set $templates "broker" (include "rocketmq.brokerTemplateDigest" .) }}
+<< add_pod("broker", '(merge (dict "group" 0 "number" 0) .)') >>
+{{- end }}
+{{- if and .Values.brokers.enabled .Values.controllers.enabled }}
+<< add_pod("controller", has_digest=false) >>
 {{- end }}
 {{- $isUnchanged := include "rocketmq.isUnchanged" (merge (dict "digests" $templates) .) }}
 {{- $checksInstall := or .Values.accessControl.secretName (and .Values.brokers.enabled (or .Values.topics .Values.consumerGroups (ne .Values.nameServers.source "Own"))) }}
@@ -124,10 +134,8 @@ rules:
     resourceNames:
 << brokers("", "") >>
     verbs: [delete]
-  {{- if or $.Values.tls.secretName (eq (toString $.Values.outside.advertise) "LoadBalancer") }}
-<< relabeling_rules(brokers("", "-0")) >>
   {{- end }}
-  {{- end }}
+<< claim_rules(["nameServers", "controllers"], counted("data-", "name-server", mostNameServers) ~ "\n" ~ counted("data-", "controller", controller.most)) >>
 <% endif %>
   {{- if and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "HostPath") }}
 << pinning_rules(brokers("", ""), brokers("", "-0")) >>
@@ -138,6 +146,19 @@ rules:
   {{- if and (eq $.Values.nameServers.source "Own") (eq $.Values.nameServers.storage.mode "HostPath") }}
 << pinning_rules("      - {{ $name }}-name-server", counted("", "name-server", mostNameServers)) >>
   {{- end }}
+<# Brokers that never served can be replaced by those of the other mode. #>
+<% set members = brokers("", "", "true") ~ "\n" ~ brokers("", "", "false") %>
+<< pruning_rules(phase, members ~ "\n" ~ removed_sets() if phase == "before" else brokers("", "")) >>
+  # A broker can be drained only through its Service.
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames:
+<< members >>
+    verbs: [patch<% if phase == "after" %>, delete<% endif %>]
+<< guard_rules(phase, brokers("", "-0") ~ "\n" ~ counted("", "name-server", mostNameServers), '$.Values.tls.secretName (eq (toString $.Values.outside.advertise) "LoadBalancer")') >>
 << bound(phase, needs) >>
 ---
 apiVersion: batch/v1

@@ -1,4 +1,5 @@
 {{/* The name servers: a headless Service, a PodDisruptionBudget and a StatefulSet. */}}
+<% from "shared/guards" import protected %>
 <% from "shared/macros" import metadata, container_security, pod_start, affinity, claims %>
 <% from "macros" import before, environment, mounts, probes, volumes %>
 {{/* The pod of a name server, as its StatefulSet has it. */}}
@@ -78,7 +79,7 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-<< metadata("{{ $name }}", "name-server", [], ["midships/template: {{ include \"rocketmq.nameServerTemplate\" . | sha256sum }}"]) >>
+<< protected("{{ $name }}", "name-server", [], ["midships/template: {{ include \"rocketmq.nameServerTemplate\" . | sha256sum }}"]) >>
 spec:
   serviceName: {{ $name }}
   replicas: {{ int .Values.nameServers.count }}
@@ -87,7 +88,8 @@ spec:
     type: OnDelete
   {{- if eq .Values.nameServers.storage.mode "StorageClass" }}
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: {{ .Values.nameServers.storage.onScaleIn }}
+    # The post-upgrade Job applies onScaleIn, and only to pods that were drained.
+    whenScaled: Retain
     whenDeleted: {{ .Values.nameServers.storage.onUninstall }}
   {{- end }}
   selector:

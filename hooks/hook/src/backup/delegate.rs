@@ -1,0 +1,100 @@
+//! The pre-upgrade backup to a PVC under Argo CD.
+//!
+//! The same sync may create the PVC, and a PreSync pod that mounted it would never start. The hook Job therefore has no volume, and
+//! starts a second Job if the PVC exists.
+
+use std::time::Duration;
+
+use midships_client_kubernetes::dynamic::{Kind, name_of};
+use midships_client_kubernetes::job::manual::Run;
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use serde_json::{Value, json};
+
+use super::job::Release;
+use crate::objects::reference;
+
+/// The spec of the second Job, if this is the first.
+pub fn spec() -> Option<Value> {
+    serde_json::from_str(&std::env::var("MIDSHIPS_BACKUP_JOB").ok()?).ok()
+}
+
+/// Names the PVC if it does not exist.
+pub fn missing_claim(release: &Release, name: &str) -> Result<Option<String>, Problem> {
+    let claims = release.request(async |client| {
+        client
+            .objects(Kind::CLAIM)
+            .list("")
+            .await
+            .map_err(|error| error.to_string())
+    })?;
+    Ok(claims
+        .iter()
+        .all(|claim| name_of(claim) != name)
+        .then(|| format!("PVC {name}")))
+}
+
+/// Runs the second Job and relays its log.
+pub fn run(control: &Control, release: &Release, spec: &Value) -> Result<String, Problem> {
+    let name = format!("{}-pvc-backup", release.full_name);
+    release.request(async |client| {
+        let jobs = client.objects(Kind::JOB);
+        let own = jobs
+            .get(&format!("{}-pre-backup", release.full_name))
+            .await
+            .map_err(|error| error.to_string())?;
+        let metadata =
+            json!({"name": name, "ownerReferences": own.iter().map(reference).collect::<Value>()});
+        jobs.apply(
+            &json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": spec}),
+            false,
+        )
+        .await
+        .map_err(|error| error.to_string())
+    })?;
+    let failed = |why: &str| {
+        Problem::new(
+            format!("Job {name}"),
+            why,
+            "fix the backups, then sync again",
+        )
+    };
+    let (mut relayed, mut waits_for) = (0, String::new());
+    loop {
+        control.pause(Duration::from_secs(1))?;
+        match release.request(async |client| {
+            client
+                .job_run(&name)
+                .await
+                .map_err(|error| error.to_string())
+        })? {
+            Run::Started { log, exit_code } => {
+                for line in log
+                    .lines()
+                    .skip(relayed)
+                    .filter(|line| !line.starts_with(">>>"))
+                {
+                    control.log(line.split_once(' ').map_or(line, |(_, message)| message));
+                }
+                relayed = log.lines().count();
+                match exit_code {
+                    Some(0) => return Ok(format!("Job {name} took the backup")),
+                    Some(_) => {
+                        return Err(failed(
+                            log.lines()
+                                .find_map(|line| line.strip_prefix(">>> REASON: "))
+                                .unwrap_or("it crashed"),
+                        ));
+                    }
+                    None => {}
+                }
+            }
+            Run::Pending(why) if why != waits_for => {
+                control.log(&format!("waiting for Job {name}: {why}"));
+                waits_for = why;
+            }
+            Run::Pending(_) => {}
+            Run::Lost => return Err(failed("it was deleted, evicted or timed out")),
+        }
+    }
+}
