@@ -10,15 +10,17 @@ from typing import NamedTuple
 
 from .bed import output
 from .console import page_transfer
+from .gitops import gitops_rocketmq
+from .helm_variants import no_hooks_rocketmq
 from .release import Release
 from .rocketmq_kills import kill_name_server_restarts, kill_restarts
 from .rocketmq_recovery import SINGLE, recover
 from .rocketmq_volumes import grow
 from .trial import Trial, scenario, until
 
-ACCOUNT = re.compile(r"^system:serviceaccount:(accept-[^:]+):(.+)-(before|after|transfer)$")
+ACCOUNT = re.compile(r"^system:serviceaccount:(accept-[^:]+):(.+)-(before|after|transfer|failure)$")
 # One right names each pod, claim or StatefulSet that a release may have, and no release has all of them.
-SERVER = re.compile(r"-(broker|name-server)(?:-\d+)?(?:-(?:master|replica-\d+))?(?:-0)?$")
+SERVER = re.compile(r"-(broker|name-server)(?:-\d+)?(?:-(?:master|replica-\d+|\d+))?(?:-0)?$")
 ANY = "*"  # whatever the object's name
 
 
@@ -43,7 +45,8 @@ def late_scale_out(trial: Trial) -> None:
 
 # Together they use every right of these Jobs. What has passed on another test bed has left nothing in this one's log.
 WITNESSES = {
-    ("before", "after"): (kill_name_server_restarts, grow, kill_restarts, recover, late_scale_out),
+    ("failure",): (gitops_rocketmq,),
+    ("before", "after"): (grow, recover, late_scale_out, kill_name_server_restarts, kill_restarts, no_hooks_rocketmq, gitops_rocketmq),
     # The Job that a person asks for; a release of the operation chart has an account of its own.
     ("transfer",): (page_transfer,),
 }
@@ -86,7 +89,7 @@ def audit_rights(trial: Trial) -> None:
 
 def unused(trial: Trial, rights: dict[str, set[Right]]) -> list[str]:
     """The rights of each Job that no request of the audit log has used; fails if one was refused."""
-    used: dict[str, set[Right]] = {"before": set(), "after": set(), "transfer": set()}
+    used: dict[str, set[Right]] = {"before": set(), "after": set(), "transfer": set(), "failure": set()}
     refused: set[str] = set()
     requests = 0
     for line in trial.bed.testbed("audit").splitlines():
@@ -99,7 +102,11 @@ def unused(trial: Trial, rights: dict[str, set[Right]]) -> list[str]:
         resource = "/".join(part for part in (reference["resource"], reference.get("subresource")) if part)
         verb, group, name = event["verb"], reference.get("apiGroup", ""), name_of(account.group(2), reference.get("name", ""))
         used[account.group(3)] |= {Right(verb, group, resource, name), Right(verb, group, resource, ANY)}
-        if event["responseStatus"]["code"] in (401, 403):
+        status = event["responseStatus"]
+        if (verb, status["code"]) == ("patch", 201):  # a server-side apply that creates the object needs both verbs
+            used[account.group(3)].add(Right("create", group, resource, name))
+        # Admission may reject a probe pod, which is what it is for. RBAC must not.
+        if status["code"] in (401, 403) and (name != "-probe" or "User " in status.get("message", "User ")):
             refused.add(f"{event['verb']} {resource} {reference.get('name', '')} by {event['user']['username']}")
     trial.figure("requests of hook Jobs", requests)
     trial.equal(sorted(refused), [], "requests of hook Jobs that were refused")
@@ -118,7 +125,7 @@ def granted(trial: Trial) -> dict[str, set[Right]]:
         role = json.loads(shown)
         phase = role["metadata"]["name"].rpartition("-")[2]
         found[phase] = {right for rule in role["rules"] for right in rights_of(rule, release.full_name)}
-    trial.equal(sorted(found), ["after", "before", "transfer"], "hook Roles of the chart")
+    trial.equal(sorted(found), ["after", "before", "failure", "transfer"], "hook Roles of the chart")
     return found
 
 

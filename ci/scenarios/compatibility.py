@@ -20,6 +20,7 @@ from .redis_release import CLUSTER, SENTINEL, STANDALONE, RedisRelease
 from .release import Release
 from .trial import Trial, scenario, until
 
+PUSHED: set[str] = set()
 RESTART = {"pod": {"annotations": {"restarted": "once"}}}
 
 
@@ -28,10 +29,6 @@ def upgrade_from_released(trial: Trial) -> None:
     """The cluster charts of each released commit are installed, filled, upgraded with the same values, restarted and read back."""
     for released in reversed(RELEASES):
         checkout = released_checkout(trial, released.commit)
-        with tempfile.TemporaryDirectory(prefix="midships-released-") as directory:
-            image = Path(directory, "hook.tar")
-            output([program("midships"), "image", "--allow-large-images", "--binary", checkout / "midships-hook", "--out", image])
-            trial.bed.testbed("push", image, f"{released.commit}/hook:{released.version}")
         if (checkout / "charts/rabbitmq").exists():
             with trial.bed.namespace("accept-released-rabbitmq") as namespace:
                 check_rabbitmq(RabbitMQ(trial, namespace, values=declared(["orders"])), checkout)
@@ -60,11 +57,22 @@ def released_checkout(trial: Trial, commit: str) -> Path:
     return checkout
 
 
+def released_chart(release: ChartRelease, commit: str) -> list[str]:
+    """Helm's arguments for a released chart with its own hook image."""
+    checkout, version = released_checkout(release.trial, commit), next(item.version for item in RELEASES if item.commit == commit)
+    if commit not in PUSHED:
+        with tempfile.TemporaryDirectory(prefix="midships-released-") as directory:
+            image = Path(directory, "hook.tar")
+            output([program("midships"), "image", "--allow-large-images", "--binary", checkout / "midships-hook", "--out", image])
+            release.bed.testbed("push", image, f"{commit}/hook:{version}")
+        PUSHED.add(commit)
+    release.values.pop("hook", None)  # the scenario defaults set hook.outputLogs, which the first release does not have
+    return [str(checkout / "charts" / release.chart_name), f"--set=hook.image.repository={release.bed.registry}/{commit}/hook"]
+
+
 def install_released(release: ChartRelease, checkout: Path) -> None:
     """Installs the released chart with the released hook image."""
-    release.values.pop("hook", None)  # the scenario defaults set hook.outputLogs, which the first release does not have
-    hook = f"--set=hook.image.repository={release.bed.registry}/{checkout.name}/hook"
-    release.install(chart=[str(checkout / "charts" / release.chart_name), hook])
+    release.install(chart=released_chart(release, checkout.name))
 
 
 def upgrade(release: ChartRelease) -> None:

@@ -71,7 +71,7 @@ def recover(trial: Trial, chart: str) -> None:
 def fail(release: RedisRelease, action: str, mistake: Values) -> None:
     """Applies values that leave a pod unschedulable. Helm times out, and its Job is left waiting."""
     good = release.values
-    result = release.begin(action, mistake, major=3, timeout="30s").finish()
+    result = release.begin(action, {**mistake, "checkReplacements": False}, major=3, timeout="30s").finish()
     release.values = good
     release.trial.check(result.returncode != 0, f"helm {action} with {mistake} succeeded")
 

@@ -41,7 +41,7 @@ def fail(release: Release, action: str, change: dict[str, object], *, major: int
     """Applies values with which a broker stays Pending, and forgets them. Helm times out while its Job still waits."""
     release.trial.note(f"helm {action} with {change}")
     good = release.values
-    result = release.begin(action, change, major=major, timeout="30s").finish()
+    result = release.begin(action, {**change, "checkReplacements": False}, major=major, timeout="30s").finish()
     release.values = good
     release.trial.check(result.returncode != 0, f"helm {action} with {change} succeeded")
     until("a broker cannot be scheduled", lambda: any("nodeName" not in pod["spec"] for pod in release.pods("broker")), 120)
@@ -97,6 +97,8 @@ def host_path_pinning(trial: Trial) -> None:
         required = {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}
         elsewhere = {"pod": {"affinity": {"nodeAffinity": required}}}
         trial.note("helm upgrade with a node affinity that excludes the data")
+        trial.check("cannot be scheduled" in release.refused("upgrade", {"brokers": elsewhere}), "the refusal has another reason")
+        release.change({"checkReplacements": False})
         trial.check(release.begin("upgrade", {"brokers": elsewhere}, timeout="30s").finish().returncode != 0, "the broker was moved")
         until("the moved broker exits", lambda: release.broker_lives().get(broker, ("", 0))[1], 120)
         until("it says why", lambda: "refusing to start" in trial.bed.api.log(namespace, broker), 60)
