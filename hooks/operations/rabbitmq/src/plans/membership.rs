@@ -59,7 +59,23 @@ fn remove_without_majority(context: &Context<'_>) -> Plan {
             "keep the current `replicas` until the cluster is running again, then scale in",
         );
     }
-    NOTHING
+    // An apply without hooks removes pods whose nodes remain members.
+    let witnesses = cluster.reports.values().filter(|report| report.has_data());
+    match witnesses.map(|report| report.record.members.len()).min() {
+        Some(members) if context.run == Run::Before && members >= 2 * cluster.replicas as usize => {
+            refuse(
+                "replicas",
+                format!(
+                    "the cluster still has {members} members, so {} cannot form a majority",
+                    cluster.replicas
+                ),
+                format!(
+                    "set `replicas` back to {members}, and scale in once the cluster is running"
+                ),
+            )
+        }
+        _ => NOTHING,
+    }
 }
 
 pub(crate) fn remove_nodes(context: &Context<'_>) -> Plan {

@@ -118,6 +118,18 @@ fn self_healing_replaces_lost_nodes_and_removes_dead_members() {
 }
 
 #[test]
+fn a_majority_removed_without_hooks_returns_with_the_value() {
+    let mut release = Release::running(3, V4_3);
+    release.values.replicas = 1;
+    release.apply();
+    release.wait(60);
+    assert!(release.refusal().contains("set `replicas` back to 3"));
+    release.values.replicas = 3;
+    release.upgrade().unwrap();
+    release.assert_healthy();
+}
+
+#[test]
 fn a_confirmation_forces_one_recovery_only() {
     for (version, replicas, lost) in [(V3_13, 3, 2), (V4_3, 5, 3)] {
         let mut release = Release::running(replicas, version);
