@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use crypto_secretbox::aead::Aead;
-use crypto_secretbox::{KeyInit, XSalsa20Poly1305};
+use dryoc::classic::crypto_secretbox::crypto_secretbox_open_easy;
+use dryoc::constants::CRYPTO_SECRETBOX_MACBYTES;
 use p256::ecdsa::signature::Signer;
 use p256::ecdsa::{self, Signature};
 use p256::pkcs8::DecodePrivateKey;
@@ -235,8 +235,10 @@ fn open(text: &[u8], password: &str) -> Result<Vec<u8>, Error> {
         .try_into()
         .ok()
         .context(problem("the encrypted key's nonce is not 24 bytes long"))?;
-    XSalsa20Poly1305::new(&key.into())
-        .decrypt(&nonce.into(), decode(&sealed.ciphertext)?.as_slice())
+    let ciphertext = decode(&sealed.ciphertext)?;
+    let mut plaintext = vec![0; ciphertext.len().saturating_sub(CRYPTO_SECRETBOX_MACBYTES)];
+    crypto_secretbox_open_easy(&mut plaintext, &ciphertext, &nonce, &key)
         .ok()
-        .context(PasswordSnafu)
+        .context(PasswordSnafu)?;
+    Ok(plaintext)
 }

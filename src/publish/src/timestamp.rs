@@ -1,6 +1,7 @@
 //! The one instant that reproducible archives, images and manifests carry.
 
 use std::fmt;
+use std::time::Duration;
 
 use snafu::{OptionExt, ResultExt, Snafu};
 
@@ -62,14 +63,8 @@ impl Timestamp {
     /// The instant as RFC 3339 in UTC, the form of `org.opencontainers.image.created`.
     #[must_use]
     pub fn rfc3339(self) -> String {
-        let (year, month, day) = date(self.0 / 86_400);
-        let second = self.0 % 86_400;
-        format!(
-            "{year:04}-{month:02}-{day:02}T{:02}:{:02}:{:02}Z",
-            second / 3600,
-            second / 60 % 60,
-            second % 60
-        )
+        // The addition cannot overflow: `MAXIMUM_SECONDS` is in the year 2242.
+        (jiff::Timestamp::UNIX_EPOCH + Duration::from_secs(self.0)).to_string()
     }
 }
 
@@ -78,25 +73,6 @@ impl fmt::Display for Timestamp {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(formatter)
     }
-}
-
-/// Year, month and day of the Gregorian calendar, counted in the 400 years (146,097 days) after which it repeats.
-fn date(days_since_1970: u64) -> (u64, u64, u64) {
-    // Counting from 0000-03-01 puts the leap day last in its year.
-    let days = days_since_1970 + 719_468;
-    let (era, day_of_era) = (days / 146_097, days % 146_097);
-    let year_of_era =
-        (day_of_era - day_of_era / 1460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    let month_from_march = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * month_from_march + 2) / 5 + 1;
-    let month = if month_from_march < 10 {
-        month_from_march + 3
-    } else {
-        month_from_march - 9
-    };
-    let year = era * 400 + year_of_era + u64::from(month <= 2);
-    (year, month, day)
 }
 
 #[cfg(test)]
@@ -113,6 +89,7 @@ mod tests {
             (1_767_225_599, "2025-12-31T23:59:59Z"),
             (Timestamp::DEFAULT.seconds(), "2026-01-01T00:00:00Z"),
             (4_107_542_400, "2100-03-01T00:00:00Z"),
+            (MAXIMUM_SECONDS, "2242-03-16T12:56:31Z"),
         ] {
             assert_eq!(Timestamp(seconds).rfc3339(), text);
         }
