@@ -19,7 +19,7 @@ from .trial import Trial, scenario, until
 def with_cargo(trial: Trial) -> None:
     """The binaries from `cargo install --git` of the last commit generate, publish and install a chart."""
     with tempfile.TemporaryDirectory(prefix="midships-install-") as directory:
-        install = ["cargo", "install", "--locked", "--git", ROOT.as_uri(), "--root", directory]
+        install = ["cargo", "install", "--locked", "--git", ROOT.as_uri(), "--root", directory, "--target-dir", "target"]
         ends_well(trial, "env", "--chdir", directory, *install, "midships-cli", "midships-hook", "midships-console")
         use(trial, Path(directory))
 
