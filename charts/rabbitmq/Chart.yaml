@@ -21,7 +21,7 @@ annotations:
   artifacthub.io/operator: "false"
   artifacthub.io/changes: |
     - kind: added
-      description: RabbitMQ 3.13 to 4.3 with the official image, scale-in and checked version upgrades
+      description: RabbitMQ 3.13, 4.0, 4.1, 4.2 and 4.3 with the official image, scale-in and checked version upgrades
   artifacthub.io/images: |
     - name: rabbitmq
       image: library/rabbitmq:4.3

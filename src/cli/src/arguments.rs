@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
+use midships_generate::DocsUrl;
 use midships_publish::Timestamp;
 
 /// Generate, validate, package and publish Helm charts for middleware.
@@ -100,10 +101,13 @@ pub struct Target {
 pub struct Charts {
     /// Include this chart (repeatable) [default: all charts, unless --offering is set]
     #[arg(long = "chart", value_name = "NAME")]
-    pub charts: Vec<String>,
+    pub names: Vec<String>,
     /// Include the chart generated from this offering file (repeatable)
     #[arg(long = "offering", value_name = "FILE")]
     pub offerings: Vec<PathBuf>,
+    /// URL at which you host the midships docs/ directory; chart READMEs and alerts link to it
+    #[arg(long, value_name = "URL", value_parser = DocsUrl::parse)]
+    pub docs_url: Option<DocsUrl>,
 }
 
 /// How `midships check` writes what it finds.

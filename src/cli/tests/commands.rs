@@ -312,6 +312,27 @@ fn change_tells_what_each_changed_field_takes() {
 }
 
 #[test]
+fn packaged_charts_and_offerings_link_to_the_docs_url() {
+    let stage = Stage::new();
+    fs::write(stage.path().join("queue.yaml"), OFFERING).unwrap();
+    let package = "package --chart redis --offering queue.yaml --out site --docs-url";
+    let refused = stage.run(&format!("{package} git.test/d"));
+    assert!(
+        refused.starts_with("exit 2") && refused.contains("https://"),
+        "{refused}"
+    );
+    stage.run(&format!("{package} https://git.test/d"));
+    let archives: Vec<_> = fs::read_dir(stage.path().join("site")).unwrap().collect();
+    assert_eq!(archives.len(), 2);
+    for archive in archives {
+        let file = fs::File::open(archive.unwrap().path()).unwrap();
+        let content = std::io::read_to_string(flate2::read::GzDecoder::new(file)).unwrap();
+        assert!(content.contains("https://git.test/d/runbook.md"));
+        assert!(!content.contains("](../"));
+    }
+}
+
+#[test]
 fn package_gives_the_same_bytes_twice() {
     let stage = Stage::new();
     assert_snapshot!(stage.run("package --out first"), @r"

@@ -14,12 +14,13 @@ use midships_model::rules::{Finding, RuleText, containers};
 use serde_json::{Map, Value, json};
 use snafu::{ResultExt, Snafu, ensure};
 
+use crate::docs_url::{self, DocsUrl};
 use crate::forms::{self, Language};
 use crate::lint::{self, LintError};
 use crate::offering::Completion;
 use crate::registry::{ABOUT, ABOUT_OFFERING, CHARTS, Entry};
 use crate::template::{Context, Renderer};
-use crate::{normalize, readme, schema, values_file};
+use crate::{definitions, normalize, readme, schema, values_file, versions};
 
 /// The chart's version: that of the program which makes it.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -152,7 +153,7 @@ impl<'a> Plan<'a> {
 /// # Errors
 /// When a template source does not render: a fault of this program.
 pub fn charts() -> Result<Vec<Chart>, Error> {
-    of_model(&[])
+    of_model(&[], None)
 }
 
 /// All charts, with images as their defaults: so that a published chart needs no further values.
@@ -160,12 +161,30 @@ pub fn charts() -> Result<Vec<Chart>, Error> {
 /// # Errors
 /// When a template source does not render: a fault of this program.
 pub fn charts_with(images: &[OwnImage]) -> Result<Vec<Chart>, Error> {
-    of_model(images)
+    of_model(images, None)
 }
 
-fn of_model(images: &[OwnImage]) -> Result<Vec<Chart>, Error> {
+/// All charts for use outside a checkout: with `images` as defaults, and with README and runbook links that lead to `docs`.
+/// Without `docs`, READMEs name the pages instead of linking to them.
+///
+/// # Errors
+/// If a template source does not render, which is a bug.
+pub fn published_charts(images: &[OwnImage], docs: Option<&DocsUrl>) -> Result<Vec<Chart>, Error> {
+    let mut charts = of_model(images, docs)?;
+    for chart in &mut charts {
+        if let Some(readme) = chart.files.get_mut("README.md") {
+            *readme = docs_url::rewrite_links(&String::from_utf8_lossy(readme), docs).into_bytes();
+        }
+    }
+    Ok(charts)
+}
+
+fn of_model(images: &[OwnImage], docs: Option<&DocsUrl>) -> Result<Vec<Chart>, Error> {
     let charts = CHARTS.into_iter().map(|entry| {
-        let description = entry.description(images).context(DescribeSnafu)?;
+        let description = entry
+            .description(images)
+            .and_then(|base| docs_url::with_runbook(entry.model.chart, base, docs))
+            .context(DescribeSnafu)?;
         make(&Plan::of_model(entry, &description))
     });
     charts.collect()
@@ -183,7 +202,7 @@ pub fn outputs() -> Result<BTreeMap<String, Vec<u8>>, Error> {
     }
     let offering = crate::offering_schema().context(DescribeSnafu)?;
     let schemas = [
-        ("offering", offering),
+        ("offering", definitions::share(offering)),
         ("post-render-policy", midships_post_render::schema()),
     ];
     for (name, schema) in schemas {
@@ -362,6 +381,7 @@ fn context(renderer: &Renderer, plan: &Plan<'_>) -> Result<Value, Error> {
         "name": plan.name,
         "version": plan.version,
         "modelVersion": VERSION,
+        "supportedVersions": versions::supported(),
         "title": plan.title,
         "about": plan.about,
         "description": in_quotes(&plan.about),
@@ -386,7 +406,7 @@ fn context(renderer: &Renderer, plan: &Plan<'_>) -> Result<Value, Error> {
         "hasClients": plan.base.schema_at("networkPolicy.clients").is_some(),
         "ownImageGroups": plan.entry.own_image_groups(plan.base),
         "desiredAnnotation": ANNOTATION,
-        "ownImages": own_images(plan.described.defaults()),
+        "publishedDefaults": published_defaults(plan),
     });
     let facts =
         (plan.entry.facts)(&midships_model::manifest::strip(&plan.values)).context(JsonSnafu)?;
@@ -412,14 +432,20 @@ fn host_path_conditions(description: &Description) -> Vec<Value> {
 }
 
 /// The defaults that differ between charts of a checkout and published ones, in JSON as a string of YAML.
-fn own_images(defaults: &Value) -> String {
+fn published_defaults(plan: &Plan<'_>) -> String {
+    let defaults = plan.described.defaults();
     let images = [HOOK_IMAGE, CONSOLE_IMAGE].into_iter().filter_map(|field| {
         let (group, name) = field.split_once('.')?;
         let image = defaults.get(group)?.get(name)?;
         Some((group.to_owned(), json!({ name: image })))
     });
-    let images: Map<String, Value> = images.collect();
-    json!(Value::Object(images).to_string()).to_string()
+    let mut published: Map<String, Value> = images.collect();
+    if docs_url::has_hosted_runbook(plan.base)
+        && let Some(url) = defaults.pointer("/alerts/runbookUrl")
+    {
+        published.insert("alerts".to_owned(), json!({ "runbookUrl": url }));
+    }
+    json!(Value::Object(published).to_string()).to_string()
 }
 
 /// The rules of a chart as named templates, with what is said of what they refuse.

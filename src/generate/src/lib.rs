@@ -7,7 +7,9 @@
 
 mod change;
 mod chart;
+mod definitions;
 mod disk;
+mod docs_url;
 mod forms;
 mod lint;
 mod monitoring;
@@ -20,11 +22,16 @@ mod schema;
 mod template;
 mod validate;
 mod values_file;
+mod versions;
 mod yaml;
 
 pub use change::{Answer, ChangeError, Changes, Side, change, shown};
-pub use chart::{CONSOLE_IMAGE, Chart, Error, HOOK_IMAGE, OwnImage, charts, charts_with, outputs};
+pub use chart::{
+    CONSOLE_IMAGE, Chart, Error, HOOK_IMAGE, OwnImage, charts, charts_with, outputs,
+    published_charts,
+};
 pub use disk::{Difference, DiskError, OutputPlan, check, check_files, write, write_files};
+pub use docs_url::{DocsUrl, DocsUrlError};
 pub use lint::{LintError, lint};
 pub use midships_model::change::{Change, Effect};
 pub use midships_model::model::Model;

@@ -483,9 +483,27 @@ fn a_refusal_is_shown_as_a_compiler_shows_it() {
     insta::assert_snapshot!(render(&findings, &text, "queue.yaml", false));
 }
 
+/// Replaces every reference with its target in `root`.
+fn inline(schema: &mut Value, root: &Value) {
+    if let Some(reference) = schema["$ref"].as_str() {
+        *schema = root.pointer(&reference[1..]).unwrap().clone();
+    }
+    match schema {
+        Value::Object(object) => object.values_mut().for_each(|child| inline(child, root)),
+        Value::Array(items) => items.iter_mut().for_each(|child| inline(child, root)),
+        _ => {}
+    }
+}
+
 #[test]
 fn the_schema_for_editors_takes_the_examples_and_knows_the_fields() {
-    let schema = midships_generate::offering_schema().unwrap();
+    let file = &midships_generate::outputs().unwrap()["schemas/offering.json"];
+    assert!(file.len() < 700_000, "{} bytes", file.len());
+    let schema: Value = serde_json::from_slice(file).unwrap();
+    let mut inlined = schema.clone();
+    inlined.as_object_mut().unwrap().remove("definitions");
+    inline(&mut inlined, &schema);
+    assert_eq!(inlined, midships_generate::offering_schema().unwrap());
     let validator = jsonschema::validator_for(&schema).unwrap();
     for (_, text) in examples::texts() {
         let errors: Vec<String> = validator

@@ -4,7 +4,8 @@ use std::io;
 use std::path::Path;
 
 use midships_generate::{
-    self as generate, Answer, Finding, Icon, Offering, OutputPlan, OwnImage, Reading, Release,
+    self as generate, Answer, DocsUrl, Finding, Icon, Offering, OutputPlan, OwnImage, Reading,
+    Release,
 };
 use snafu::{ResultExt, ensure};
 
@@ -31,7 +32,7 @@ impl Target {
     /// When the file of the offering cannot be read, or is refused.
     pub fn of(options: &arguments::Target, printer: &mut Printer<'_>) -> Result<Self, Error> {
         match (&options.offering, &options.chart) {
-            (Some(file), _) => Ok(Self::Offering(Box::new(sound(file, &[], printer)?))),
+            (Some(file), _) => Ok(Self::Offering(Box::new(sound(file, &[], None, printer)?))),
             (None, Some(chart)) => Ok(Self::Chart(chart.clone())),
             (None, None) => NoTargetSnafu.fail(),
         }
@@ -108,7 +109,7 @@ impl Target {
 /// # Errors
 /// When a file cannot be read or written, or a chart of that name is there that is none of an offering.
 pub fn run(options: &arguments::Offering, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
-    let offering = match read(&options.file, &[])? {
+    let offering = match read(&options.file, &[], None)? {
         Ok(offering) => offering,
         Err(refusal) => {
             printer.data(&refusal.shown).context(OutputSnafu)?;
@@ -166,9 +167,10 @@ impl Refusal {
 pub fn sound(
     path: &Path,
     images: &[OwnImage],
+    docs: Option<&DocsUrl>,
     printer: &mut Printer<'_>,
 ) -> Result<Offering, Error> {
-    read(path, images)?.or_else(|refusal| {
+    read(path, images, docs)?.or_else(|refusal| {
         printer.note(&refusal.shown);
         let sum = refusal.sum();
         RefusedOfferingSnafu { sum }.fail()
@@ -176,13 +178,19 @@ pub fn sound(
 }
 
 /// Reads the file of an offering and its picture.
-fn read(path: &Path, images: &[OwnImage]) -> Result<Result<Offering, Refusal>, Error> {
+fn read(
+    path: &Path,
+    images: &[OwnImage],
+    docs: Option<&DocsUrl>,
+) -> Result<Result<Offering, Refusal>, Error> {
     let bytes = input::read(path, input::LIMIT_MIB).context(ReadSnafu { path })?;
     let findings = match generate::decode(&bytes) {
         Err(finding) => vec![*finding],
         Ok(text) => {
             let icon = picture(path, text)?;
-            match Offering::read(text, icon.as_ref(), images).context(OfferingSnafu)? {
+            match Offering::read_with_docs(text, icon.as_ref(), images, docs)
+                .context(OfferingSnafu)?
+            {
                 Reading::Offering(offering) => return Ok(Ok(*offering)),
                 Reading::Refused(findings) => findings,
             }

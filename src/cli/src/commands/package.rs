@@ -4,7 +4,7 @@ use std::fs::File;
 use std::path::Path;
 
 use flate2::read::GzDecoder;
-use midships_generate::{Chart, OwnImage, charts_with};
+use midships_generate::{Chart, OwnImage, published_charts};
 use midships_publish::{Package, Timestamp};
 use snafu::{ResultExt, ensure};
 
@@ -77,22 +77,25 @@ pub fn chosen(
     images: &[OwnImage],
     printer: &mut Printer<'_>,
 ) -> Result<Vec<Chart>, Error> {
+    let docs = options.docs_url.as_ref();
     let mut chosen: Vec<Chart> = Vec::new();
-    if options.offerings.is_empty() || !options.charts.is_empty() {
-        chosen = charts_with(images).context(ChartsSnafu)?;
+    if options.offerings.is_empty() || !options.names.is_empty() {
+        chosen = published_charts(images, docs).context(ChartsSnafu)?;
     }
-    for name in &options.charts {
+    for name in &options.names {
         if chosen.iter().all(|known| known.name != *name) {
             let known: Vec<&str> = chosen.iter().map(|known| known.name.as_str()).collect();
             let known = known.join(", ");
             return NoChartSnafu { name, known }.fail();
         }
     }
-    if !options.charts.is_empty() {
-        chosen.retain(|chart| options.charts.contains(&chart.name));
+    if !options.names.is_empty() {
+        chosen.retain(|chart| options.names.contains(&chart.name));
     }
     for file in &options.offerings {
-        let chart = sound(file, images, printer)?.chart().context(ChartsSnafu)?;
+        let chart = sound(file, images, docs, printer)?
+            .chart()
+            .context(ChartsSnafu)?;
         ensure!(
             chosen.iter().all(|known| known.name != chart.name),
             SameChartSnafu { name: chart.name }

@@ -22,6 +22,7 @@ use snafu::{ResultExt, Snafu};
 
 use crate::change::{Answer, ChangeError};
 use crate::chart::{self, Chart, OwnImage, Plan};
+use crate::docs_url::{self, DocsUrl};
 use crate::lint::LintError;
 use crate::registry::{self, CHARTS, Entry};
 use crate::validate::{self, Fields, Target, ValidateError, dotted};
@@ -119,6 +120,19 @@ impl Offering {
         icon: Option<&Icon>,
         images: &[OwnImage],
     ) -> Result<Reading, OfferingError> {
+        Self::read_with_docs(text, icon, images, None)
+    }
+
+    /// Like [`Offering::read`], but alerts link to the runbook below `docs` unless the file sets `alerts.runbookUrl`.
+    ///
+    /// # Errors
+    /// If the base chart cannot be described or validated, which is a bug.
+    pub fn read_with_docs(
+        text: &str,
+        icon: Option<&Icon>,
+        images: &[OwnImage],
+        docs: Option<&DocsUrl>,
+    ) -> Result<Reading, OfferingError> {
         let composed = yaml::compose(text.trim_start_matches('\u{feff}'));
         if composed.is_broken {
             return Ok(Reading::Refused(validate::sorted(composed.findings)));
@@ -153,6 +167,7 @@ impl Offering {
             return Ok(Reading::Refused(placed(findings, &root)));
         };
         let base = entry.description(images).context(DescribeSnafu)?;
+        let base = docs_url::with_runbook(&file.chart, base, docs).context(DescribeSnafu)?;
         let mut schema = base.schema().clone();
         if let Some(properties) = schema["properties"].as_object_mut() {
             properties.retain(|name, _| !OF_PARENTS.contains(&name.as_str()));

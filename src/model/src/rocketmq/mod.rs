@@ -14,6 +14,7 @@ pub mod rules;
 pub mod settings;
 pub mod tls;
 pub mod topics;
+pub mod version;
 mod zone_rules;
 
 use std::collections::BTreeMap;

@@ -5,7 +5,7 @@
 <% if not isOffering %>
   artifacthub.io/changes: |
     - kind: added
-      description: RabbitMQ 3.13 to 4.3 with the official image, scale-in and checked version upgrades
+      description: RabbitMQ << supportedVersions.rabbitmq >> with the official image, scale-in and checked version upgrades
 <% endif %>
   artifacthub.io/images: |
     - name: rabbitmq

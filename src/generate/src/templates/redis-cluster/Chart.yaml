@@ -5,7 +5,7 @@
 <% if not isOffering %>
   artifacthub.io/changes: |
     - kind: added
-      description: Cluster mode for Redis 5.0.6 to 8.0 or Valkey 8.1 and 9.1, with the official images
+      description: Cluster mode for Redis << supportedVersions.redis >>, or Valkey << supportedVersions.valkey >>, with the official images
     - kind: added
       description: The cluster recovers automatically when all pod IPs change
 <% endif %>

@@ -5,7 +5,7 @@
 <% if not isOffering %>
   artifacthub.io/changes: |
     - kind: added
-      description: Replication and Sentinel failover for Redis 5.0.6 to 8.0 or Valkey 8.1 and 9.1, with the official images
+      description: Replication and Sentinel failover for Redis << supportedVersions.redis >>, or Valkey << supportedVersions.valkey >>, with the official images
     - kind: added
       description: After a full restart, the server with the newest data becomes the master
 <% endif %>

@@ -5,7 +5,7 @@
 <% if not isOffering %>
   artifacthub.io/changes: |
     - kind: added
-      description: Standalone Redis 5.0.6 to 8.0 or Valkey 8.1 and 9.1, with the official images
+      description: Standalone Redis << supportedVersions.redis >>, or Valkey << supportedVersions.valkey >>, with the official images
     - kind: added
       description: Data is converted when persistence switches between RDB and AOF
     - kind: added
