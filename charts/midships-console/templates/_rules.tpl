@@ -19,49 +19,48 @@ console.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ 
 {{- end }}
 
 {{- define "midships-console.rule.labels-are-not-owned.commonLabels" -}}
-{{- range $key, $_ := .Values.commonLabels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.commonLabels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 commonLabels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "midships-console.rule.labels-are-not-owned.console.pod.labels" -}}
-{{- range $key, $_ := .Values.console.pod.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.console.pod.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 console.pod.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "midships-console.rule.annotations-are-not-hooks.commonAnnotations" -}}
-{{- range $key, $_ := .Values.commonAnnotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.commonAnnotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 commonAnnotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "midships-console.rule.annotations-are-not-hooks.console.pod.annotations" -}}
-{{- range $key, $_ := .Values.console.pod.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.console.pod.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 console.pod.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "midships-console.rule.annotations-are-not-hooks.ingress.annotations" -}}
-{{- range $key, $_ := .Values.ingress.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.ingress.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 ingress.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "midships-console.rule.names-fit" -}}
-{{- $name := include "midships-console.fullName" . }}
-{{- if gt (len $name) 63 }}
-Release.Name|{{ $name }} with {{ len $name }} characters
+{{- if (gt (len (include "midships-console.fullName" $)) 63) }}
+Release.Name|{{ (printf "%v with %v characters" (include "midships-console.fullName" $) (len (include "midships-console.fullName" $))) }}
 {{- end }}
 {{- end }}
 

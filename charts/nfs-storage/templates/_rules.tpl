@@ -2,26 +2,24 @@
 
 {{- define "nfs-storage.rule.mount-options-are-distinct" -}}
 {{- $seen := dict }}
-{{- range $index, $option := .Values.nfs.mountOptions }}
-{{- $name := splitList "=" $option | first }}
-{{- if hasKey $seen $name }}
-nfs.mountOptions[{{ $index }}]|{{ $option }}
+{{- range $index, $item := $.Values.nfs.mountOptions }}
+{{- $identity := (splitList "=" (default "" $item | toString) | first) }}
+{{- if (hasKey $seen $identity) }}
+nfs.mountOptions[{{ $index }}]|{{ (default "" $item | toString) }}
 {{- end }}
-{{- $_ := set $seen $name 1 }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "nfs-storage.rule.nested-directories-are-not-deleted" -}}
-{{- $class := .Values.storageClass }}
-{{- if and (eq $class.reclaimPolicy "Delete") (eq $class.onDelete "Delete") (contains "/" $class.pathPattern) }}
-storageClass.pathPattern|{{ $class.pathPattern }}
+{{- if (and (eq $.Values.storageClass.reclaimPolicy "Delete") (eq $.Values.storageClass.onDelete "Delete") (or (contains "/" $.Values.storageClass.pathPattern))) }}
+storageClass.pathPattern|{{ $.Values.storageClass.pathPattern }}
 {{- end }}
 {{- end }}
 
 {{- define "nfs-storage.rule.archives-have-names-of-their-own" -}}
-{{- $class := .Values.storageClass }}
-{{- if and (eq $class.reclaimPolicy "Delete") (eq $class.onDelete "Archive") $class.pathPattern }}
-storageClass.pathPattern|{{ $class.pathPattern }}
+{{- if (and (eq $.Values.storageClass.reclaimPolicy "Delete") (eq $.Values.storageClass.onDelete "Archive") $.Values.storageClass.pathPattern) }}
+storageClass.pathPattern|{{ $.Values.storageClass.pathPattern }}
 {{- end }}
 {{- end }}
 
@@ -44,41 +42,40 @@ provisioner.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of
 {{- end }}
 
 {{- define "nfs-storage.rule.labels-are-not-owned.commonLabels" -}}
-{{- range $key, $_ := .Values.commonLabels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.commonLabels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 commonLabels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "nfs-storage.rule.labels-are-not-owned.provisioner.pod.labels" -}}
-{{- range $key, $_ := .Values.provisioner.pod.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.provisioner.pod.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 provisioner.pod.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "nfs-storage.rule.annotations-are-not-hooks.commonAnnotations" -}}
-{{- range $key, $_ := .Values.commonAnnotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.commonAnnotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 commonAnnotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "nfs-storage.rule.annotations-are-not-hooks.provisioner.pod.annotations" -}}
-{{- range $key, $_ := .Values.provisioner.pod.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.provisioner.pod.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 provisioner.pod.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "nfs-storage.rule.names-fit" -}}
-{{- $name := include "nfs-storage.fullName" . }}
-{{- if gt (len $name) 63 }}
-Release.Name|{{ $name }} with {{ len $name }} characters
+{{- if (gt (len (include "nfs-storage.fullName" $)) 63) }}
+Release.Name|{{ (printf "%v with %v characters" (include "nfs-storage.fullName" $) (len (include "nfs-storage.fullName" $))) }}
 {{- end }}
 {{- end }}
 

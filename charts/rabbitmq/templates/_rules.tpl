@@ -21,59 +21,50 @@ consumer-timeout delivery-limit expires initial-cluster-size max-length max-leng
 {{- end }}
 
 {{- define "rabbitmq.rule.replicas-are-odd.replicas" -}}
-{{- if has (int .Values.replicas) (list 2 4 6) }}
-replicas|{{ .Values.replicas }}
+{{- if (and (ne (int $.Values.replicas) 0) (eq (mod (int $.Values.replicas) 2) 0)) }}
+replicas|{{ (int $.Values.replicas) }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.replicas-are-odd.queues.replicas" -}}
-{{- if has (int .Values.queues.replicas) (list 2 4 6) }}
-queues.replicas|{{ .Values.queues.replicas }}
+{{- if (and (ne (int $.Values.queues.replicas) 0) (eq (mod (int $.Values.queues.replicas) 2) 0)) }}
+queues.replicas|{{ (int $.Values.queues.replicas) }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.majority-survives-zone-loss.replicas" -}}
-{{- if (.Values.zones).enabled }}
-{{- $size := int .Values.replicas }}
-{{- $zones := .Values.zones.count | default 3 | int }}
-{{- $held := div (add $size $zones -1) $zones }}
-{{- if ge (mul $held 2) $size }}
-replicas|{{ $held }} of {{ $size }} members in one of {{ $zones }} zones
-{{- end }}
+{{- if (and $.Values.zones.enabled (ge (mul (div (add (int $.Values.replicas) (int $.Values.zones.count) -1) (int $.Values.zones.count)) 2) (int $.Values.replicas))) }}
+replicas|{{ (printf "%v of %v members in one of %v zones" (div (add (int $.Values.replicas) (int $.Values.zones.count) -1) (int $.Values.zones.count)) (int $.Values.replicas) (int $.Values.zones.count)) }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.queues-survive-zone-loss" -}}
-{{- $replicas := int .Values.queues.replicas }}
-{{- $held := div (add .Values.replicas .Values.zones.count -1) .Values.zones.count }}
-{{- if and .Values.zones.enabled $replicas (ge (mul $held 2) $replicas) }}
-queues.replicas|{{ $replicas }} with {{ $held }} nodes in one zone
+{{- if (and $.Values.zones.enabled (ne (int $.Values.queues.replicas) 0) (ge (mul (div (add (int $.Values.replicas) (int $.Values.zones.count) -1) (int $.Values.zones.count)) 2) (int $.Values.queues.replicas))) }}
+queues.replicas|{{ (printf "%v with %v nodes in one zone" (int $.Values.queues.replicas) (div (add (int $.Values.replicas) (int $.Values.zones.count) -1) (int $.Values.zones.count))) }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.cluster-needs-persistent-volumes" -}}
-{{- if and (gt (int .Values.replicas) 1) (eq .Values.persistence.storage.mode "EmptyDir") }}
-persistence.storage.mode|EmptyDir
+{{- if (and (gt (int $.Values.replicas) 1) (eq $.Values.persistence.storage.mode "EmptyDir")) }}
+persistence.storage.mode|{{ $.Values.persistence.storage.mode }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.volume-exceeds-free-limit" -}}
-{{- $size := .Values.persistence.storage.size }}
-{{- if lt (div (include "rabbitmq.mebibytes" $size) 2) (include "rabbitmq.mebibytes" .Values.tuning.diskFreeLimit | int64) }}
-persistence.storage.size|{{ $size }}
+{{- if (lt (include "rabbitmq.mebibytes" $.Values.persistence.storage.size | int) (mul (include "rabbitmq.mebibytes" $.Values.tuning.diskFreeLimit | int) 2)) }}
+persistence.storage.size|{{ $.Values.persistence.storage.size }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.watermark-exceeds-idle-memory" -}}
-{{- $watermark := include "rabbitmq.watermarkMebibytes" . | int }}
-{{- if lt $watermark 200 }}
-server.resources.limits.memory|a watermark of {{ $watermark }}Mi
+{{- if (lt (include "rabbitmq.watermarkMebibytes" $ | int) 200) }}
+server.resources.limits.memory|{{ (printf "a watermark of %vMi" (include "rabbitmq.watermarkMebibytes" $ | int)) }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.khepri-needs-version-4" -}}
-{{- if and .Values.featureFlags.khepri (eq .Values.version "3.13") }}
-featureFlags.khepri|true
+{{- if (and $.Values.featureFlags.khepri (eq $.Values.version "3.13")) }}
+featureFlags.khepri|{{ $.Values.featureFlags.khepri }}
 {{- end }}
 {{- end }}
 
@@ -85,320 +76,377 @@ server.image.tag|{{ .Values.server.image.tag }} with version {{ .Values.version 
 {{- end }}
 
 {{- define "rabbitmq.rule.client-verification-needs-tls" -}}
-{{- $hasWebSocket := regexMatch "_web_(mqtt|stomp)" (join " " .Values.plugins) }}
-{{- if and .Values.tls.verifyClients (or (empty .Values.tls.secretName) $hasWebSocket) }}
-tls.verifyClients|true
+{{- if (and $.Values.tls.verifyClients (or (not $.Values.tls.secretName) (or (contains "_web_mqtt" (toRawJson $.Values.plugins)) (contains "_web_stomp" (toRawJson $.Values.plugins))))) }}
+tls.verifyClients|{{ $.Values.tls.verifyClients }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.node-ports-are-valid.outside.nodePort" -}}
-{{- $port := int .Values.outside.nodePort }}
-{{- if and $port (or (lt $port 30000) (eq (int .Values.outside.nodePort) (int .Values.outside.tlsNodePort))) }}
-outside.nodePort|{{ $port }}
+{{- if (and (ne (int $.Values.outside.nodePort) 0) (or (and (ne (int $.Values.outside.nodePort) 0) (lt (int $.Values.outside.nodePort) 30000)) (eq (int $.Values.outside.nodePort) (int $.Values.outside.tlsNodePort)))) }}
+outside.nodePort|{{ (int $.Values.outside.nodePort) }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.node-ports-are-valid.outside.tlsNodePort" -}}
-{{- $port := int .Values.outside.tlsNodePort }}
-{{- if and $port (or (lt $port 30000) (eq (int .Values.outside.nodePort) (int .Values.outside.tlsNodePort))) }}
-outside.tlsNodePort|{{ $port }}
+{{- if (and (ne (int $.Values.outside.tlsNodePort) 0) (or (and (ne (int $.Values.outside.tlsNodePort) 0) (lt (int $.Values.outside.tlsNodePort) 30000)) (eq (int $.Values.outside.nodePort) (int $.Values.outside.tlsNodePort)))) }}
+outside.tlsNodePort|{{ (int $.Values.outside.tlsNodePort) }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.deadline-covers-estimate" -}}
-{{- $deadline := include "rabbitmq.deadlineSeconds" . | int }}
-{{- $estimate := include "rabbitmq.estimateSeconds" . | int }}
-{{- if lt $deadline $estimate }}
-hook.deadlineSeconds|{{ $deadline }} s with an estimate of {{ $estimate }} s
+{{- if (and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "rabbitmq.estimateSeconds" $ | int))) }}
+hook.deadlineSeconds|{{ (printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "rabbitmq.estimateSeconds" $ | int)) }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.names-fit" -}}
-{{- $name := printf "%s-server" (include "rabbitmq.fullName" .) }}
-{{- if gt (len $name) 52 }}
-Release.Name|{{ $name }} with {{ len $name }} characters
+{{- if (gt (len (printf "%v-server" (include "rabbitmq.fullName" $))) 52) }}
+Release.Name|{{ (printf "%v with %v characters" (printf "%v-server" (include "rabbitmq.fullName" $)) (len (printf "%v-server" (include "rabbitmq.fullName" $)))) }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.configuration-is-not-owned" -}}
-{{- range $key, $_ := .Values.tuning.configuration }}
-{{- if regexMatch (include "rabbitmq.reservedKeys" $) $key }}
+{{- range $key, $value := $.Values.tuning.configuration }}
+{{- if (regexMatch (print "^(" (regexQuoteMeta "cluster_formation cluster_partition_handling default_pass default_permissions default_user default_user_tags default_vhost definitions disk_free_limit distribution.listener listeners load_definitions management.disable_basic_auth management.disable_stats management.listener management.load_definitions management.path_prefix management.ssl.cacertfile management.ssl.certfile management.ssl.keyfile management.ssl.port management.tcp management_agent.disable_metrics_collector mqtt.listeners prometheus.path prometheus.tcp quorum_queue.continuous_membership_reconciliation ssl_options.cacertfile ssl_options.certfile ssl_options.fail_if_no_peer_cert ssl_options.keyfile ssl_options.verify stomp.listeners stream.listeners total_memory_available_override_value vm_memory_high_watermark web_mqtt.ssl.port web_mqtt.tcp.listener web_mqtt.tcp.port web_stomp.ssl.port web_stomp.tcp.listener web_stomp.tcp.port" | replace " " "|") ")([.]|$)") $key) }}
 tuning.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.configuration-keys-exist" -}}
-{{- range $key, $_ := .Values.tuning.configuration }}
-{{- if not (or $.Values.server.image.repository $.Values.server.pod.volumeMounts (regexMatch (include "rabbitmq.knownKeys" $) $key)) }}
+{{- range $key, $value := $.Values.tuning.configuration }}
+{{- if (and (not (or $.Values.server.image.repository $.Values.server.pod.volumeMounts)) (not (regexMatch (print "^(" (regexQuoteMeta "amqp10_client amqp1_0 amqp_client anonymous_login_pass anonymous_login_user auth_backends auth_cache auth_http auth_ldap auth_mechanisms auth_oauth2 aws background_gc_enabled background_gc_target_interval channel_interceptor channel_max channel_max_per_node channel_tx_message_max classic_queue cluster_exchange_limit cluster_formation cluster_keepalive_interval cluster_name cluster_partition_handling cluster_queue_limit cluster_tags collect_statistics collect_statistics_interval connection_max consumer_disconnected_timeout consumer_max_per_channel consumer_timeout credential_validator credentials_obfuscation default_limits default_pass default_permissions default_policies default_queue_type default_user default_user_tags default_users default_vhost default_worker_pool_size definitions delegate_count deprecated_features disk_free_limit distribution erlang event_exchange exchange_types federation frame_max handshake_timeout heartbeat hipe_compile http_dispatch initial_frame_max link_max_per_session listeners load_definitions log loopback_users management management_agent max_channels_per_connection max_connections max_message_size memory_monitor_interval message_interceptors message_store_shutdown_timeout metadata_store mirroring_sync_batch_size mirroring_sync_max_throughput mnesia_table_loading_retry_limit mnesia_table_loading_retry_timeout motd_file mqtt net_ticktime node_tags num_acceptors password_hashing_module prevent_startup_if_node_was_reset product prometheus proxy_protocol queue_index_embed_msgs_below queue_leader_locator queue_master_locator queue_types quorum_queue raft ranch_connection_max reverse_dns_lookups runtime_parameters session_max_per_connection shovel socket_writer ssl_allow_poodle_attack ssl_cert_login_from ssl_cert_login_san_index ssl_cert_login_san_type ssl_handshake_timeout ssl_options stomp stream sysmon_handler tcp_listen_options total_memory_available_override_value tracing trust_store vhost_max vhost_restart_strategy vm_memory_calculation_strategy vm_memory_high_watermark vm_memory_high_watermark_paging_ratio web_mqtt web_stomp" | replace " " "|") ")([.]|$)") $key))) }}
 tuning.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.configuration-has-values" -}}
-{{- range $key, $value := .Values.tuning.configuration }}
-{{- if not (toString $value | trim) }}
-tuning.configuration.{{ $key }}|no value
+{{- range $key, $value := $.Values.tuning.configuration }}
+{{- if (not (trim (toString $value))) }}
+tuning.configuration.{{ $key }}|{{ "no value" }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.plugins-exist" -}}
-{{- range $index, $plugin := .Values.plugins }}
-{{- if not (or $.Values.server.image.repository $.Values.server.pod.volumeMounts (regexMatch (include "rabbitmq.bundledPlugins" $) $plugin)) }}
-plugins[{{ $index }}]|{{ $plugin }}
+{{- range $index, $item := $.Values.plugins }}
+{{- if (and (not (or $.Values.server.image.repository $.Values.server.pod.volumeMounts)) (not (and (or (hasPrefix "rabbitmq_" (default "" $item | toString))) (regexMatch (print "^(" (regexQuoteMeta "amqp1_0 auth_backend_cache auth_backend_http auth_backend_internal_loopback auth_backend_ldap auth_backend_oauth2 auth_mechanism_ssl consistent_hash_exchange event_exchange exchange_federation federation federation_management federation_prometheus jms_topic_exchange management management_agent mqtt prometheus queue_federation random_exchange recent_history_exchange sharding shovel shovel_management shovel_prometheus stomp stream stream_management top tracing trust_store web_dispatch web_mqtt web_mqtt_examples web_stomp web_stomp_examples" | replace " " "|") ")([.]|$)") (trimPrefix "rabbitmq_" (default "" $item | toString)))))) }}
+plugins[{{ $index }}]|{{ (default "" $item | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.vhosts" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "vhosts" "permissions" "topicPermissions") }}
-{{- range $index, $entry := .Values.topology.vhosts }}
-{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
-{{- if hasKey $seen $key }}
-topology.vhosts[{{ $index }}].{{ $field }}|{{ get $entry $field }}
+{{- range $index, $item := $.Values.topology.vhosts }}
+{{- $identity := (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default (printf "%v\n%v" (default "" $item.user | toString) (default "" $item.exchange | toString)) (default "" $item.name | toString))) }}
+{{- if (hasKey $seen $identity) }}
+{{- if (eq "vhosts" "permissions" "topicPermissions") }}
+topology.vhosts[{{ $index }}].user|{{ (default "" $item.user | toString) }}
+{{- else if true }}
+topology.vhosts[{{ $index }}].name|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $key true }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.users" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "users" "permissions" "topicPermissions") }}
-{{- range $index, $entry := .Values.topology.users }}
-{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
-{{- if hasKey $seen $key }}
-topology.users[{{ $index }}].{{ $field }}|{{ get $entry $field }}
+{{- range $index, $item := $.Values.topology.users }}
+{{- $identity := (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default (printf "%v\n%v" (default "" $item.user | toString) (default "" $item.exchange | toString)) (default "" $item.name | toString))) }}
+{{- if (hasKey $seen $identity) }}
+{{- if (eq "users" "permissions" "topicPermissions") }}
+topology.users[{{ $index }}].user|{{ (default "" $item.user | toString) }}
+{{- else if true }}
+topology.users[{{ $index }}].name|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $key true }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.permissions" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "permissions" "permissions" "topicPermissions") }}
-{{- range $index, $entry := .Values.topology.permissions }}
-{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
-{{- if hasKey $seen $key }}
-topology.permissions[{{ $index }}].{{ $field }}|{{ get $entry $field }}
+{{- range $index, $item := $.Values.topology.permissions }}
+{{- $identity := (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default (printf "%v\n%v" (default "" $item.user | toString) (default "" $item.exchange | toString)) (default "" $item.name | toString))) }}
+{{- if (hasKey $seen $identity) }}
+{{- if (eq "permissions" "permissions" "topicPermissions") }}
+topology.permissions[{{ $index }}].user|{{ (default "" $item.user | toString) }}
+{{- else if true }}
+topology.permissions[{{ $index }}].name|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $key true }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.policies" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "policies" "permissions" "topicPermissions") }}
-{{- range $index, $entry := .Values.topology.policies }}
-{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
-{{- if hasKey $seen $key }}
-topology.policies[{{ $index }}].{{ $field }}|{{ get $entry $field }}
+{{- range $index, $item := $.Values.topology.policies }}
+{{- $identity := (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default (printf "%v\n%v" (default "" $item.user | toString) (default "" $item.exchange | toString)) (default "" $item.name | toString))) }}
+{{- if (hasKey $seen $identity) }}
+{{- if (eq "policies" "permissions" "topicPermissions") }}
+topology.policies[{{ $index }}].user|{{ (default "" $item.user | toString) }}
+{{- else if true }}
+topology.policies[{{ $index }}].name|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $key true }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.exchanges" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "exchanges" "permissions" "topicPermissions") }}
-{{- range $index, $entry := .Values.topology.exchanges }}
-{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
-{{- if hasKey $seen $key }}
-topology.exchanges[{{ $index }}].{{ $field }}|{{ get $entry $field }}
+{{- range $index, $item := $.Values.topology.exchanges }}
+{{- $identity := (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default (printf "%v\n%v" (default "" $item.user | toString) (default "" $item.exchange | toString)) (default "" $item.name | toString))) }}
+{{- if (hasKey $seen $identity) }}
+{{- if (eq "exchanges" "permissions" "topicPermissions") }}
+topology.exchanges[{{ $index }}].user|{{ (default "" $item.user | toString) }}
+{{- else if true }}
+topology.exchanges[{{ $index }}].name|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $key true }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.queues" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "queues" "permissions" "topicPermissions") }}
-{{- range $index, $entry := .Values.topology.queues }}
-{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
-{{- if hasKey $seen $key }}
-topology.queues[{{ $index }}].{{ $field }}|{{ get $entry $field }}
+{{- range $index, $item := $.Values.topology.queues }}
+{{- $identity := (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default (printf "%v\n%v" (default "" $item.user | toString) (default "" $item.exchange | toString)) (default "" $item.name | toString))) }}
+{{- if (hasKey $seen $identity) }}
+{{- if (eq "queues" "permissions" "topicPermissions") }}
+topology.queues[{{ $index }}].user|{{ (default "" $item.user | toString) }}
+{{- else if true }}
+topology.queues[{{ $index }}].name|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $key true }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.federationUpstreams" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "federationUpstreams" "permissions" "topicPermissions") }}
-{{- range $index, $entry := .Values.topology.federationUpstreams }}
-{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
-{{- if hasKey $seen $key }}
-topology.federationUpstreams[{{ $index }}].{{ $field }}|{{ get $entry $field }}
+{{- range $index, $item := $.Values.topology.federationUpstreams }}
+{{- $identity := (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default (printf "%v\n%v" (default "" $item.user | toString) (default "" $item.exchange | toString)) (default "" $item.name | toString))) }}
+{{- if (hasKey $seen $identity) }}
+{{- if (eq "federationUpstreams" "permissions" "topicPermissions") }}
+topology.federationUpstreams[{{ $index }}].user|{{ (default "" $item.user | toString) }}
+{{- else if true }}
+topology.federationUpstreams[{{ $index }}].name|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $key true }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.topicPermissions" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "topicPermissions" "permissions" "topicPermissions") }}
-{{- range $index, $entry := .Values.topology.topicPermissions }}
-{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
-{{- if hasKey $seen $key }}
-topology.topicPermissions[{{ $index }}].{{ $field }}|{{ get $entry $field }}
+{{- range $index, $item := $.Values.topology.topicPermissions }}
+{{- $identity := (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default (printf "%v\n%v" (default "" $item.user | toString) (default "" $item.exchange | toString)) (default "" $item.name | toString))) }}
+{{- if (hasKey $seen $identity) }}
+{{- if (eq "topicPermissions" "permissions" "topicPermissions") }}
+topology.topicPermissions[{{ $index }}].user|{{ (default "" $item.user | toString) }}
+{{- else if true }}
+topology.topicPermissions[{{ $index }}].name|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $key true }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.topology-entries-are-unique.shovels" -}}
 {{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "shovels" "permissions" "topicPermissions") }}
-{{- range $index, $entry := .Values.topology.shovels }}
-{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
-{{- if hasKey $seen $key }}
-topology.shovels[{{ $index }}].{{ $field }}|{{ get $entry $field }}
+{{- range $index, $item := $.Values.topology.shovels }}
+{{- $identity := (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default (printf "%v\n%v" (default "" $item.user | toString) (default "" $item.exchange | toString)) (default "" $item.name | toString))) }}
+{{- if (hasKey $seen $identity) }}
+{{- if (eq "shovels" "permissions" "topicPermissions") }}
+topology.shovels[{{ $index }}].user|{{ (default "" $item.user | toString) }}
+{{- else if true }}
+topology.shovels[{{ $index }}].name|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $key true }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.vhosts-are-declared.permissions" -}}
-{{- $declared := dict "/" true }}
-{{- range .Values.topology.vhosts }}{{ $_ := set $declared .name true }}{{ end }}
-{{- range $index, $_ := .Values.topology.permissions }}
-{{- if not (hasKey $declared (default "/" .vhost)) }}
-topology.permissions[{{ $index }}].vhost|{{ .vhost }}
+{{- $vhosts := dict }}
+{{- range $index, $item := $.Values.topology.vhosts }}
+{{- $_ := set $vhosts (default "" $item.name | toString) 1 }}
+{{- end }}
+{{- range $index, $item := $.Values.topology.permissions }}
+{{- if (and (not (eq (default "/" (default "" $item.vhost | toString)) "/")) (not (hasKey $vhosts (default "/" (default "" $item.vhost | toString))))) }}
+topology.permissions[{{ $index }}].vhost|{{ (default "/" (default "" $item.vhost | toString)) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.vhosts-are-declared.policies" -}}
-{{- $declared := dict "/" true }}
-{{- range .Values.topology.vhosts }}{{ $_ := set $declared .name true }}{{ end }}
-{{- range $index, $_ := .Values.topology.policies }}
-{{- if not (hasKey $declared (default "/" .vhost)) }}
-topology.policies[{{ $index }}].vhost|{{ .vhost }}
+{{- $vhosts := dict }}
+{{- range $index, $item := $.Values.topology.vhosts }}
+{{- $_ := set $vhosts (default "" $item.name | toString) 1 }}
+{{- end }}
+{{- range $index, $item := $.Values.topology.policies }}
+{{- if (and (not (eq (default "/" (default "" $item.vhost | toString)) "/")) (not (hasKey $vhosts (default "/" (default "" $item.vhost | toString))))) }}
+topology.policies[{{ $index }}].vhost|{{ (default "/" (default "" $item.vhost | toString)) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.vhosts-are-declared.exchanges" -}}
-{{- $declared := dict "/" true }}
-{{- range .Values.topology.vhosts }}{{ $_ := set $declared .name true }}{{ end }}
-{{- range $index, $_ := .Values.topology.exchanges }}
-{{- if not (hasKey $declared (default "/" .vhost)) }}
-topology.exchanges[{{ $index }}].vhost|{{ .vhost }}
+{{- $vhosts := dict }}
+{{- range $index, $item := $.Values.topology.vhosts }}
+{{- $_ := set $vhosts (default "" $item.name | toString) 1 }}
+{{- end }}
+{{- range $index, $item := $.Values.topology.exchanges }}
+{{- if (and (not (eq (default "/" (default "" $item.vhost | toString)) "/")) (not (hasKey $vhosts (default "/" (default "" $item.vhost | toString))))) }}
+topology.exchanges[{{ $index }}].vhost|{{ (default "/" (default "" $item.vhost | toString)) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.vhosts-are-declared.queues" -}}
-{{- $declared := dict "/" true }}
-{{- range .Values.topology.vhosts }}{{ $_ := set $declared .name true }}{{ end }}
-{{- range $index, $_ := .Values.topology.queues }}
-{{- if not (hasKey $declared (default "/" .vhost)) }}
-topology.queues[{{ $index }}].vhost|{{ .vhost }}
+{{- $vhosts := dict }}
+{{- range $index, $item := $.Values.topology.vhosts }}
+{{- $_ := set $vhosts (default "" $item.name | toString) 1 }}
+{{- end }}
+{{- range $index, $item := $.Values.topology.queues }}
+{{- if (and (not (eq (default "/" (default "" $item.vhost | toString)) "/")) (not (hasKey $vhosts (default "/" (default "" $item.vhost | toString))))) }}
+topology.queues[{{ $index }}].vhost|{{ (default "/" (default "" $item.vhost | toString)) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.vhosts-are-declared.bindings" -}}
-{{- $declared := dict "/" true }}
-{{- range .Values.topology.vhosts }}{{ $_ := set $declared .name true }}{{ end }}
-{{- range $index, $_ := .Values.topology.bindings }}
-{{- if not (hasKey $declared (default "/" .vhost)) }}
-topology.bindings[{{ $index }}].vhost|{{ .vhost }}
+{{- $vhosts := dict }}
+{{- range $index, $item := $.Values.topology.vhosts }}
+{{- $_ := set $vhosts (default "" $item.name | toString) 1 }}
+{{- end }}
+{{- range $index, $item := $.Values.topology.bindings }}
+{{- if (and (not (eq (default "/" (default "" $item.vhost | toString)) "/")) (not (hasKey $vhosts (default "/" (default "" $item.vhost | toString))))) }}
+topology.bindings[{{ $index }}].vhost|{{ (default "/" (default "" $item.vhost | toString)) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.vhosts-are-declared.federationUpstreams" -}}
-{{- $declared := dict "/" true }}
-{{- range .Values.topology.vhosts }}{{ $_ := set $declared .name true }}{{ end }}
-{{- range $index, $_ := .Values.topology.federationUpstreams }}
-{{- if not (hasKey $declared (default "/" .vhost)) }}
-topology.federationUpstreams[{{ $index }}].vhost|{{ .vhost }}
+{{- $vhosts := dict }}
+{{- range $index, $item := $.Values.topology.vhosts }}
+{{- $_ := set $vhosts (default "" $item.name | toString) 1 }}
+{{- end }}
+{{- range $index, $item := $.Values.topology.federationUpstreams }}
+{{- if (and (not (eq (default "/" (default "" $item.vhost | toString)) "/")) (not (hasKey $vhosts (default "/" (default "" $item.vhost | toString))))) }}
+topology.federationUpstreams[{{ $index }}].vhost|{{ (default "/" (default "" $item.vhost | toString)) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.vhosts-are-declared.topicPermissions" -}}
-{{- $declared := dict "/" true }}
-{{- range .Values.topology.vhosts }}{{ $_ := set $declared .name true }}{{ end }}
-{{- range $index, $_ := .Values.topology.topicPermissions }}
-{{- if not (hasKey $declared (default "/" .vhost)) }}
-topology.topicPermissions[{{ $index }}].vhost|{{ .vhost }}
+{{- $vhosts := dict }}
+{{- range $index, $item := $.Values.topology.vhosts }}
+{{- $_ := set $vhosts (default "" $item.name | toString) 1 }}
+{{- end }}
+{{- range $index, $item := $.Values.topology.topicPermissions }}
+{{- if (and (not (eq (default "/" (default "" $item.vhost | toString)) "/")) (not (hasKey $vhosts (default "/" (default "" $item.vhost | toString))))) }}
+topology.topicPermissions[{{ $index }}].vhost|{{ (default "/" (default "" $item.vhost | toString)) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.vhosts-are-declared.shovels" -}}
-{{- $declared := dict "/" true }}
-{{- range .Values.topology.vhosts }}{{ $_ := set $declared .name true }}{{ end }}
-{{- range $index, $_ := .Values.topology.shovels }}
-{{- if not (hasKey $declared (default "/" .vhost)) }}
-topology.shovels[{{ $index }}].vhost|{{ .vhost }}
+{{- $vhosts := dict }}
+{{- range $index, $item := $.Values.topology.vhosts }}
+{{- $_ := set $vhosts (default "" $item.name | toString) 1 }}
+{{- end }}
+{{- range $index, $item := $.Values.topology.shovels }}
+{{- if (and (not (eq (default "/" (default "" $item.vhost | toString)) "/")) (not (hasKey $vhosts (default "/" (default "" $item.vhost | toString))))) }}
+topology.shovels[{{ $index }}].vhost|{{ (default "/" (default "" $item.vhost | toString)) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.users-are-declared.permissions" -}}
-{{- $declared := dict }}
-{{- range .Values.topology.users }}{{ $_ := set $declared .name true }}{{ end }}
-{{- range $index, $_ := .Values.topology.permissions }}
-{{- if not (hasKey $declared .user) }}
-topology.permissions[{{ $index }}].user|{{ .user }}
+{{- $users := dict }}
+{{- range $index, $item := $.Values.topology.users }}
+{{- $_ := set $users (default "" $item.name | toString) 1 }}
+{{- end }}
+{{- range $index, $item := $.Values.topology.permissions }}
+{{- if (not (hasKey $users (default "" $item.user | toString))) }}
+topology.permissions[{{ $index }}].user|{{ (default "" $item.user | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.users-are-declared.topicPermissions" -}}
-{{- $declared := dict }}
-{{- range .Values.topology.users }}{{ $_ := set $declared .name true }}{{ end }}
-{{- range $index, $_ := .Values.topology.topicPermissions }}
-{{- if not (hasKey $declared .user) }}
-topology.topicPermissions[{{ $index }}].user|{{ .user }}
+{{- $users := dict }}
+{{- range $index, $item := $.Values.topology.users }}
+{{- $_ := set $users (default "" $item.name | toString) 1 }}
+{{- end }}
+{{- range $index, $item := $.Values.topology.topicPermissions }}
+{{- if (not (hasKey $users (default "" $item.user | toString))) }}
+topology.topicPermissions[{{ $index }}].user|{{ (default "" $item.user | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq.rule.binding-ends-are-declared" -}}
-{{- $declared := dict }}
-{{- range $kind, $list := dict "exchange" .Values.topology.exchanges "queue" .Values.topology.queues }}
-{{- range $list }}{{ $_ := set $declared (list $kind (default "/" .vhost) .name | toJson) true }}{{ end }}
+{{- define "rabbitmq.rule.binding-ends-are-declared.source" -}}
+{{- $queues := dict }}
+{{- range $index, $item := $.Values.topology.queues }}
+{{- $_ := set $queues (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default "" $item.name | toString)) 1 }}
 {{- end }}
-{{- range $index, $binding := .Values.topology.bindings }}
-{{- range $field, $kind := dict "source" "exchange" "destination" (default "queue" .destinationType) }}
-{{- $name := get $binding $field }}
-{{- $builtIn := and (eq $kind "exchange") (regexMatch "^amq[.](direct|fanout|headers|match|topic|rabbitmq[.].*)$" $name) }}
-{{- if not (or $builtIn (hasKey $declared (list $kind (default "/" $binding.vhost) $name | toJson))) }}
-topology.bindings[{{ $index }}].{{ $field }}|{{ $name }}
+{{- $exchanges := dict }}
+{{- range $index, $item := $.Values.topology.exchanges }}
+{{- $_ := set $exchanges (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default "" $item.name | toString)) 1 }}
 {{- end }}
+{{- range $index, $item := $.Values.topology.bindings }}
+{{- if (not (ternary (hasKey $queues (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default "" $item.source | toString))) (or (hasKey $exchanges (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default "" $item.source | toString))) (eq (default "" $item.source | toString) "amq.direct" "amq.fanout" "amq.headers" "amq.match" "amq.topic") (or (hasPrefix "amq.rabbitmq." (default "" $item.source | toString)))) (not (or (eq "source" "source") (eq (default "" $item.destinationType | toString) "exchange"))))) }}
+topology.bindings[{{ $index }}].source|{{ (default "" $item.source | toString) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.binding-ends-are-declared.destination" -}}
+{{- $queues := dict }}
+{{- range $index, $item := $.Values.topology.queues }}
+{{- $_ := set $queues (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default "" $item.name | toString)) 1 }}
+{{- end }}
+{{- $exchanges := dict }}
+{{- range $index, $item := $.Values.topology.exchanges }}
+{{- $_ := set $exchanges (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default "" $item.name | toString)) 1 }}
+{{- end }}
+{{- range $index, $item := $.Values.topology.bindings }}
+{{- if (not (ternary (hasKey $queues (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default "" $item.destination | toString))) (or (hasKey $exchanges (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default "" $item.destination | toString))) (eq (default "" $item.destination | toString) "amq.direct" "amq.fanout" "amq.headers" "amq.match" "amq.topic") (or (hasPrefix "amq.rabbitmq." (default "" $item.destination | toString)))) (not (or (eq "destination" "source") (eq (default "" $item.destinationType | toString) "exchange"))))) }}
+topology.bindings[{{ $index }}].destination|{{ (default "" $item.destination | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.usernames-are-not-reserved" -}}
-{{- if eq .Values.authentication.username "midships" }}
-authentication.username|midships
+{{- range $index, $item := $.Values.topology.users }}
+{{- if (or (eq (default "" $item.name | toString) "midships") (eq (default "" $item.name | toString) $.Values.authentication.username)) }}
+topology.users[{{ $index }}].name|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- range $index, $_ := .Values.topology.users }}
-{{- if eq .name "midships" $.Values.authentication.username }}
-topology.users[{{ $index }}].name|{{ .name }}
 {{- end }}
+{{- if (eq $.Values.authentication.username "midships") }}
+authentication.username|{{ $.Values.authentication.username }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.names-are-not-reserved.exchanges" -}}
-{{- range $index, $_ := .Values.topology.exchanges }}
-{{- if or (hasPrefix "amq." .name) (gt (len .name) 255) }}
-topology.exchanges[{{ $index }}].name|{{ .name }}
+{{- range $index, $item := $.Values.topology.exchanges }}
+{{- if (or (or (hasPrefix "amq." (default "" $item.name | toString))) (gt (len (default "" $item.name | toString)) 255)) }}
+topology.exchanges[{{ $index }}].name|{{ (default "" $item.name | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.names-are-not-reserved.queues" -}}
-{{- range $index, $_ := .Values.topology.queues }}
-{{- if or (hasPrefix "amq." .name) (gt (len .name) 255) }}
-topology.queues[{{ $index }}].name|{{ .name }}
+{{- range $index, $item := $.Values.topology.queues }}
+{{- if (or (or (hasPrefix "amq." (default "" $item.name | toString))) (gt (len (default "" $item.name | toString)) 255)) }}
+topology.queues[{{ $index }}].name|{{ (default "" $item.name | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -430,34 +478,34 @@ topology.queues[{{ $index }}].{{ $field }}.{{ $key }}|{{ $text }}
 {{- end }}
 
 {{- define "rabbitmq.rule.queue-type-is-consistent" -}}
-{{- range $index, $_ := .Values.topology.queues }}
-{{- $type := default "quorum" .type }}
-{{- $argument := dig "x-queue-type" $type (default (dict) .arguments) }}
-{{- if ne (toString $argument) $type }}
-topology.queues[{{ $index }}].arguments.x-queue-type|{{ toRawJson $argument }}
+{{- range $index, $item := $.Values.topology.queues }}
+{{- if (and (hasKey (default (dict) $item.arguments) "x-queue-type") (not (eq (toRawJson (get $item.arguments "x-queue-type")) (printf "\"%v\"" (default "quorum" (default "" $item.type | toString)))))) }}
+topology.queues[{{ $index }}].arguments.x-queue-type|{{ (toRawJson (get $item.arguments "x-queue-type")) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.policy-keys-are-valid" -}}
-{{- range $index, $_ := .Values.topology.policies }}
-{{- range $key, $_ := .definition }}
-{{- if or (hasPrefix "x-" $key) (and (hasPrefix "ha-" $key) (ne $.Values.version "3.13")) }}
+{{- range $index, $item := $.Values.topology.policies }}
+{{- if (not $item.definition) }}
+topology.policies[{{ $index }}].definition|{{ "no keys" }}
+{{- end }}
+{{- range $key, $value := $item.definition }}
+{{- if (or (or (hasPrefix "x-" $key)) (and (or (hasPrefix "ha-" $key)) (not (eq $.Values.version "3.13")))) }}
 topology.policies[{{ $index }}].definition.{{ $key }}|{{ $key }}
 {{- end }}
-{{- else }}
-topology.policies[{{ $index }}].definition|no keys
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.upstreams-are-declared" -}}
-{{- $declared := list }}
-{{- range .Values.topology.federationUpstreams }}{{ $declared = append $declared (list (default "/" .vhost) .name) }}{{ end }}
-{{- range $index, $_ := .Values.topology.policies }}
-{{- $name := get .definition "federation-upstream" }}
-{{- if and (hasKey .definition "federation-upstream") (not (has (list (default "/" .vhost) $name) $declared)) }}
-topology.policies[{{ $index }}].definition.federation-upstream|{{ toRawJson $name }}
+{{- $upstreams := dict }}
+{{- range $index, $item := $.Values.topology.federationUpstreams }}
+{{- $_ := set $upstreams (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (toRawJson $item.name)) 1 }}
+{{- end }}
+{{- range $index, $item := $.Values.topology.policies }}
+{{- if (and (hasKey (default (dict) $item.definition) "federation-upstream") (not (hasKey $upstreams (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (toRawJson (get $item.definition "federation-upstream")))))) }}
+topology.policies[{{ $index }}].definition.federation-upstream|{{ (toRawJson (get $item.definition "federation-upstream")) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -547,32 +595,36 @@ topology.shovels[{{ $index }}]|an entry that needs {{ $needed }}
 {{- end }}
 
 {{- define "rabbitmq.rule.delivery-limit-applies" -}}
-{{- range $index, $_ := .Values.topology.queues }}
-{{- if and .deliveryLimit (or (ne (default "quorum" .type) "quorum") (and (lt (int .deliveryLimit) 0) (eq $.Values.version "3.13"))) }}
-topology.queues[{{ $index }}].deliveryLimit|{{ int .deliveryLimit }}
+{{- range $index, $item := $.Values.topology.queues }}
+{{- if (or (and (ne (int $item.deliveryLimit) 0) (not (eq (default "quorum" (default "" $item.type | toString)) "quorum"))) (and (lt (int $item.deliveryLimit) 0) (eq $.Values.version "3.13"))) }}
+topology.queues[{{ $index }}].deliveryLimit|{{ (int $item.deliveryLimit) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.dead-letters-have-a-target" -}}
-{{- $targets := dict }}
-{{- range .Values.topology.queues }}{{ $_ := set $targets (list "RoutingKey" (default "/" .vhost) .name | toJson) true }}{{ end }}
-{{- range .Values.topology.bindings }}{{ $_ := set $targets (list "Exchange" (default "/" .vhost) .source | toJson) true }}{{ end }}
-{{- range $index, $_ := .Values.topology.queues }}
-{{- $field := empty .deadLetterExchange | ternary "RoutingKey" "Exchange" }}
-{{- $name := or .deadLetterExchange .deadLetterRoutingKey "" }}
-{{- $isRouted := and (hasKey $targets (list $field (default "/" .vhost) $name | toJson)) (or .deadLetterExchange (ne $name .name)) }}
-{{- if and $name (or (not $isRouted) (eq (default "" .type) "stream")) }}
-topology.queues[{{ $index }}].deadLetter{{ $field }}|{{ $name }}
+{{- $bound := dict }}
+{{- range $index, $item := $.Values.topology.bindings }}
+{{- $_ := set $bound (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default "" $item.source | toString)) 1 }}
+{{- end }}
+{{- $queues := dict }}
+{{- range $index, $item := $.Values.topology.queues }}
+{{- $_ := set $queues (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default "" $item.name | toString)) 1 }}
+{{- end }}
+{{- range $index, $item := $.Values.topology.queues }}
+{{- if (and (default "" $item.deadLetterExchange | toString) (or (eq (default "quorum" (default "" $item.type | toString)) "stream") (not (hasKey $bound (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default "" $item.deadLetterExchange | toString)))))) }}
+topology.queues[{{ $index }}].deadLetterExchange|{{ (default "" $item.deadLetterExchange | toString) }}
+{{- end }}
+{{- if (and (default "" $item.deadLetterRoutingKey | toString) (not (default "" $item.deadLetterExchange | toString)) (or (eq (default "quorum" (default "" $item.type | toString)) "stream") (eq (default "" $item.deadLetterRoutingKey | toString) (default "" $item.name | toString)) (not (hasKey $queues (printf "%v\n%v" (default "/" (default "" $item.vhost | toString)) (default "" $item.deadLetterRoutingKey | toString)))))) }}
+topology.queues[{{ $index }}].deadLetterRoutingKey|{{ (default "" $item.deadLetterRoutingKey | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.shovels-have-a-destination" -}}
-{{- range $index, $_ := .Values.topology.shovels }}
-{{- $isLoop := and (not (or .sourceSecretName .destinationSecretName)) (eq (default "" .destinationQueue) .sourceQueue) }}
-{{- if or $isLoop (eq (empty .destinationQueue) (empty .destinationExchange)) }}
-topology.shovels[{{ $index }}]|{{ .name }}
+{{- range $index, $item := $.Values.topology.shovels }}
+{{- if (or (and (not $item.sourceSecretName) (not $item.destinationSecretName) (eq (default "" $item.destinationQueue | toString) (default "" $item.sourceQueue | toString))) (eq (not $item.destinationQueue) (not $item.destinationExchange))) }}
+topology.shovels[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -594,45 +646,45 @@ tuning.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 
 {{- define "rabbitmq.rule.secret-settings-are-valid" -}}
-{{- $seen := keys .Values.tuning.configuration }}
-{{- range $index, $_ := .Values.tuning.secretConfiguration }}
-{{- $exists := or $.Values.server.image.repository $.Values.server.pod.volumeMounts (regexMatch (include "rabbitmq.knownKeys" $) .key) }}
-{{- if or (not $exists) (regexMatch (include "rabbitmq.reservedKeys" $) .key) (has .key $seen) }}
-tuning.secretConfiguration[{{ $index }}].key|{{ .key }}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.tuning.secretConfiguration }}
+{{- $identity := (default "" $item.key | toString) }}
+{{- if (or (hasKey $seen $identity) (hasKey (default (dict) $.Values.tuning.configuration) (default "" $item.key | toString)) (regexMatch (print "^(" (regexQuoteMeta "cluster_formation cluster_partition_handling default_pass default_permissions default_user default_user_tags default_vhost definitions disk_free_limit distribution.listener listeners load_definitions management.disable_basic_auth management.disable_stats management.listener management.load_definitions management.path_prefix management.ssl.cacertfile management.ssl.certfile management.ssl.keyfile management.ssl.port management.tcp management_agent.disable_metrics_collector mqtt.listeners prometheus.path prometheus.tcp quorum_queue.continuous_membership_reconciliation ssl_options.cacertfile ssl_options.certfile ssl_options.fail_if_no_peer_cert ssl_options.keyfile ssl_options.verify stomp.listeners stream.listeners total_memory_available_override_value vm_memory_high_watermark web_mqtt.ssl.port web_mqtt.tcp.listener web_mqtt.tcp.port web_stomp.ssl.port web_stomp.tcp.listener web_stomp.tcp.port" | replace " " "|") ")([.]|$)") (default "" $item.key | toString)) (not (or (or $.Values.server.image.repository $.Values.server.pod.volumeMounts) (regexMatch (print "^(" (regexQuoteMeta "amqp10_client amqp1_0 amqp_client anonymous_login_pass anonymous_login_user auth_backends auth_cache auth_http auth_ldap auth_mechanisms auth_oauth2 aws background_gc_enabled background_gc_target_interval channel_interceptor channel_max channel_max_per_node channel_tx_message_max classic_queue cluster_exchange_limit cluster_formation cluster_keepalive_interval cluster_name cluster_partition_handling cluster_queue_limit cluster_tags collect_statistics collect_statistics_interval connection_max consumer_disconnected_timeout consumer_max_per_channel consumer_timeout credential_validator credentials_obfuscation default_limits default_pass default_permissions default_policies default_queue_type default_user default_user_tags default_users default_vhost default_worker_pool_size definitions delegate_count deprecated_features disk_free_limit distribution erlang event_exchange exchange_types federation frame_max handshake_timeout heartbeat hipe_compile http_dispatch initial_frame_max link_max_per_session listeners load_definitions log loopback_users management management_agent max_channels_per_connection max_connections max_message_size memory_monitor_interval message_interceptors message_store_shutdown_timeout metadata_store mirroring_sync_batch_size mirroring_sync_max_throughput mnesia_table_loading_retry_limit mnesia_table_loading_retry_timeout motd_file mqtt net_ticktime node_tags num_acceptors password_hashing_module prevent_startup_if_node_was_reset product prometheus proxy_protocol queue_index_embed_msgs_below queue_leader_locator queue_master_locator queue_types quorum_queue raft ranch_connection_max reverse_dns_lookups runtime_parameters session_max_per_connection shovel socket_writer ssl_allow_poodle_attack ssl_cert_login_from ssl_cert_login_san_index ssl_cert_login_san_type ssl_handshake_timeout ssl_options stomp stream sysmon_handler tcp_listen_options total_memory_available_override_value tracing trust_store vhost_max vhost_restart_strategy vm_memory_calculation_strategy vm_memory_high_watermark vm_memory_high_watermark_paging_ratio web_mqtt web_stomp" | replace " " "|") ")([.]|$)") (default "" $item.key | toString))))) }}
+tuning.secretConfiguration[{{ $index }}].key|{{ (default "" $item.key | toString) }}
 {{- end }}
-{{- $seen = append $seen .key }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.users-have-one-login" -}}
-{{- range $index, $_ := .Values.topology.users }}
-{{- if eq (empty .secretName) (empty .passwordless) }}
-topology.users[{{ $index }}].secretName|{{ empty .passwordless | ternary "neither" "both" }}
+{{- range $index, $item := $.Values.topology.users }}
+{{- if (eq (not $item.secretName) (not $item.passwordless)) }}
+topology.users[{{ $index }}].secretName|{{ (ternary "neither" "both" (not $item.passwordless)) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.definitions-have-one-source" -}}
-{{- if and .Values.topology.definitions.secretName .Values.topology.definitions.configMapName }}
-topology.definitions.configMapName|{{ .Values.topology.definitions.configMapName }}
+{{- if (and $.Values.topology.definitions.secretName $.Values.topology.definitions.configMapName) }}
+topology.definitions.configMapName|{{ $.Values.topology.definitions.configMapName }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.inter-node-tls-has-certificates" -}}
-{{- if and .Values.tls.interNode (empty .Values.tls.secretName) }}
-tls.interNode|true
+{{- if (and $.Values.tls.interNode (not $.Values.tls.secretName)) }}
+tls.interNode|{{ $.Values.tls.interNode }}
 {{- end }}
 {{- end }}
 
-{{- define "rabbitmq.rule.tls-has-certificates" -}}
-{{- if and .Values.tls.enforced (empty .Values.tls.secretName) }}
-tls.secretName|no Secret
+{{- define "rabbitmq.rule.tls-has-certificates.tls" -}}
+{{- if (and $.Values.tls.enforced (not $.Values.tls.secretName)) }}
+tls.secretName|{{ "no Secret" }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.release-name-makes-services" -}}
-{{- if not (regexMatch "^[a-z][a-z0-9-]*$" .Release.Name) }}
-Release.Name|{{ .Release.Name }}
+{{- if (or (not (regexMatch "^[a-z]" $.Release.Name)) (or (contains "." $.Release.Name))) }}
+Release.Name|{{ $.Release.Name }}
 {{- end }}
 {{- end }}
 
@@ -691,122 +743,123 @@ hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $re
 {{- end }}
 
 {{- define "rabbitmq.rule.labels-are-not-owned.commonLabels" -}}
-{{- range $key, $_ := .Values.commonLabels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.commonLabels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 commonLabels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.labels-are-not-owned.server.pod.labels" -}}
-{{- range $key, $_ := .Values.server.pod.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.server.pod.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 server.pod.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.labels-are-not-owned.metrics.serviceMonitor.labels" -}}
-{{- range $key, $_ := .Values.metrics.serviceMonitor.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.metrics.serviceMonitor.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 metrics.serviceMonitor.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.labels-are-not-owned.hook.labels" -}}
-{{- range $key, $_ := .Values.hook.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.hook.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 hook.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.annotations-are-not-hooks.commonAnnotations" -}}
-{{- range $key, $_ := .Values.commonAnnotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.commonAnnotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 commonAnnotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.annotations-are-not-hooks.server.pod.annotations" -}}
-{{- range $key, $_ := .Values.server.pod.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.server.pod.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 server.pod.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.annotations-are-not-hooks.outside.annotations" -}}
-{{- range $key, $_ := .Values.outside.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.outside.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 outside.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.annotations-are-not-hooks.ingress.annotations" -}}
-{{- range $key, $_ := .Values.ingress.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.ingress.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 ingress.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.annotations-are-not-hooks.hook.annotations" -}}
-{{- range $key, $_ := .Values.hook.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.hook.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 hook.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.network-clients-select" -}}
-{{- range $index, $client := .Values.networkPolicy.clients }}
-{{- if and (empty $client.namespaces) (empty $client.pods) (empty $client.cidr) }}
-networkPolicy.clients[{{ $index }}]|no labels
+{{- range $index, $item := $.Values.networkPolicy.clients }}
+{{- if (and (not $item.namespaces) (not $item.pods) (not $item.cidr)) }}
+networkPolicy.clients[{{ $index }}]|{{ "no labels" }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.environment-is-distinct.server" -}}
 {{- $seen := dict }}
-{{- range $index, $variable := .Values.server.pod.env }}
-{{- if or (hasKey $seen $variable.name) (hasPrefix "MIDSHIPS_" $variable.name) (has $variable.name (include "rabbitmq.reservedVariables" $ | splitList " ")) (and (hasKey $variable "value") (hasKey $variable "valueFrom")) }}
-server.pod.env[{{ $index }}]|{{ $variable.name }}
+{{- range $index, $item := $.Values.server.pod.env }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (or (hasPrefix "MIDSHIPS_" (default "" $item.name | toString))) (eq (default "" $item.name | toString) "HOME" "RABBITMQ_NODENAME" "RABBITMQ_NODE_PORT" "RABBITMQ_DIST_PORT" "RABBITMQ_USE_LONGNAME" "RABBITMQ_MNESIA_BASE" "RABBITMQ_MNESIA_DIR" "RABBITMQ_CONFIG_FILE" "RABBITMQ_CONFIG_FILES" "RABBITMQ_ERLANG_COOKIE" "RABBITMQ_DEFAULT_USER" "RABBITMQ_DEFAULT_PASS" "RABBITMQ_DEFAULT_VHOST" "RABBITMQ_ENABLED_PLUGINS" "RABBITMQ_ENABLED_PLUGINS_FILE" "RABBITMQ_FEATURE_FLAGS" "RABBITMQ_VM_MEMORY_HIGH_WATERMARK") (and (hasKey (default (dict) $item) "value") (hasKey (default (dict) $item) "valueFrom"))) }}
+server.pod.env[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $variable.name true }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.volumes-are-distinct.server" -}}
-{{- $seen := dict "data" 1 "run" 1 "tmp" 1 "logs" 1 "configuration" 1 "agent" 1 "credentials" 1 "certificates" 1 }}
-{{- range $index, $volume := .Values.server.pod.volumes }}
-{{- if hasKey $seen $volume.name }}
-server.pod.volumes[{{ $index }}]|{{ $volume.name }}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.server.pod.volumes }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (eq (default "" $item.name | toString) "data" "run" "tmp" "logs" "configuration" "agent" "credentials" "certificates")) }}
+server.pod.volumes[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $volume.name 1 }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.mounted-volumes-exist.server" -}}
-{{- $known := dict }}
-{{- range .Values.server.pod.volumes }}
-{{- $_ := set $known .name 1 }}
+{{- $volumes := dict }}
+{{- range $index, $item := $.Values.server.pod.volumes }}
+{{- $_ := set $volumes (default "" $item.name | toString) 1 }}
 {{- end }}
-{{- range $index, $mount := .Values.server.pod.volumeMounts }}
-{{- if not (hasKey $known $mount.name) }}
-server.pod.volumeMounts[{{ $index }}]|{{ $mount.name }}
+{{- range $index, $item := $.Values.server.pod.volumeMounts }}
+{{- if (not (hasKey $volumes (default "" $item.name | toString))) }}
+server.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.mounts-are-not-owned.server" -}}
-{{- $owned := list "/var/lib/rabbitmq" "/var/log/rabbitmq" "/run/midships" "/tmp" "/etc/rabbitmq" "/etc/rabbitmq-tls" }}
-{{- range $index, $mount := .Values.server.pod.volumeMounts }}
-{{- if has (regexReplaceAll "/+$" (get $mount "mountPath" | toString) "") $owned }}
-server.pod.volumeMounts[{{ $index }}]|{{ $mount.mountPath }}
+{{- range $index, $item := $.Values.server.pod.volumeMounts }}
+{{- if (eq (regexReplaceAll "/+$" (default "" $item.mountPath | toString) "") "/var/lib/rabbitmq" "/var/log/rabbitmq" "/run/midships" "/tmp" "/etc/rabbitmq" "/etc/rabbitmq-tls") }}
+server.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.mountPath | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -816,22 +869,21 @@ server.pod.volumeMounts[{{ $index }}]|{{ $mount.mountPath }}
 {{- end }}
 
 {{- define "rabbitmq.rule.alerts-need-metrics" -}}
-{{- if and .Values.alerts.enabled (not .Values.metrics.enabled) }}
-alerts.enabled|true
+{{- if (and $.Values.alerts.enabled (not $.Values.metrics.enabled)) }}
+alerts.enabled|{{ $.Values.alerts.enabled }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.alerts-need-recent-samples" -}}
-{{- $interval := int .Values.metrics.serviceMonitor.intervalSeconds }}
-{{- if and .Values.alerts.enabled (gt $interval 120) }}
-metrics.serviceMonitor.intervalSeconds|{{ $interval }}
+{{- if (and $.Values.alerts.enabled (gt (int $.Values.metrics.serviceMonitor.intervalSeconds) 120)) }}
+metrics.serviceMonitor.intervalSeconds|{{ (int $.Values.metrics.serviceMonitor.intervalSeconds) }}
 {{- end }}
 {{- end }}
 
 {{- define "rabbitmq.rule.alert-labels-are-not-reserved" -}}
-{{- range $name, $_ := .Values.alerts.labels }}
-{{- if has $name (splitList ", " "alertname, alertstate, severity, namespace, release, chart, midships_cluster, pod, persistentvolumeclaim, job_name, node_id, topic, consumer_group") }}
-alerts.labels.{{ $name }}|a reserved label
+{{- range $key, $value := $.Values.alerts.labels }}
+{{- if (eq $key "alertname" "alertstate" "severity" "namespace" "release" "chart" "midships_cluster" "pod" "persistentvolumeclaim" "job_name" "node_id" "topic" "consumer_group") }}
+alerts.labels.{{ $key }}|{{ "a reserved label" }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -1414,7 +1466,14 @@ selfHealing.schedule|{{ $schedule }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rabbitmq.rule.binding-ends-are-declared" .) }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.binding-ends-are-declared.source" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: an exchange or queue that is declared in the binding's virtual host, or a built-in exchange; correct the name, vhost or destinationType, or add the object to topology.exchanges or topology.queues" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.binding-ends-are-declared.destination" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: an exchange or queue that is declared in the binding's virtual host, or a built-in exchange; correct the name, vhost or destinationType, or add the object to topology.exchanges or topology.queues" }}
@@ -1561,7 +1620,7 @@ selfHealing.schedule|{{ $schedule }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rabbitmq.rule.tls-has-certificates" .) }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.tls-has-certificates.tls" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a Secret with a certificate while tls.enforced is true; set tls.secretName, or set tls.enforced to false" }}

@@ -8,199 +8,137 @@ acl-pubsub-default aclfile activedefrag always-show-logo aof-load-truncated aof-
 cluster- hash-max- lazyfree- loadmodule rdma- replica-announce replica-lazy- sentinel slave- syslog- tls- zset-max-
 {{- end }}
 
-{{- define "redis-cluster.rule.servers-know-themselves" -}}
-{{- if eq .Values.persistence.storage.mode "EmptyDir" }}
-persistence.storage.mode|EmptyDir
+{{- define "redis-cluster.rule.servers-know-themselves.persistence" -}}
+{{- if (eq $.Values.persistence.storage.mode "EmptyDir") }}
+persistence.storage.mode|{{ $.Values.persistence.storage.mode }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.replicas-have-other-nodes" -}}
-{{- $label := "kubernetes.io/hostname" }}
-{{- if and (eq .Values.shards.antiAffinity "Hard") (gt (int .Values.shards.replicasPerShard) 0) (hasKey .Values.server.pod.nodeSelector $label) }}
-shards.antiAffinity|Hard with all pods on node {{ get .Values.server.pod.nodeSelector $label }}
+{{- if (ne (int $.Values.shards.replicasPerShard) 0) }}
+{{- if (and (eq $.Values.shards.antiAffinity "Hard") (hasKey (default (dict) $.Values.server.pod.nodeSelector) "kubernetes.io/hostname")) }}
+shards.antiAffinity|{{ (printf "Hard with all pods on node %v" (get $.Values.server.pod.nodeSelector "kubernetes.io/hostname")) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.volumes-are-kept-alike" -}}
-{{- $storage := .Values.persistence.storage }}
-{{- if and (eq $storage.mode "StorageClass") (ne $storage.onScaleIn $storage.onUninstall) }}
-persistence.storage.onScaleIn|{{ $storage.onScaleIn }}
+{{- if (and (eq $.Values.persistence.storage.mode "StorageClass") (not (eq $.Values.persistence.storage.onScaleIn $.Values.persistence.storage.onUninstall))) }}
+persistence.storage.onScaleIn|{{ $.Values.persistence.storage.onScaleIn }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.cluster-has-one-database" -}}
-{{- $databases := int .Values.tuning.databases }}
-{{- if ne $databases 1 }}
-tuning.databases|{{ $databases }}
+{{- if (not (eq (int $.Values.tuning.databases) 1)) }}
+tuning.databases|{{ (int $.Values.tuning.databases) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.memory-fits" -}}
-{{- $limit := .Values.server.resources.limits.memory }}
-{{- $data := include "redis-cluster.dataMegabytes" . | int }}
-{{- if or (lt $data 16) (gt (add $data 24 | int) (include "redis-cluster.mebibytes" $limit | int)) }}
-{{ ternary "memory.percent" "server.resources.limits.memory" (gt (int .Values.memory.percent) 0) }}|{{ $data }} MB of maxmemory with a limit of {{ $limit }}
+{{- if (or (lt (include "redis-cluster.dataMegabytes" $ | int) 16) (gt (add (include "redis-cluster.dataMegabytes" $ | int) 24) (include "redis-cluster.mebibytes" $.Values.server.resources.limits.memory | int))) }}
+{{- if (ne (int $.Values.memory.percent) 0) }}
+memory.percent|{{ (printf "%v MB of maxmemory with a limit of %v" (include "redis-cluster.dataMegabytes" $ | int) $.Values.server.resources.limits.memory) }}
+{{- else if true }}
+server.resources.limits.memory|{{ (printf "%v MB of maxmemory with a limit of %v" (include "redis-cluster.dataMegabytes" $ | int) $.Values.server.resources.limits.memory) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.volume-holds-data" -}}
-{{- $size := .Values.persistence.storage.size }}
-{{- $data := include "redis-cluster.dataMegabytes" . | int }}
-{{- $copies := get (dict "None" 0 "Snapshots" 2 "AppendOnly" 3 "Both" 3) .Values.persistence.mode }}
-{{- if gt (mul $data $copies | int) (include "redis-cluster.mebibytes" $size | int) }}
-persistence.storage.size|{{ $size }} with {{ $data }} MB of maxmemory
+{{- if (and (not (eq $.Values.persistence.mode "None")) (gt (mul (include "redis-cluster.dataMegabytes" $ | int) (ternary 3 2 (not (eq $.Values.persistence.mode "Snapshots")))) (include "redis-cluster.mebibytes" $.Values.persistence.storage.size | int))) }}
+persistence.storage.size|{{ (printf "%v with %v MB of maxmemory" $.Values.persistence.storage.size (include "redis-cluster.dataMegabytes" $ | int)) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.grace-period-covers-stop" -}}
-{{- $set := int .Values.server.pod.terminationGracePeriodSeconds }}
-{{- $needed := include "redis-cluster.stopSeconds" . | int }}
-{{- if and (ne $set 0) (lt $set $needed) }}
-server.pod.terminationGracePeriodSeconds|{{ $set }} s where {{ $needed }} s are needed
+{{- if (and (ne (int $.Values.server.pod.terminationGracePeriodSeconds) 0) (lt (int $.Values.server.pod.terminationGracePeriodSeconds) (include "redis-cluster.stopSeconds" $ | int))) }}
+server.pod.terminationGracePeriodSeconds|{{ (printf "%v s where %v s are needed" (int $.Values.server.pod.terminationGracePeriodSeconds) (include "redis-cluster.stopSeconds" $ | int)) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.deadline-covers-estimate" -}}
-{{- $set := int .Values.hook.deadlineSeconds }}
-{{- $estimate := include "redis-cluster.estimateSeconds" . | int }}
-{{- if and (ne $set 0) (lt $set $estimate) }}
-hook.deadlineSeconds|{{ $set }} s with an estimate of {{ $estimate }} s
+{{- if (and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "redis-cluster.estimateSeconds" $ | int))) }}
+hook.deadlineSeconds|{{ (printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "redis-cluster.estimateSeconds" $ | int)) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.threads-are-of-version-6" -}}
-{{- $threads := int .Values.tuning.threads }}
-{{- if and (gt $threads 1) (not (include "redis-cluster.implied" . | fromYaml).hasThreads) }}
-tuning.threads|{{ $threads }} with {{ .Values.version }}
+{{- if (and (gt (int $.Values.tuning.threads) 1) (not (include "redis-cluster.implied" $ | fromYaml).hasThreads)) }}
+tuning.threads|{{ (printf "%v with %v" (int $.Values.tuning.threads) $.Values.version) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.tls-is-of-version-6" -}}
-{{- if and .Values.tls.secretName (not (include "redis-cluster.implied" . | fromYaml).hasTls) }}
-tls.secretName|a Secret with {{ .Values.version }}
+{{- if (and $.Values.tls.secretName (not (include "redis-cluster.implied" $ | fromYaml).hasTls)) }}
+tls.secretName|{{ (printf "a Secret with %v" $.Values.version) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-cluster.rule.tls-has-certificates" -}}
-{{- if and .Values.tls.enforced (empty .Values.tls.secretName) }}
-tls.secretName|no Secret
+{{- define "redis-cluster.rule.tls-has-certificates.tls" -}}
+{{- if (and $.Values.tls.enforced (not $.Values.tls.secretName)) }}
+tls.secretName|{{ "no Secret" }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.load-balancers-need-names" -}}
-{{- if and .Values.outside.loadBalancers (not (include "redis-cluster.implied" . | fromYaml).hasHostnames) }}
-outside.loadBalancers|true
+{{- if (and $.Values.outside.loadBalancers (not (include "redis-cluster.implied" $ | fromYaml).hasHostnames)) }}
+outside.loadBalancers|{{ $.Values.outside.loadBalancers }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.servers-are-reached-in-one-way" -}}
-{{- if and .Values.outside.loadBalancers .Values.outside.nodePorts }}
-outside.nodePorts|true
+{{- if (and $.Values.outside.loadBalancers $.Values.outside.nodePorts) }}
+outside.nodePorts|{{ $.Values.outside.nodePorts }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.node-ports-reach-the-last-server.firstNodePort" -}}
-{{- $kind := "firstNodePort" }}
-{{- $first := get .Values.outside $kind | int }}
-{{- $last := add $first (mul 5 (sub (int .Values.shards.count) 1)) (int .Values.shards.replicasPerShard) | int }}
-{{- $isUsed := or (eq $kind "firstBusNodePort") (and (eq $kind "firstNodePort") (not .Values.tls.enforced)) (and (eq $kind "firstTlsNodePort") (not (empty .Values.tls.secretName))) }}
-{{- if and .Values.outside.nodePorts $isUsed (gt $last 32767) }}
-outside.firstNodePort|{{ $first }} to {{ $last }}
+{{- if (and $.Values.outside.nodePorts (or (eq "firstNodePort" "firstBusNodePort") (ternary $.Values.tls.secretName (not $.Values.tls.enforced) (not (eq "firstNodePort" "firstNodePort")))) (gt (add (int $.Values.outside.firstNodePort) (add (mul (sub (int $.Values.shards.count) 1) 5) (int $.Values.shards.replicasPerShard))) 32767)) }}
+outside.firstNodePort|{{ (printf "%v to %v" (int $.Values.outside.firstNodePort) (add (int $.Values.outside.firstNodePort) (add (mul (sub (int $.Values.shards.count) 1) 5) (int $.Values.shards.replicasPerShard)))) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.node-ports-reach-the-last-server.firstTlsNodePort" -}}
-{{- $kind := "firstTlsNodePort" }}
-{{- $first := get .Values.outside $kind | int }}
-{{- $last := add $first (mul 5 (sub (int .Values.shards.count) 1)) (int .Values.shards.replicasPerShard) | int }}
-{{- $isUsed := or (eq $kind "firstBusNodePort") (and (eq $kind "firstNodePort") (not .Values.tls.enforced)) (and (eq $kind "firstTlsNodePort") (not (empty .Values.tls.secretName))) }}
-{{- if and .Values.outside.nodePorts $isUsed (gt $last 32767) }}
-outside.firstTlsNodePort|{{ $first }} to {{ $last }}
+{{- if (and $.Values.outside.nodePorts (or (eq "firstTlsNodePort" "firstBusNodePort") (ternary $.Values.tls.secretName (not $.Values.tls.enforced) (not (eq "firstTlsNodePort" "firstNodePort")))) (gt (add (int $.Values.outside.firstTlsNodePort) (add (mul (sub (int $.Values.shards.count) 1) 5) (int $.Values.shards.replicasPerShard))) 32767)) }}
+outside.firstTlsNodePort|{{ (printf "%v to %v" (int $.Values.outside.firstTlsNodePort) (add (int $.Values.outside.firstTlsNodePort) (add (mul (sub (int $.Values.shards.count) 1) 5) (int $.Values.shards.replicasPerShard)))) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.node-ports-reach-the-last-server.firstBusNodePort" -}}
-{{- $kind := "firstBusNodePort" }}
-{{- $first := get .Values.outside $kind | int }}
-{{- $last := add $first (mul 5 (sub (int .Values.shards.count) 1)) (int .Values.shards.replicasPerShard) | int }}
-{{- $isUsed := or (eq $kind "firstBusNodePort") (and (eq $kind "firstNodePort") (not .Values.tls.enforced)) (and (eq $kind "firstTlsNodePort") (not (empty .Values.tls.secretName))) }}
-{{- if and .Values.outside.nodePorts $isUsed (gt $last 32767) }}
-outside.firstBusNodePort|{{ $first }} to {{ $last }}
+{{- if (and $.Values.outside.nodePorts (or (eq "firstBusNodePort" "firstBusNodePort") (ternary $.Values.tls.secretName (not $.Values.tls.enforced) (not (eq "firstBusNodePort" "firstNodePort")))) (gt (add (int $.Values.outside.firstBusNodePort) (add (mul (sub (int $.Values.shards.count) 1) 5) (int $.Values.shards.replicasPerShard))) 32767)) }}
+outside.firstBusNodePort|{{ (printf "%v to %v" (int $.Values.outside.firstBusNodePort) (add (int $.Values.outside.firstBusNodePort) (add (mul (sub (int $.Values.shards.count) 1) 5) (int $.Values.shards.replicasPerShard)))) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.node-ports-of-servers-differ.firstTlsNodePort" -}}
-{{- $kind := "firstTlsNodePort" }}
-{{- $outside := .Values.outside }}
-{{- $first := get $outside $kind | int }}
-{{- $above := add (mul 5 (sub (int .Values.shards.count) 1)) (int .Values.shards.replicasPerShard) | int }}
-{{- $hasTls := not (empty .Values.tls.secretName) }}
-{{- $others := list }}
-{{- if not .Values.tls.enforced }}
-{{- $others = append $others (int $outside.firstNodePort) }}
-{{- end }}
-{{- if and $hasTls (eq $kind "firstBusNodePort") }}
-{{- $others = append $others (int $outside.firstTlsNodePort) }}
-{{- end }}
-{{- $meets := false }}
-{{- range $others }}
-{{- if and (le (sub . $first | int) $above) (le (sub $first . | int) $above) }}
-{{- $meets = true }}
-{{- end }}
-{{- end }}
-{{- if and $outside.nodePorts $meets (or $hasTls (eq $kind "firstBusNodePort")) }}
-outside.firstTlsNodePort|{{ $first }} to {{ add $first $above }}
+{{- if (and $.Values.outside.nodePorts (or (eq "firstTlsNodePort" "firstBusNodePort") (ternary $.Values.tls.secretName (not $.Values.tls.enforced) (not (eq "firstTlsNodePort" "firstNodePort")))) (or (and (not $.Values.tls.enforced) (le (max (sub (int $.Values.outside.firstTlsNodePort) (int $.Values.outside.firstNodePort)) (sub (int $.Values.outside.firstNodePort) (int $.Values.outside.firstTlsNodePort))) (add (mul (sub (int $.Values.shards.count) 1) 5) (int $.Values.shards.replicasPerShard)))) (and (eq "firstTlsNodePort" "firstBusNodePort") $.Values.tls.secretName (le (max (sub (int $.Values.outside.firstTlsNodePort) (int $.Values.outside.firstTlsNodePort)) (sub (int $.Values.outside.firstTlsNodePort) (int $.Values.outside.firstTlsNodePort))) (add (mul (sub (int $.Values.shards.count) 1) 5) (int $.Values.shards.replicasPerShard)))))) }}
+outside.firstTlsNodePort|{{ (printf "%v to %v" (int $.Values.outside.firstTlsNodePort) (add (int $.Values.outside.firstTlsNodePort) (add (mul (sub (int $.Values.shards.count) 1) 5) (int $.Values.shards.replicasPerShard)))) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.node-ports-of-servers-differ.firstBusNodePort" -}}
-{{- $kind := "firstBusNodePort" }}
-{{- $outside := .Values.outside }}
-{{- $first := get $outside $kind | int }}
-{{- $above := add (mul 5 (sub (int .Values.shards.count) 1)) (int .Values.shards.replicasPerShard) | int }}
-{{- $hasTls := not (empty .Values.tls.secretName) }}
-{{- $others := list }}
-{{- if not .Values.tls.enforced }}
-{{- $others = append $others (int $outside.firstNodePort) }}
-{{- end }}
-{{- if and $hasTls (eq $kind "firstBusNodePort") }}
-{{- $others = append $others (int $outside.firstTlsNodePort) }}
-{{- end }}
-{{- $meets := false }}
-{{- range $others }}
-{{- if and (le (sub . $first | int) $above) (le (sub $first . | int) $above) }}
-{{- $meets = true }}
-{{- end }}
-{{- end }}
-{{- if and $outside.nodePorts $meets (or $hasTls (eq $kind "firstBusNodePort")) }}
-outside.firstBusNodePort|{{ $first }} to {{ add $first $above }}
+{{- if (and $.Values.outside.nodePorts (or (eq "firstBusNodePort" "firstBusNodePort") (ternary $.Values.tls.secretName (not $.Values.tls.enforced) (not (eq "firstBusNodePort" "firstNodePort")))) (or (and (not $.Values.tls.enforced) (le (max (sub (int $.Values.outside.firstBusNodePort) (int $.Values.outside.firstNodePort)) (sub (int $.Values.outside.firstNodePort) (int $.Values.outside.firstBusNodePort))) (add (mul (sub (int $.Values.shards.count) 1) 5) (int $.Values.shards.replicasPerShard)))) (and (eq "firstBusNodePort" "firstBusNodePort") $.Values.tls.secretName (le (max (sub (int $.Values.outside.firstBusNodePort) (int $.Values.outside.firstTlsNodePort)) (sub (int $.Values.outside.firstTlsNodePort) (int $.Values.outside.firstBusNodePort))) (add (mul (sub (int $.Values.shards.count) 1) 5) (int $.Values.shards.replicasPerShard)))))) }}
+outside.firstBusNodePort|{{ (printf "%v to %v" (int $.Values.outside.firstBusNodePort) (add (int $.Values.outside.firstBusNodePort) (add (mul (sub (int $.Values.shards.count) 1) 5) (int $.Values.shards.replicasPerShard)))) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.configuration-is-not-owned" -}}
-{{- $owned := include "redis-cluster.ownedConfiguration" . | splitList " " }}
-{{- $prefixes := include "redis-cluster.ownedPrefixes" . | splitList " " }}
-{{- range $key, $_ := .Values.tuning.configuration }}
-{{- $wrong := has $key $owned }}
-{{- range $prefix := $prefixes }}
-{{- $wrong = or $wrong (hasPrefix $prefix $key) }}
-{{- end }}
-{{- if $wrong }}
+{{- range $key, $value := $.Values.tuning.configuration }}
+{{- if (or (eq $key "acl-pubsub-default" "aclfile" "activedefrag" "always-show-logo" "aof-load-truncated" "aof-use-rdb-preamble" "appenddirname" "appendfilename" "appendfsync" "appendonly" "auto-aof-rewrite-min-size" "auto-aof-rewrite-percentage" "bind" "bind-source-addr" "daemonize" "databases" "dbfilename" "dir" "enable-protected-configs" "include" "io-threads" "latency-monitor-threshold" "logfile" "masterauth" "masteruser" "maxclients" "maxmemory" "maxmemory-policy" "min-replicas-max-lag" "min-replicas-to-write" "min-slaves-max-lag" "min-slaves-to-write" "notify-keyspace-events" "pidfile" "port" "primaryauth" "primaryuser" "protected-mode" "rename-command" "replica-priority" "replicaof" "requirepass" "save" "shutdown-on-sigint" "shutdown-on-sigterm" "slaveof" "slowlog-log-slower-than" "slowlog-max-len" "supervised" "tcp-keepalive" "timeout" "unixsocket" "unixsocketgroup" "unixsocketperm" "user" "watchdog-period") (or (hasPrefix "cluster-" $key) (hasPrefix "hash-max-" $key) (hasPrefix "lazyfree-" $key) (hasPrefix "loadmodule" $key) (hasPrefix "rdma-" $key) (hasPrefix "replica-announce" $key) (hasPrefix "replica-lazy-" $key) (hasPrefix "sentinel" $key) (hasPrefix "slave-" $key) (hasPrefix "syslog-" $key) (hasPrefix "tls-" $key) (hasPrefix "zset-max-" $key))) }}
 tuning.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.release-name-makes-services" -}}
-{{- if not (regexMatch "^[a-z][a-z0-9-]*$" .Release.Name) }}
-Release.Name|{{ .Release.Name }}
+{{- if (or (not (regexMatch "^[a-z]" $.Release.Name)) (or (contains "." $.Release.Name))) }}
+Release.Name|{{ $.Release.Name }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.names-fit" -}}
-{{- $name := printf "%s-shard-63" (include "redis-cluster.fullName" .) }}
-{{- if gt (len $name) 52 }}
-Release.Name|{{ $name }} with {{ len $name }} characters
+{{- if (gt (len (printf "%v-shard-%v" (include "redis-cluster.fullName" $) 63)) 52) }}
+Release.Name|{{ (printf "%v with %v characters" (printf "%v-shard-%v" (include "redis-cluster.fullName" $) 63) (len (printf "%v-shard-%v" (include "redis-cluster.fullName" $) 63))) }}
 {{- end }}
 {{- end }}
 
@@ -259,64 +197,64 @@ hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $re
 {{- end }}
 
 {{- define "redis-cluster.rule.labels-are-not-owned.commonLabels" -}}
-{{- range $key, $_ := .Values.commonLabels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.commonLabels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 commonLabels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.labels-are-not-owned.server.pod.labels" -}}
-{{- range $key, $_ := .Values.server.pod.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.server.pod.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 server.pod.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.labels-are-not-owned.metrics.serviceMonitor.labels" -}}
-{{- range $key, $_ := .Values.metrics.serviceMonitor.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.metrics.serviceMonitor.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 metrics.serviceMonitor.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.labels-are-not-owned.hook.labels" -}}
-{{- range $key, $_ := .Values.hook.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.hook.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 hook.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.annotations-are-not-hooks.commonAnnotations" -}}
-{{- range $key, $_ := .Values.commonAnnotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.commonAnnotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 commonAnnotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.annotations-are-not-hooks.server.pod.annotations" -}}
-{{- range $key, $_ := .Values.server.pod.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.server.pod.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 server.pod.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.annotations-are-not-hooks.outside.annotations" -}}
-{{- range $key, $_ := .Values.outside.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.outside.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 outside.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.annotations-are-not-hooks.hook.annotations" -}}
-{{- range $key, $_ := .Values.hook.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.hook.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 hook.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
@@ -324,49 +262,50 @@ hook.annotations.{{ $key }}|{{ $key }}
 
 {{- define "redis-cluster.rule.environment-is-distinct.server" -}}
 {{- $seen := dict }}
-{{- range $index, $variable := .Values.server.pod.env }}
-{{- if or (hasKey $seen $variable.name) (hasPrefix "MIDSHIPS_" $variable.name) (and (hasKey $variable "value") (hasKey $variable "valueFrom")) }}
-server.pod.env[{{ $index }}]|{{ $variable.name }}
+{{- range $index, $item := $.Values.server.pod.env }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (or (hasPrefix "MIDSHIPS_" (default "" $item.name | toString))) (and (hasKey (default (dict) $item) "value") (hasKey (default (dict) $item) "valueFrom"))) }}
+server.pod.env[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $variable.name true }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.volumes-are-distinct.server" -}}
-{{- $seen := dict "certificates" 1 "configuration" 1 "data" 1 "password" 1 "run" 1 "scripts" 1 "temporary" 1 }}
-{{- range $index, $volume := .Values.server.pod.volumes }}
-{{- if hasKey $seen $volume.name }}
-server.pod.volumes[{{ $index }}]|{{ $volume.name }}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.server.pod.volumes }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (eq (default "" $item.name | toString) "certificates" "configuration" "data" "password" "run" "scripts" "temporary")) }}
+server.pod.volumes[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $volume.name 1 }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.mounted-volumes-exist.server" -}}
-{{- $known := dict }}
-{{- range .Values.server.pod.volumes }}
-{{- $_ := set $known .name 1 }}
+{{- $volumes := dict }}
+{{- range $index, $item := $.Values.server.pod.volumes }}
+{{- $_ := set $volumes (default "" $item.name | toString) 1 }}
 {{- end }}
-{{- range $index, $mount := .Values.server.pod.volumeMounts }}
-{{- if not (hasKey $known $mount.name) }}
-server.pod.volumeMounts[{{ $index }}]|{{ $mount.name }}
+{{- range $index, $item := $.Values.server.pod.volumeMounts }}
+{{- if (not (hasKey $volumes (default "" $item.name | toString))) }}
+server.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.mounts-are-not-owned.server" -}}
-{{- $owned := list "/config/password" "/config/server" "/config/tls" "/data" "/run/redis" "/scripts" "/tmp" }}
-{{- range $index, $mount := .Values.server.pod.volumeMounts }}
-{{- if has (regexReplaceAll "/+$" (get $mount "mountPath" | toString) "") $owned }}
-server.pod.volumeMounts[{{ $index }}]|{{ $mount.mountPath }}
+{{- range $index, $item := $.Values.server.pod.volumeMounts }}
+{{- if (eq (regexReplaceAll "/+$" (default "" $item.mountPath | toString) "") "/config/password" "/config/server" "/config/tls" "/data" "/run/redis" "/scripts" "/tmp") }}
+server.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.mountPath | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.network-clients-select" -}}
-{{- range $index, $client := .Values.networkPolicy.clients }}
-{{- if and (empty $client.namespaces) (empty $client.pods) (empty $client.cidr) }}
-networkPolicy.clients[{{ $index }}]|no labels
+{{- range $index, $item := $.Values.networkPolicy.clients }}
+{{- if (and (not $item.namespaces) (not $item.pods) (not $item.cidr)) }}
+networkPolicy.clients[{{ $index }}]|{{ "no labels" }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -376,68 +315,63 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- end }}
 
 {{- define "redis-cluster.rule.alerts-need-metrics" -}}
-{{- if and .Values.alerts.enabled (not .Values.metrics.enabled) }}
-alerts.enabled|true
+{{- if (and $.Values.alerts.enabled (not $.Values.metrics.enabled)) }}
+alerts.enabled|{{ $.Values.alerts.enabled }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.alerts-need-recent-samples" -}}
-{{- $interval := int .Values.metrics.serviceMonitor.intervalSeconds }}
-{{- if and .Values.alerts.enabled (gt $interval 120) }}
-metrics.serviceMonitor.intervalSeconds|{{ $interval }}
+{{- if (and $.Values.alerts.enabled (gt (int $.Values.metrics.serviceMonitor.intervalSeconds) 120)) }}
+metrics.serviceMonitor.intervalSeconds|{{ (int $.Values.metrics.serviceMonitor.intervalSeconds) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.alert-labels-are-not-reserved" -}}
-{{- range $name, $_ := .Values.alerts.labels }}
-{{- if has $name (splitList ", " "alertname, alertstate, severity, namespace, release, chart, midships_cluster, pod, persistentvolumeclaim, job_name, node_id, topic, consumer_group") }}
-alerts.labels.{{ $name }}|a reserved label
+{{- range $key, $value := $.Values.alerts.labels }}
+{{- if (eq $key "alertname" "alertstate" "severity" "namespace" "release" "chart" "midships_cluster" "pod" "persistentvolumeclaim" "job_name" "node_id" "topic" "consumer_group") }}
+alerts.labels.{{ $key }}|{{ "a reserved label" }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.bundled-modules-exist" -}}
-{{- if and (eq (toString .Values.tuning.bundledModules) "Enabled") (not (include "redis-cluster.implied" . | fromYaml).hasBundledModules) }}
-tuning.bundledModules|Enabled with {{ .Values.version }}
+{{- if (and (eq $.Values.tuning.bundledModules "Enabled") (not (include "redis-cluster.implied" $ | fromYaml).hasBundledModules)) }}
+tuning.bundledModules|{{ (printf "Enabled with %v" $.Values.version) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.disabled-commands-are-optional" -}}
-{{- range $index, $command := .Values.tuning.disabledCommands }}
-{{- if not (has (upper $command) (splitList ", " "DEBUG, EVAL, EVALSHA, FCALL, FLUSHALL, FLUSHDB, HKEYS, HVALS, KEYS, LOLWUT, MONITOR, MOVE, PFDEBUG, PFSELFTEST, RANDOMKEY, SAVE, SHUTDOWN, SORT, SWAPDB")) }}
-tuning.disabledCommands[{{ $index }}]|{{ $command }}
+{{- range $index, $item := $.Values.tuning.disabledCommands }}
+{{- if (not (eq (upper (default "" $item | toString)) "DEBUG" "EVAL" "EVALSHA" "FCALL" "FLUSHALL" "FLUSHDB" "HKEYS" "HVALS" "KEYS" "LOLWUT" "MONITOR" "MOVE" "PFDEBUG" "PFSELFTEST" "RANDOMKEY" "SAVE" "SHUTDOWN" "SORT" "SWAPDB")) }}
+tuning.disabledCommands[{{ $index }}]|{{ (default "" $item | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.acl-users-are-valid" -}}
-{{- $names := list "default" }}
-{{- range $index, $user := .Values.authentication.users }}
-{{- if not (include "redis-cluster.implied" $ | fromYaml).hasUsers }}
-authentication.users[{{ $index }}]|a user with {{ $.Values.version }}
-{{- else if has $user.name $names }}
-authentication.users[{{ $index }}].name|{{ $user.name }}
-{{- else if regexMatch "(^| )([#!<>]|(nopass|resetpass|reset)( |$))" (lower $user.rules) }}
-authentication.users[{{ $index }}].rules|a rule that changes passwords
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.authentication.users }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (not (include "redis-cluster.implied" $ | fromYaml).hasUsers) }}
+authentication.users[{{ $index }}]|{{ (printf "a user with %v" $.Values.version) }}
+{{- else if (or (hasKey $seen $identity) (eq (default "" $item.name | toString) "default")) }}
+authentication.users[{{ $index }}].name|{{ (default "" $item.name | toString) }}
+{{- else if (or (contains " >" (printf " %v " (lower (default "" $item.rules | toString)))) (contains " <" (printf " %v " (lower (default "" $item.rules | toString)))) (contains " #" (printf " %v " (lower (default "" $item.rules | toString)))) (contains " !" (printf " %v " (lower (default "" $item.rules | toString)))) (contains " nopass " (printf " %v " (lower (default "" $item.rules | toString)))) (contains " resetpass " (printf " %v " (lower (default "" $item.rules | toString)))) (contains " reset " (printf " %v " (lower (default "" $item.rules | toString))))) }}
+authentication.users[{{ $index }}].rules|{{ "a rule that changes passwords" }}
 {{- end }}
-{{- $names = append $names $user.name }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.majority-survives-zone-loss.shards.count" -}}
-{{- if (.Values.zones).enabled }}
-{{- $size := int .Values.shards.count }}
-{{- $zones := .Values.zones.count | default 3 | int }}
-{{- $held := div (add $size $zones -1) $zones }}
-{{- if ge (mul $held 2) $size }}
-shards.count|{{ $held }} of {{ $size }} members in one of {{ $zones }} zones
-{{- end }}
+{{- if (and $.Values.zones.enabled (ge (mul (div (add (int $.Values.shards.count) (int $.Values.zones.count) -1) (int $.Values.zones.count)) 2) (int $.Values.shards.count))) }}
+shards.count|{{ (printf "%v of %v members in one of %v zones" (div (add (int $.Values.shards.count) (int $.Values.zones.count) -1) (int $.Values.zones.count)) (int $.Values.shards.count) (int $.Values.zones.count)) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.shards-survive-zone-loss" -}}
-{{- if and (.Values.zones).enabled (eq (int .Values.shards.replicasPerShard) 0) }}
-shards.replicasPerShard|0
+{{- if (and $.Values.zones.enabled (eq (int $.Values.shards.replicasPerShard) 0)) }}
+shards.replicasPerShard|{{ (int $.Values.shards.replicasPerShard) }}
 {{- end }}
 {{- end }}
 
@@ -478,17 +412,14 @@ backup.drill.schedule|{{ $schedule }}
 {{- end }}
 
 {{- define "redis-cluster.rule.drill-can-decrypt" -}}
-{{- $encryption := (.Values.backup).encryption | default (dict) }}
-{{- if and ((.Values.backup).drill).enabled $encryption.recipients (not $encryption.identitySecretName) }}
-backup.encryption.identitySecretName|no value
+{{- if (and $.Values.backup.drill.enabled $.Values.backup.encryption.recipients (not $.Values.backup.encryption.identitySecretName)) }}
+backup.encryption.identitySecretName|{{ "no value" }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-cluster.rule.write-pause-is-possible" -}}
-{{- $pause := int (.Values.backup).writePauseMilliseconds }}
-{{- $memory := include "redis-cluster.mebibytes" .Values.hook.resources.limits.memory | int }}
-{{- if and $pause (or (has .Values.version (list "Redis 5.0.6" "Redis 6.0")) (lt $memory (add 48 (mul 8 (int .Values.shards.count))))) }}
-backup.writePauseMilliseconds|{{ $pause }}
+{{- if (and (ne (int $.Values.backup.writePauseMilliseconds) 0) (or (eq $.Values.version "Redis 5.0.6" "Redis 6.0") (lt (include "redis-cluster.mebibytes" $.Values.hook.resources.limits.memory | int) (add (mul (int $.Values.shards.count) 8) 48)))) }}
+backup.writePauseMilliseconds|{{ (int $.Values.backup.writePauseMilliseconds) }}
 {{- end }}
 {{- end }}
 
@@ -828,7 +759,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $taken = append $taken .name }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis-cluster.rule.servers-know-themselves" .) }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.servers-know-themselves.persistence" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: StorageClass or HostPath, because nodes.conf must survive pod recreation; set persistence.storage.mode to StorageClass; without persistence, a small persistence.storage.size is enough" }}
@@ -898,7 +829,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis-cluster.rule.tls-has-certificates" .) }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.tls-has-certificates.tls" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a Secret with a certificate while tls.enforced is true; set tls.secretName, or set tls.enforced to false" }}

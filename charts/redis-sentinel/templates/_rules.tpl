@@ -9,218 +9,163 @@ cluster- hash-max- lazyfree- loadmodule rdma- replica-announce replica-lazy- sen
 {{- end }}
 
 {{- define "redis-sentinel.rule.sentinels-are-odd" -}}
-{{- $count := int .Values.sentinels.count }}
-{{- if eq (mod $count 2) 0 }}
-sentinels.count|{{ $count }}
+{{- if (eq (mod (int $.Values.sentinels.count) 2) 0) }}
+sentinels.count|{{ (int $.Values.sentinels.count) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.quorum-is-of-sentinels" -}}
-{{- if gt (int .Values.sentinels.quorum) (int .Values.sentinels.count) }}
-sentinels.quorum|{{ int .Values.sentinels.quorum }} of {{ int .Values.sentinels.count }}
+{{- if (gt (int $.Values.sentinels.quorum) (int $.Values.sentinels.count)) }}
+sentinels.quorum|{{ (printf "%v of %v" (int $.Values.sentinels.quorum) (int $.Values.sentinels.count)) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.replicas-for-a-write-exist" -}}
-{{- if gt (int .Values.servers.minReplicas) (int .Values.servers.replicas) }}
-servers.minReplicas|{{ int .Values.servers.minReplicas }} of {{ int .Values.servers.replicas }}
+{{- if (gt (int $.Values.servers.minReplicas) (int $.Values.servers.replicas)) }}
+servers.minReplicas|{{ (printf "%v of %v" (int $.Values.servers.minReplicas) (int $.Values.servers.replicas)) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.strict-anti-affinity-has-nodes" -}}
-{{- $label := "kubernetes.io/hostname" }}
-{{- if and (eq .Values.servers.antiAffinity "Hard") (hasKey .Values.server.pod.nodeSelector $label) }}
-servers.antiAffinity|Hard with all pods on node {{ get .Values.server.pod.nodeSelector $label }}
+{{- if (and (eq $.Values.servers.antiAffinity "Hard") (hasKey (default (dict) $.Values.server.pod.nodeSelector) "kubernetes.io/hostname")) }}
+servers.antiAffinity|{{ (printf "Hard with all pods on node %v" (get $.Values.server.pod.nodeSelector "kubernetes.io/hostname")) }}
 {{- end }}
-{{- if and (eq .Values.sentinels.pod.antiAffinity "Hard") (hasKey .Values.sentinels.pod.nodeSelector $label) }}
-sentinels.pod.antiAffinity|Hard with all pods on node {{ get .Values.sentinels.pod.nodeSelector $label }}
+{{- if (and (eq $.Values.sentinels.pod.antiAffinity "Hard") (hasKey (default (dict) $.Values.sentinels.pod.nodeSelector) "kubernetes.io/hostname")) }}
+sentinels.pod.antiAffinity|{{ (printf "Hard with all pods on node %v" (get $.Values.sentinels.pod.nodeSelector "kubernetes.io/hostname")) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-sentinel.rule.sentinels-remember" -}}
-{{- if eq .Values.sentinels.storage.mode "EmptyDir" }}
-sentinels.storage.mode|EmptyDir
+{{- define "redis-sentinel.rule.sentinels-remember.sentinels" -}}
+{{- if (eq $.Values.sentinels.storage.mode "EmptyDir") }}
+sentinels.storage.mode|{{ $.Values.sentinels.storage.mode }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.memory-fits" -}}
-{{- $limit := .Values.server.resources.limits.memory }}
-{{- $data := include "redis-sentinel.dataMegabytes" . | int }}
-{{- if or (lt $data 16) (gt (add $data 24 | int) (include "redis-sentinel.mebibytes" $limit | int)) }}
-{{ ternary "memory.percent" "server.resources.limits.memory" (gt (int .Values.memory.percent) 0) }}|{{ $data }} MB of maxmemory with a limit of {{ $limit }}
+{{- if (or (lt (include "redis-sentinel.dataMegabytes" $ | int) 16) (gt (add (include "redis-sentinel.dataMegabytes" $ | int) 24) (include "redis-sentinel.mebibytes" $.Values.server.resources.limits.memory | int))) }}
+{{- if (ne (int $.Values.memory.percent) 0) }}
+memory.percent|{{ (printf "%v MB of maxmemory with a limit of %v" (include "redis-sentinel.dataMegabytes" $ | int) $.Values.server.resources.limits.memory) }}
+{{- else if true }}
+server.resources.limits.memory|{{ (printf "%v MB of maxmemory with a limit of %v" (include "redis-sentinel.dataMegabytes" $ | int) $.Values.server.resources.limits.memory) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.volume-holds-data" -}}
-{{- $size := .Values.persistence.storage.size }}
-{{- $data := include "redis-sentinel.dataMegabytes" . | int }}
-{{- $copies := get (dict "None" 0 "Snapshots" 2 "AppendOnly" 3 "Both" 3) .Values.persistence.mode }}
-{{- if gt (mul $data $copies | int) (include "redis-sentinel.mebibytes" $size | int) }}
-persistence.storage.size|{{ $size }} with {{ $data }} MB of maxmemory
+{{- if (and (not (eq $.Values.persistence.mode "None")) (gt (mul (include "redis-sentinel.dataMegabytes" $ | int) (ternary 3 2 (not (eq $.Values.persistence.mode "Snapshots")))) (include "redis-sentinel.mebibytes" $.Values.persistence.storage.size | int))) }}
+persistence.storage.size|{{ (printf "%v with %v MB of maxmemory" $.Values.persistence.storage.size (include "redis-sentinel.dataMegabytes" $ | int)) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.grace-period-covers-stop" -}}
-{{- $set := int .Values.server.pod.terminationGracePeriodSeconds }}
-{{- $needed := include "redis-sentinel.stopSeconds" . | int }}
-{{- if and (ne $set 0) (lt $set $needed) }}
-server.pod.terminationGracePeriodSeconds|{{ $set }} s where {{ $needed }} s are needed
+{{- if (and (ne (int $.Values.server.pod.terminationGracePeriodSeconds) 0) (lt (int $.Values.server.pod.terminationGracePeriodSeconds) (include "redis-sentinel.stopSeconds" $ | int))) }}
+server.pod.terminationGracePeriodSeconds|{{ (printf "%v s where %v s are needed" (int $.Values.server.pod.terminationGracePeriodSeconds) (include "redis-sentinel.stopSeconds" $ | int)) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.deadline-covers-estimate" -}}
-{{- $set := int .Values.hook.deadlineSeconds }}
-{{- $estimate := include "redis-sentinel.estimateSeconds" . | int }}
-{{- if and (ne $set 0) (lt $set $estimate) }}
-hook.deadlineSeconds|{{ $set }} s with an estimate of {{ $estimate }} s
+{{- if (and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "redis-sentinel.estimateSeconds" $ | int))) }}
+hook.deadlineSeconds|{{ (printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "redis-sentinel.estimateSeconds" $ | int)) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.threads-are-of-version-6" -}}
-{{- $threads := int .Values.tuning.threads }}
-{{- if and (gt $threads 1) (not (include "redis-sentinel.implied" . | fromYaml).hasThreads) }}
-tuning.threads|{{ $threads }} with {{ .Values.version }}
+{{- if (and (gt (int $.Values.tuning.threads) 1) (not (include "redis-sentinel.implied" $ | fromYaml).hasThreads)) }}
+tuning.threads|{{ (printf "%v with %v" (int $.Values.tuning.threads) $.Values.version) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.tls-is-of-version-6" -}}
-{{- if and .Values.tls.secretName (not (include "redis-sentinel.implied" . | fromYaml).hasTls) }}
-tls.secretName|a Secret with {{ .Values.version }}
+{{- if (and $.Values.tls.secretName (not (include "redis-sentinel.implied" $ | fromYaml).hasTls)) }}
+tls.secretName|{{ (printf "a Secret with %v" $.Values.version) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-sentinel.rule.tls-has-certificates" -}}
-{{- if and .Values.tls.enforced (empty .Values.tls.secretName) }}
-tls.secretName|no Secret
+{{- define "redis-sentinel.rule.tls-has-certificates.tls" -}}
+{{- if (and $.Values.tls.enforced (not $.Values.tls.secretName)) }}
+tls.secretName|{{ "no Secret" }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.configuration-is-not-owned" -}}
-{{- $owned := include "redis-sentinel.ownedConfiguration" . | splitList " " }}
-{{- $prefixes := include "redis-sentinel.ownedPrefixes" . | splitList " " }}
-{{- range $key, $_ := .Values.tuning.configuration }}
-{{- $wrong := has $key $owned }}
-{{- range $prefix := $prefixes }}
-{{- $wrong = or $wrong (hasPrefix $prefix $key) }}
-{{- end }}
-{{- if $wrong }}
+{{- range $key, $value := $.Values.tuning.configuration }}
+{{- if (or (eq $key "acl-pubsub-default" "aclfile" "activedefrag" "always-show-logo" "aof-load-truncated" "aof-use-rdb-preamble" "appenddirname" "appendfilename" "appendfsync" "appendonly" "auto-aof-rewrite-min-size" "auto-aof-rewrite-percentage" "bind" "bind-source-addr" "daemonize" "databases" "dbfilename" "dir" "enable-protected-configs" "include" "io-threads" "latency-monitor-threshold" "logfile" "masterauth" "masteruser" "maxclients" "maxmemory" "maxmemory-policy" "min-replicas-max-lag" "min-replicas-to-write" "min-slaves-max-lag" "min-slaves-to-write" "notify-keyspace-events" "pidfile" "port" "primaryauth" "primaryuser" "protected-mode" "rename-command" "replica-priority" "replicaof" "requirepass" "save" "shutdown-on-sigint" "shutdown-on-sigterm" "slaveof" "slowlog-log-slower-than" "slowlog-max-len" "supervised" "tcp-keepalive" "timeout" "unixsocket" "unixsocketgroup" "unixsocketperm" "user" "watchdog-period") (or (hasPrefix "cluster-" $key) (hasPrefix "hash-max-" $key) (hasPrefix "lazyfree-" $key) (hasPrefix "loadmodule" $key) (hasPrefix "rdma-" $key) (hasPrefix "replica-announce" $key) (hasPrefix "replica-lazy-" $key) (hasPrefix "sentinel" $key) (hasPrefix "slave-" $key) (hasPrefix "syslog-" $key) (hasPrefix "tls-" $key) (hasPrefix "zset-max-" $key))) }}
 tuning.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.release-name-makes-services" -}}
-{{- if not (regexMatch "^[a-z][a-z0-9-]*$" .Release.Name) }}
-Release.Name|{{ .Release.Name }}
+{{- if (or (not (regexMatch "^[a-z]" $.Release.Name)) (or (contains "." $.Release.Name))) }}
+Release.Name|{{ $.Release.Name }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.names-fit" -}}
-{{- $name := printf "%s-sentinel" (include "redis-sentinel.fullName" .) }}
-{{- if gt (len $name) 52 }}
-Release.Name|{{ $name }} with {{ len $name }} characters
+{{- if (gt (len (printf "%v-sentinel" (include "redis-sentinel.fullName" $))) 52) }}
+Release.Name|{{ (printf "%v with %v characters" (printf "%v-sentinel" (include "redis-sentinel.fullName" $)) (len (printf "%v-sentinel" (include "redis-sentinel.fullName" $)))) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-sentinel.rule.node-ports-are-ports-of-nodes.nodePort" -}}
-{{- $port := int .Values.haproxy.service.nodePort }}
-{{- if and .Values.haproxy.enabled (eq .Values.haproxy.service.type "NodePort") (ne $port 0) (lt $port 30000) }}
-haproxy.service.nodePort|{{ $port }}
+{{- define "redis-sentinel.rule.node-ports-are-ports-of-nodes.haproxy.service.nodePort" -}}
+{{- if (and (and $.Values.haproxy.enabled (eq $.Values.haproxy.service.type "NodePort")) (and (ne (int $.Values.haproxy.service.nodePort) 0) (lt (int $.Values.haproxy.service.nodePort) 30000))) }}
+haproxy.service.nodePort|{{ (int $.Values.haproxy.service.nodePort) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-sentinel.rule.node-ports-are-ports-of-nodes.tlsNodePort" -}}
-{{- $port := int .Values.haproxy.service.tlsNodePort }}
-{{- if and .Values.haproxy.enabled (eq .Values.haproxy.service.type "NodePort") (ne $port 0) (lt $port 30000) }}
-haproxy.service.tlsNodePort|{{ $port }}
+{{- define "redis-sentinel.rule.node-ports-are-ports-of-nodes.haproxy.service.tlsNodePort" -}}
+{{- if (and (and $.Values.haproxy.enabled (eq $.Values.haproxy.service.type "NodePort")) (and (ne (int $.Values.haproxy.service.tlsNodePort) 0) (lt (int $.Values.haproxy.service.tlsNodePort) 30000))) }}
+haproxy.service.tlsNodePort|{{ (int $.Values.haproxy.service.tlsNodePort) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-sentinel.rule.node-ports-are-ports-of-nodes.readNodePort" -}}
-{{- $port := int .Values.haproxy.service.readNodePort }}
-{{- if and .Values.haproxy.enabled (eq .Values.haproxy.service.type "NodePort") (ne $port 0) (lt $port 30000) }}
-haproxy.service.readNodePort|{{ $port }}
+{{- define "redis-sentinel.rule.node-ports-are-ports-of-nodes.haproxy.service.readNodePort" -}}
+{{- if (and (and $.Values.haproxy.enabled (eq $.Values.haproxy.service.type "NodePort")) (and (ne (int $.Values.haproxy.service.readNodePort) 0) (lt (int $.Values.haproxy.service.readNodePort) 30000))) }}
+haproxy.service.readNodePort|{{ (int $.Values.haproxy.service.readNodePort) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-sentinel.rule.node-ports-are-ports-of-nodes.readTlsNodePort" -}}
-{{- $port := int .Values.haproxy.service.readTlsNodePort }}
-{{- if and .Values.haproxy.enabled (eq .Values.haproxy.service.type "NodePort") (ne $port 0) (lt $port 30000) }}
-haproxy.service.readTlsNodePort|{{ $port }}
+{{- define "redis-sentinel.rule.node-ports-are-ports-of-nodes.haproxy.service.readTlsNodePort" -}}
+{{- if (and (and $.Values.haproxy.enabled (eq $.Values.haproxy.service.type "NodePort")) (and (ne (int $.Values.haproxy.service.readTlsNodePort) 0) (lt (int $.Values.haproxy.service.readTlsNodePort) 30000))) }}
+haproxy.service.readTlsNodePort|{{ (int $.Values.haproxy.service.readTlsNodePort) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-sentinel.rule.node-ports-differ.tlsNodePort" -}}
-{{- $service := .Values.haproxy.service }}
-{{- $port := int $service.tlsNodePort }}
-{{- $taken := false }}
-{{- range $other := list "nodePort" "tlsNodePort" "readNodePort" "readTlsNodePort" | join " " | splitList "tlsNodePort" | first | trim | splitList " " }}
-{{- if and $other (eq $port (int (get $service $other))) }}
-{{- $taken = true }}
+{{- define "redis-sentinel.rule.node-ports-differ" -}}
+{{- if (and $.Values.haproxy.enabled (eq $.Values.haproxy.service.type "NodePort")) }}
+{{- if (and (ne (int $.Values.haproxy.service.tlsNodePort) 0) (eq (int $.Values.haproxy.service.tlsNodePort) (int $.Values.haproxy.service.nodePort))) }}
+haproxy.service.tlsNodePort|{{ (int $.Values.haproxy.service.tlsNodePort) }}
 {{- end }}
+{{- if (and (ne (int $.Values.haproxy.service.readNodePort) 0) (or (eq (int $.Values.haproxy.service.readNodePort) (int $.Values.haproxy.service.nodePort)) (eq (int $.Values.haproxy.service.readNodePort) (int $.Values.haproxy.service.tlsNodePort)))) }}
+haproxy.service.readNodePort|{{ (int $.Values.haproxy.service.readNodePort) }}
 {{- end }}
-{{- if and .Values.haproxy.enabled (eq $service.type "NodePort") (ne $port 0) $taken }}
-haproxy.service.tlsNodePort|{{ $port }}
+{{- if (and (ne (int $.Values.haproxy.service.readTlsNodePort) 0) (or (eq (int $.Values.haproxy.service.readTlsNodePort) (int $.Values.haproxy.service.nodePort)) (eq (int $.Values.haproxy.service.readTlsNodePort) (int $.Values.haproxy.service.tlsNodePort)) (eq (int $.Values.haproxy.service.readTlsNodePort) (int $.Values.haproxy.service.readNodePort)))) }}
+haproxy.service.readTlsNodePort|{{ (int $.Values.haproxy.service.readTlsNodePort) }}
 {{- end }}
-{{- end }}
-
-{{- define "redis-sentinel.rule.node-ports-differ.readNodePort" -}}
-{{- $service := .Values.haproxy.service }}
-{{- $port := int $service.readNodePort }}
-{{- $taken := false }}
-{{- range $other := list "nodePort" "tlsNodePort" "readNodePort" "readTlsNodePort" | join " " | splitList "readNodePort" | first | trim | splitList " " }}
-{{- if and $other (eq $port (int (get $service $other))) }}
-{{- $taken = true }}
-{{- end }}
-{{- end }}
-{{- if and .Values.haproxy.enabled (eq $service.type "NodePort") (ne $port 0) $taken }}
-haproxy.service.readNodePort|{{ $port }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-sentinel.rule.node-ports-differ.readTlsNodePort" -}}
-{{- $service := .Values.haproxy.service }}
-{{- $port := int $service.readTlsNodePort }}
-{{- $taken := false }}
-{{- range $other := list "nodePort" "tlsNodePort" "readNodePort" "readTlsNodePort" | join " " | splitList "readTlsNodePort" | first | trim | splitList " " }}
-{{- if and $other (eq $port (int (get $service $other))) }}
-{{- $taken = true }}
-{{- end }}
-{{- end }}
-{{- if and .Values.haproxy.enabled (eq $service.type "NodePort") (ne $port 0) $taken }}
-haproxy.service.readTlsNodePort|{{ $port }}
+{{- define "redis-sentinel.rule.node-ports-are-not-those-of-pods.haproxy.service.nodePort" -}}
+{{- if (and (and $.Values.haproxy.enabled (eq $.Values.haproxy.service.type "NodePort")) (eq $.Values.outside.type "NodePort") (ge (int $.Values.haproxy.service.nodePort) (int $.Values.outside.firstNodePort)) (lt (int $.Values.haproxy.service.nodePort) (add (int $.Values.outside.firstNodePort) 20))) }}
+haproxy.service.nodePort|{{ (int $.Values.haproxy.service.nodePort) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-sentinel.rule.node-ports-are-not-those-of-pods.nodePort" -}}
-{{- $port := int .Values.haproxy.service.nodePort }}
-{{- $first := int .Values.outside.firstNodePort }}
-{{- if and .Values.haproxy.enabled (eq .Values.haproxy.service.type "NodePort") (eq .Values.outside.type "NodePort") (ge $port $first) (lt $port (add $first 20)) }}
-haproxy.service.nodePort|{{ $port }}
+{{- define "redis-sentinel.rule.node-ports-are-not-those-of-pods.haproxy.service.tlsNodePort" -}}
+{{- if (and (and $.Values.haproxy.enabled (eq $.Values.haproxy.service.type "NodePort")) (eq $.Values.outside.type "NodePort") (ge (int $.Values.haproxy.service.tlsNodePort) (int $.Values.outside.firstNodePort)) (lt (int $.Values.haproxy.service.tlsNodePort) (add (int $.Values.outside.firstNodePort) 20))) }}
+haproxy.service.tlsNodePort|{{ (int $.Values.haproxy.service.tlsNodePort) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-sentinel.rule.node-ports-are-not-those-of-pods.tlsNodePort" -}}
-{{- $port := int .Values.haproxy.service.tlsNodePort }}
-{{- $first := int .Values.outside.firstNodePort }}
-{{- if and .Values.haproxy.enabled (eq .Values.haproxy.service.type "NodePort") (eq .Values.outside.type "NodePort") (ge $port $first) (lt $port (add $first 20)) }}
-haproxy.service.tlsNodePort|{{ $port }}
+{{- define "redis-sentinel.rule.node-ports-are-not-those-of-pods.haproxy.service.readNodePort" -}}
+{{- if (and (and $.Values.haproxy.enabled (eq $.Values.haproxy.service.type "NodePort")) (eq $.Values.outside.type "NodePort") (ge (int $.Values.haproxy.service.readNodePort) (int $.Values.outside.firstNodePort)) (lt (int $.Values.haproxy.service.readNodePort) (add (int $.Values.outside.firstNodePort) 20))) }}
+haproxy.service.readNodePort|{{ (int $.Values.haproxy.service.readNodePort) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis-sentinel.rule.node-ports-are-not-those-of-pods.readNodePort" -}}
-{{- $port := int .Values.haproxy.service.readNodePort }}
-{{- $first := int .Values.outside.firstNodePort }}
-{{- if and .Values.haproxy.enabled (eq .Values.haproxy.service.type "NodePort") (eq .Values.outside.type "NodePort") (ge $port $first) (lt $port (add $first 20)) }}
-haproxy.service.readNodePort|{{ $port }}
-{{- end }}
-{{- end }}
-
-{{- define "redis-sentinel.rule.node-ports-are-not-those-of-pods.readTlsNodePort" -}}
-{{- $port := int .Values.haproxy.service.readTlsNodePort }}
-{{- $first := int .Values.outside.firstNodePort }}
-{{- if and .Values.haproxy.enabled (eq .Values.haproxy.service.type "NodePort") (eq .Values.outside.type "NodePort") (ge $port $first) (lt $port (add $first 20)) }}
-haproxy.service.readTlsNodePort|{{ $port }}
+{{- define "redis-sentinel.rule.node-ports-are-not-those-of-pods.haproxy.service.readTlsNodePort" -}}
+{{- if (and (and $.Values.haproxy.enabled (eq $.Values.haproxy.service.type "NodePort")) (eq $.Values.outside.type "NodePort") (ge (int $.Values.haproxy.service.readTlsNodePort) (int $.Values.outside.firstNodePort)) (lt (int $.Values.haproxy.service.readTlsNodePort) (add (int $.Values.outside.firstNodePort) 20))) }}
+haproxy.service.readTlsNodePort|{{ (int $.Values.haproxy.service.readTlsNodePort) }}
 {{- end }}
 {{- end }}
 
@@ -315,104 +260,104 @@ hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $re
 {{- end }}
 
 {{- define "redis-sentinel.rule.labels-are-not-owned.commonLabels" -}}
-{{- range $key, $_ := .Values.commonLabels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.commonLabels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 commonLabels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.labels-are-not-owned.server.pod.labels" -}}
-{{- range $key, $_ := .Values.server.pod.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.server.pod.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 server.pod.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.labels-are-not-owned.sentinels.pod.labels" -}}
-{{- range $key, $_ := .Values.sentinels.pod.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.sentinels.pod.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 sentinels.pod.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.labels-are-not-owned.haproxy.pod.labels" -}}
-{{- range $key, $_ := .Values.haproxy.pod.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.haproxy.pod.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 haproxy.pod.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.labels-are-not-owned.metrics.serviceMonitor.labels" -}}
-{{- range $key, $_ := .Values.metrics.serviceMonitor.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.metrics.serviceMonitor.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 metrics.serviceMonitor.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.labels-are-not-owned.hook.labels" -}}
-{{- range $key, $_ := .Values.hook.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.hook.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 hook.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.annotations-are-not-hooks.commonAnnotations" -}}
-{{- range $key, $_ := .Values.commonAnnotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.commonAnnotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 commonAnnotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.annotations-are-not-hooks.server.pod.annotations" -}}
-{{- range $key, $_ := .Values.server.pod.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.server.pod.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 server.pod.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.annotations-are-not-hooks.sentinels.pod.annotations" -}}
-{{- range $key, $_ := .Values.sentinels.pod.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.sentinels.pod.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 sentinels.pod.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.annotations-are-not-hooks.haproxy.pod.annotations" -}}
-{{- range $key, $_ := .Values.haproxy.pod.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.haproxy.pod.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 haproxy.pod.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.annotations-are-not-hooks.haproxy.service.annotations" -}}
-{{- range $key, $_ := .Values.haproxy.service.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.haproxy.service.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 haproxy.service.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.annotations-are-not-hooks.outside.annotations" -}}
-{{- range $key, $_ := .Values.outside.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.outside.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 outside.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.annotations-are-not-hooks.hook.annotations" -}}
-{{- range $key, $_ := .Values.hook.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.hook.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 hook.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
@@ -420,49 +365,50 @@ hook.annotations.{{ $key }}|{{ $key }}
 
 {{- define "redis-sentinel.rule.environment-is-distinct.server" -}}
 {{- $seen := dict }}
-{{- range $index, $variable := .Values.server.pod.env }}
-{{- if or (hasKey $seen $variable.name) (hasPrefix "MIDSHIPS_" $variable.name) (and (hasKey $variable "value") (hasKey $variable "valueFrom")) }}
-server.pod.env[{{ $index }}]|{{ $variable.name }}
+{{- range $index, $item := $.Values.server.pod.env }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (or (hasPrefix "MIDSHIPS_" (default "" $item.name | toString))) (and (hasKey (default (dict) $item) "value") (hasKey (default (dict) $item) "valueFrom"))) }}
+server.pod.env[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $variable.name true }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.volumes-are-distinct.server" -}}
-{{- $seen := dict "certificates" 1 "configuration" 1 "data" 1 "password" 1 "run" 1 "scripts" 1 "temporary" 1 }}
-{{- range $index, $volume := .Values.server.pod.volumes }}
-{{- if hasKey $seen $volume.name }}
-server.pod.volumes[{{ $index }}]|{{ $volume.name }}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.server.pod.volumes }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (eq (default "" $item.name | toString) "certificates" "configuration" "data" "password" "run" "scripts" "temporary")) }}
+server.pod.volumes[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $volume.name 1 }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.mounted-volumes-exist.server" -}}
-{{- $known := dict }}
-{{- range .Values.server.pod.volumes }}
-{{- $_ := set $known .name 1 }}
+{{- $volumes := dict }}
+{{- range $index, $item := $.Values.server.pod.volumes }}
+{{- $_ := set $volumes (default "" $item.name | toString) 1 }}
 {{- end }}
-{{- range $index, $mount := .Values.server.pod.volumeMounts }}
-{{- if not (hasKey $known $mount.name) }}
-server.pod.volumeMounts[{{ $index }}]|{{ $mount.name }}
+{{- range $index, $item := $.Values.server.pod.volumeMounts }}
+{{- if (not (hasKey $volumes (default "" $item.name | toString))) }}
+server.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.mounts-are-not-owned.server" -}}
-{{- $owned := list "/config/password" "/config/server" "/config/tls" "/data" "/run/redis" "/scripts" "/tmp" }}
-{{- range $index, $mount := .Values.server.pod.volumeMounts }}
-{{- if has (regexReplaceAll "/+$" (get $mount "mountPath" | toString) "") $owned }}
-server.pod.volumeMounts[{{ $index }}]|{{ $mount.mountPath }}
+{{- range $index, $item := $.Values.server.pod.volumeMounts }}
+{{- if (eq (regexReplaceAll "/+$" (default "" $item.mountPath | toString) "") "/config/password" "/config/server" "/config/tls" "/data" "/run/redis" "/scripts" "/tmp") }}
+server.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.mountPath | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.network-clients-select" -}}
-{{- range $index, $client := .Values.networkPolicy.clients }}
-{{- if and (empty $client.namespaces) (empty $client.pods) (empty $client.cidr) }}
-networkPolicy.clients[{{ $index }}]|no labels
+{{- range $index, $item := $.Values.networkPolicy.clients }}
+{{- if (and (not $item.namespaces) (not $item.pods) (not $item.cidr)) }}
+networkPolicy.clients[{{ $index }}]|{{ "no labels" }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -472,93 +418,83 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- end }}
 
 {{- define "redis-sentinel.rule.alerts-need-metrics" -}}
-{{- if and .Values.alerts.enabled (not .Values.metrics.enabled) }}
-alerts.enabled|true
+{{- if (and $.Values.alerts.enabled (not $.Values.metrics.enabled)) }}
+alerts.enabled|{{ $.Values.alerts.enabled }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.alerts-need-recent-samples" -}}
-{{- $interval := int .Values.metrics.serviceMonitor.intervalSeconds }}
-{{- if and .Values.alerts.enabled (gt $interval 120) }}
-metrics.serviceMonitor.intervalSeconds|{{ $interval }}
+{{- if (and $.Values.alerts.enabled (gt (int $.Values.metrics.serviceMonitor.intervalSeconds) 120)) }}
+metrics.serviceMonitor.intervalSeconds|{{ (int $.Values.metrics.serviceMonitor.intervalSeconds) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.alert-labels-are-not-reserved" -}}
-{{- range $name, $_ := .Values.alerts.labels }}
-{{- if has $name (splitList ", " "alertname, alertstate, severity, namespace, release, chart, midships_cluster, pod, persistentvolumeclaim, job_name, node_id, topic, consumer_group") }}
-alerts.labels.{{ $name }}|a reserved label
+{{- range $key, $value := $.Values.alerts.labels }}
+{{- if (eq $key "alertname" "alertstate" "severity" "namespace" "release" "chart" "midships_cluster" "pod" "persistentvolumeclaim" "job_name" "node_id" "topic" "consumer_group") }}
+alerts.labels.{{ $key }}|{{ "a reserved label" }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.bundled-modules-exist" -}}
-{{- if and (eq (toString .Values.tuning.bundledModules) "Enabled") (not (include "redis-sentinel.implied" . | fromYaml).hasBundledModules) }}
-tuning.bundledModules|Enabled with {{ .Values.version }}
+{{- if (and (eq $.Values.tuning.bundledModules "Enabled") (not (include "redis-sentinel.implied" $ | fromYaml).hasBundledModules)) }}
+tuning.bundledModules|{{ (printf "Enabled with %v" $.Values.version) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.disabled-commands-are-optional" -}}
-{{- range $index, $command := .Values.tuning.disabledCommands }}
-{{- if not (has (upper $command) (splitList ", " "DEBUG, EVAL, EVALSHA, FCALL, FLUSHALL, FLUSHDB, HKEYS, HVALS, KEYS, LOLWUT, MONITOR, MOVE, PFDEBUG, PFSELFTEST, RANDOMKEY, SAVE, SHUTDOWN, SORT, SWAPDB")) }}
-tuning.disabledCommands[{{ $index }}]|{{ $command }}
+{{- range $index, $item := $.Values.tuning.disabledCommands }}
+{{- if (not (eq (upper (default "" $item | toString)) "DEBUG" "EVAL" "EVALSHA" "FCALL" "FLUSHALL" "FLUSHDB" "HKEYS" "HVALS" "KEYS" "LOLWUT" "MONITOR" "MOVE" "PFDEBUG" "PFSELFTEST" "RANDOMKEY" "SAVE" "SHUTDOWN" "SORT" "SWAPDB")) }}
+tuning.disabledCommands[{{ $index }}]|{{ (default "" $item | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.acl-users-are-valid" -}}
-{{- $names := list "default" }}
-{{- range $index, $user := .Values.authentication.users }}
-{{- if not (include "redis-sentinel.implied" $ | fromYaml).hasUsers }}
-authentication.users[{{ $index }}]|a user with {{ $.Values.version }}
-{{- else if has $user.name $names }}
-authentication.users[{{ $index }}].name|{{ $user.name }}
-{{- else if regexMatch "(^| )([#!<>]|(nopass|resetpass|reset)( |$))" (lower $user.rules) }}
-authentication.users[{{ $index }}].rules|a rule that changes passwords
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.authentication.users }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (not (include "redis-sentinel.implied" $ | fromYaml).hasUsers) }}
+authentication.users[{{ $index }}]|{{ (printf "a user with %v" $.Values.version) }}
+{{- else if (or (hasKey $seen $identity) (eq (default "" $item.name | toString) "default")) }}
+authentication.users[{{ $index }}].name|{{ (default "" $item.name | toString) }}
+{{- else if (or (contains " >" (printf " %v " (lower (default "" $item.rules | toString)))) (contains " <" (printf " %v " (lower (default "" $item.rules | toString)))) (contains " #" (printf " %v " (lower (default "" $item.rules | toString)))) (contains " !" (printf " %v " (lower (default "" $item.rules | toString)))) (contains " nopass " (printf " %v " (lower (default "" $item.rules | toString)))) (contains " resetpass " (printf " %v " (lower (default "" $item.rules | toString)))) (contains " reset " (printf " %v " (lower (default "" $item.rules | toString))))) }}
+authentication.users[{{ $index }}].rules|{{ "a rule that changes passwords" }}
 {{- end }}
-{{- $names = append $names $user.name }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.confirmation-matches-role" -}}
-{{- with .Values.replication }}
-{{- $field := ternary "forcePromotion" "discardLocalData" (eq (toString .role) "Standby") }}
-{{- if get . $field }}
-replication.{{ $field }}|true with role {{ .role }}
+{{- if (and (eq $.Values.replication.role "Standby") $.Values.replication.forcePromotion) }}
+replication.forcePromotion|{{ (printf "true with role %v" $.Values.replication.role) }}
 {{- end }}
+{{- if (and (not (eq $.Values.replication.role "Standby")) $.Values.replication.discardLocalData) }}
+replication.discardLocalData|{{ (printf "true with role %v" $.Values.replication.role) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.majority-survives-zone-loss.sentinels.count" -}}
-{{- if (.Values.zones).enabled }}
-{{- $size := int .Values.sentinels.count }}
-{{- $zones := .Values.zones.count | default 3 | int }}
-{{- $held := div (add $size $zones -1) $zones }}
-{{- if ge (mul $held 2) $size }}
-sentinels.count|{{ $held }} of {{ $size }} members in one of {{ $zones }} zones
-{{- end }}
+{{- if (and $.Values.zones.enabled (ge (mul (div (add (int $.Values.sentinels.count) (int $.Values.zones.count) -1) (int $.Values.zones.count)) 2) (int $.Values.sentinels.count))) }}
+sentinels.count|{{ (printf "%v of %v members in one of %v zones" (div (add (int $.Values.sentinels.count) (int $.Values.zones.count) -1) (int $.Values.zones.count)) (int $.Values.sentinels.count) (int $.Values.zones.count)) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.writes-survive-zone-loss" -}}
-{{- $zones := (.Values.zones).count | default 3 | int }}
-{{- if and (.Values.zones).enabled (gt $zones 2) }}
-{{- $sentinels := int .Values.sentinels.count }}
-{{- $left := sub $sentinels (div (add $sentinels $zones -1) $zones) }}
-{{- if gt (int .Values.sentinels.quorum) $left }}
-sentinels.quorum|{{ int .Values.sentinels.quorum }} with {{ $left }} left
+{{- if (and $.Values.zones.enabled (gt (int $.Values.zones.count) 2)) }}
+{{- if (gt (int $.Values.sentinels.quorum) (sub (int $.Values.sentinels.count) (div (add (int $.Values.sentinels.count) (int $.Values.zones.count) -1) (int $.Values.zones.count)))) }}
+sentinels.quorum|{{ (printf "%v with %v left" (int $.Values.sentinels.quorum) (sub (int $.Values.sentinels.count) (div (add (int $.Values.sentinels.count) (int $.Values.zones.count) -1) (int $.Values.zones.count)))) }}
 {{- end }}
-{{- $replicas := int .Values.servers.replicas }}
-{{- $left = sub $replicas (div (add $replicas $zones) $zones) }}
-{{- if gt (int .Values.servers.minReplicas) $left }}
-servers.minReplicas|{{ int .Values.servers.minReplicas }} with {{ $left }} left
+{{- if (gt (int $.Values.servers.minReplicas) (sub (int $.Values.servers.replicas) (div (add (add (int $.Values.servers.replicas) 1) (int $.Values.zones.count) -1) (int $.Values.zones.count)))) }}
+servers.minReplicas|{{ (printf "%v with %v left" (int $.Values.servers.minReplicas) (sub (int $.Values.servers.replicas) (div (add (add (int $.Values.servers.replicas) 1) (int $.Values.zones.count) -1) (int $.Values.zones.count)))) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.site-role-needs-version-6-2" -}}
-{{- if and (include "redis-sentinel.siteRole" .) (not (include "redis-sentinel.implied" . | fromYaml).hasSentinelNames) }}
-replication.role|{{ .Values.replication.role }} with {{ .Values.version }}
+{{- if (and (not (eq $.Values.replication.role "None")) (not (include "redis-sentinel.implied" $ | fromYaml).hasSentinelNames)) }}
+replication.role|{{ (printf "%v with %v" $.Values.replication.role $.Values.version) }}
 {{- end }}
 {{- end }}
 
@@ -599,9 +535,8 @@ backup.drill.schedule|{{ $schedule }}
 {{- end }}
 
 {{- define "redis-sentinel.rule.drill-can-decrypt" -}}
-{{- $encryption := (.Values.backup).encryption | default (dict) }}
-{{- if and ((.Values.backup).drill).enabled $encryption.recipients (not $encryption.identitySecretName) }}
-backup.encryption.identitySecretName|no value
+{{- if (and $.Values.backup.drill.enabled $.Values.backup.encryption.recipients (not $.Values.backup.encryption.identitySecretName)) }}
+backup.encryption.identitySecretName|{{ "no value" }}
 {{- end }}
 {{- end }}
 
@@ -1061,7 +996,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis-sentinel.rule.sentinels-remember" .) }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.sentinels-remember.sentinels" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: StorageClass or HostPath, because a Sentinel's votes must survive pod recreation; set sentinels.storage.mode to StorageClass; the smallest volume is enough" }}
@@ -1110,7 +1045,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis-sentinel.rule.tls-has-certificates" .) }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.tls-has-certificates.tls" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a Secret with a certificate while tls.enforced is true; set tls.secretName, or set tls.enforced to false" }}
@@ -1192,77 +1127,63 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-ports-of-nodes.nodePort" .) }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-ports-of-nodes.haproxy.service.nodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, or a port from 30000 to 32767; set the port to 0 to let Kubernetes assign one" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-ports-of-nodes.tlsNodePort" .) }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-ports-of-nodes.haproxy.service.tlsNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, or a port from 30000 to 32767; set the port to 0 to let Kubernetes assign one" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-ports-of-nodes.readNodePort" .) }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-ports-of-nodes.haproxy.service.readNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, or a port from 30000 to 32767; set the port to 0 to let Kubernetes assign one" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-ports-of-nodes.readTlsNodePort" .) }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-ports-of-nodes.haproxy.service.readTlsNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, or a port from 30000 to 32767; set the port to 0 to let Kubernetes assign one" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-differ.tlsNodePort" .) }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-differ" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, or a port that no other NodePort field uses; choose another port, or set it to 0 to let Kubernetes assign one" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-differ.readNodePort" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: 0, or a port that no other NodePort field uses; choose another port, or set it to 0 to let Kubernetes assign one" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-differ.readTlsNodePort" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: 0, or a port that no other NodePort field uses; choose another port, or set it to 0 to let Kubernetes assign one" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-not-those-of-pods.nodePort" .) }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-not-those-of-pods.haproxy.service.nodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, or a port outside the 20 ports that start at outside.firstNodePort; choose another port, or change outside.firstNodePort" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-not-those-of-pods.tlsNodePort" .) }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-not-those-of-pods.haproxy.service.tlsNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, or a port outside the 20 ports that start at outside.firstNodePort; choose another port, or change outside.firstNodePort" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-not-those-of-pods.readNodePort" .) }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-not-those-of-pods.haproxy.service.readNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, or a port outside the 20 ports that start at outside.firstNodePort; choose another port, or change outside.firstNodePort" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-not-those-of-pods.readTlsNodePort" .) }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.node-ports-are-not-those-of-pods.haproxy.service.readTlsNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, or a port outside the 20 ports that start at outside.firstNodePort; choose another port, or change outside.firstNodePort" }}

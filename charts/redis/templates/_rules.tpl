@@ -9,183 +9,132 @@ cluster- hash-max- lazyfree- loadmodule rdma- replica-announce replica-lazy- sen
 {{- end }}
 
 {{- define "redis.rule.memory-fits" -}}
-{{- $limit := .Values.server.resources.limits.memory }}
-{{- $data := include "redis.dataMegabytes" . | int }}
-{{- if or (lt $data 16) (gt (add $data 24 | int) (include "redis.mebibytes" $limit | int)) }}
-{{ ternary "memory.percent" "server.resources.limits.memory" (gt (int .Values.memory.percent) 0) }}|{{ $data }} MB of maxmemory with a limit of {{ $limit }}
+{{- if (or (lt (include "redis.dataMegabytes" $ | int) 16) (gt (add (include "redis.dataMegabytes" $ | int) 24) (include "redis.mebibytes" $.Values.server.resources.limits.memory | int))) }}
+{{- if (ne (int $.Values.memory.percent) 0) }}
+memory.percent|{{ (printf "%v MB of maxmemory with a limit of %v" (include "redis.dataMegabytes" $ | int) $.Values.server.resources.limits.memory) }}
+{{- else if true }}
+server.resources.limits.memory|{{ (printf "%v MB of maxmemory with a limit of %v" (include "redis.dataMegabytes" $ | int) $.Values.server.resources.limits.memory) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.nothing-kept-needs-no-volume" -}}
-{{- if and (eq .Values.persistence.mode "None") (ne .Values.persistence.storage.mode "EmptyDir") }}
-persistence.storage.mode|{{ .Values.persistence.storage.mode }}
+{{- if (and (eq $.Values.persistence.mode "None") (not (eq $.Values.persistence.storage.mode "EmptyDir"))) }}
+persistence.storage.mode|{{ $.Values.persistence.storage.mode }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.volume-holds-data" -}}
-{{- $size := .Values.persistence.storage.size }}
-{{- $data := include "redis.dataMegabytes" . | int }}
-{{- $copies := get (dict "None" 0 "Snapshots" 2 "AppendOnly" 3 "Both" 3) .Values.persistence.mode }}
-{{- if gt (mul $data $copies | int) (include "redis.mebibytes" $size | int) }}
-persistence.storage.size|{{ $size }} with {{ $data }} MB of maxmemory
+{{- if (and (not (eq $.Values.persistence.mode "None")) (gt (mul (include "redis.dataMegabytes" $ | int) (ternary 3 2 (not (eq $.Values.persistence.mode "Snapshots")))) (include "redis.mebibytes" $.Values.persistence.storage.size | int))) }}
+persistence.storage.size|{{ (printf "%v with %v MB of maxmemory" $.Values.persistence.storage.size (include "redis.dataMegabytes" $ | int)) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.grace-period-covers-stop" -}}
-{{- $set := int .Values.server.pod.terminationGracePeriodSeconds }}
-{{- $needed := include "redis.stopSeconds" . | int }}
-{{- if and (ne $set 0) (lt $set $needed) }}
-server.pod.terminationGracePeriodSeconds|{{ $set }} s where {{ $needed }} s are needed
+{{- if (and (ne (int $.Values.server.pod.terminationGracePeriodSeconds) 0) (lt (int $.Values.server.pod.terminationGracePeriodSeconds) (include "redis.stopSeconds" $ | int))) }}
+server.pod.terminationGracePeriodSeconds|{{ (printf "%v s where %v s are needed" (int $.Values.server.pod.terminationGracePeriodSeconds) (include "redis.stopSeconds" $ | int)) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.deadline-covers-estimate" -}}
-{{- $set := int .Values.hook.deadlineSeconds }}
-{{- $estimate := include "redis.estimateSeconds" . | int }}
-{{- if and (ne $set 0) (lt $set $estimate) }}
-hook.deadlineSeconds|{{ $set }} s with an estimate of {{ $estimate }} s
+{{- if (and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "redis.estimateSeconds" $ | int))) }}
+hook.deadlineSeconds|{{ (printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "redis.estimateSeconds" $ | int)) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.threads-are-of-version-6" -}}
-{{- $threads := int .Values.tuning.threads }}
-{{- if and (gt $threads 1) (not (include "redis.implied" . | fromYaml).hasThreads) }}
-tuning.threads|{{ $threads }} with {{ .Values.version }}
+{{- if (and (gt (int $.Values.tuning.threads) 1) (not (include "redis.implied" $ | fromYaml).hasThreads)) }}
+tuning.threads|{{ (printf "%v with %v" (int $.Values.tuning.threads) $.Values.version) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.tls-is-of-version-6" -}}
-{{- if and .Values.tls.secretName (not (include "redis.implied" . | fromYaml).hasTls) }}
-tls.secretName|a Secret with {{ .Values.version }}
+{{- if (and $.Values.tls.secretName (not (include "redis.implied" $ | fromYaml).hasTls)) }}
+tls.secretName|{{ (printf "a Secret with %v" $.Values.version) }}
 {{- end }}
 {{- end }}
 
-{{- define "redis.rule.tls-has-certificates" -}}
-{{- if and .Values.tls.enforced (empty .Values.tls.secretName) }}
-tls.secretName|no Secret
+{{- define "redis.rule.tls-has-certificates.tls" -}}
+{{- if (and $.Values.tls.enforced (not $.Values.tls.secretName)) }}
+tls.secretName|{{ "no Secret" }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.node-ports-are-ports-of-nodes.outside.nodePort" -}}
-{{- $haproxy := .Values.haproxy }}
-{{- $port := int .Values.outside.nodePort }}
-{{- $isUsed := ternary (and $haproxy.enabled (eq $haproxy.service.type "NodePort")) (eq .Values.outside.type "NodePort") (hasPrefix "haproxy" "outside.nodePort") }}
-{{- if and $isUsed (ne $port 0) (lt $port 30000) }}
-outside.nodePort|{{ $port }}
+{{- if (and (ne (int $.Values.outside.nodePort) 0) (lt (int $.Values.outside.nodePort) 30000)) }}
+{{- if (and (not (or (hasPrefix "haproxy." "outside.nodePort"))) (eq $.Values.outside.type "NodePort")) }}
+outside.nodePort|{{ (int $.Values.outside.nodePort) }}
+{{- end }}
+{{- if (and (or (hasPrefix "haproxy." "outside.nodePort")) (and $.Values.haproxy.enabled (eq $.Values.haproxy.service.type "NodePort"))) }}
+outside.nodePort|{{ (int $.Values.outside.nodePort) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.node-ports-are-ports-of-nodes.outside.tlsNodePort" -}}
-{{- $haproxy := .Values.haproxy }}
-{{- $port := int .Values.outside.tlsNodePort }}
-{{- $isUsed := ternary (and $haproxy.enabled (eq $haproxy.service.type "NodePort")) (eq .Values.outside.type "NodePort") (hasPrefix "haproxy" "outside.tlsNodePort") }}
-{{- if and $isUsed (ne $port 0) (lt $port 30000) }}
-outside.tlsNodePort|{{ $port }}
+{{- if (and (ne (int $.Values.outside.tlsNodePort) 0) (lt (int $.Values.outside.tlsNodePort) 30000)) }}
+{{- if (and (not (or (hasPrefix "haproxy." "outside.tlsNodePort"))) (eq $.Values.outside.type "NodePort")) }}
+outside.tlsNodePort|{{ (int $.Values.outside.tlsNodePort) }}
+{{- end }}
+{{- if (and (or (hasPrefix "haproxy." "outside.tlsNodePort")) (and $.Values.haproxy.enabled (eq $.Values.haproxy.service.type "NodePort"))) }}
+outside.tlsNodePort|{{ (int $.Values.outside.tlsNodePort) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.node-ports-are-ports-of-nodes.haproxy.service.nodePort" -}}
-{{- $haproxy := .Values.haproxy }}
-{{- $port := int .Values.haproxy.service.nodePort }}
-{{- $isUsed := ternary (and $haproxy.enabled (eq $haproxy.service.type "NodePort")) (eq .Values.outside.type "NodePort") (hasPrefix "haproxy" "haproxy.service.nodePort") }}
-{{- if and $isUsed (ne $port 0) (lt $port 30000) }}
-haproxy.service.nodePort|{{ $port }}
+{{- if (and (ne (int $.Values.haproxy.service.nodePort) 0) (lt (int $.Values.haproxy.service.nodePort) 30000)) }}
+{{- if (and (not (or (hasPrefix "haproxy." "haproxy.service.nodePort"))) (eq $.Values.outside.type "NodePort")) }}
+haproxy.service.nodePort|{{ (int $.Values.haproxy.service.nodePort) }}
+{{- end }}
+{{- if (and (or (hasPrefix "haproxy." "haproxy.service.nodePort")) (and $.Values.haproxy.enabled (eq $.Values.haproxy.service.type "NodePort"))) }}
+haproxy.service.nodePort|{{ (int $.Values.haproxy.service.nodePort) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.node-ports-are-ports-of-nodes.haproxy.service.tlsNodePort" -}}
-{{- $haproxy := .Values.haproxy }}
-{{- $port := int .Values.haproxy.service.tlsNodePort }}
-{{- $isUsed := ternary (and $haproxy.enabled (eq $haproxy.service.type "NodePort")) (eq .Values.outside.type "NodePort") (hasPrefix "haproxy" "haproxy.service.tlsNodePort") }}
-{{- if and $isUsed (ne $port 0) (lt $port 30000) }}
-haproxy.service.tlsNodePort|{{ $port }}
+{{- if (and (ne (int $.Values.haproxy.service.tlsNodePort) 0) (lt (int $.Values.haproxy.service.tlsNodePort) 30000)) }}
+{{- if (and (not (or (hasPrefix "haproxy." "haproxy.service.tlsNodePort"))) (eq $.Values.outside.type "NodePort")) }}
+haproxy.service.tlsNodePort|{{ (int $.Values.haproxy.service.tlsNodePort) }}
 {{- end }}
+{{- if (and (or (hasPrefix "haproxy." "haproxy.service.tlsNodePort")) (and $.Values.haproxy.enabled (eq $.Values.haproxy.service.type "NodePort"))) }}
+haproxy.service.tlsNodePort|{{ (int $.Values.haproxy.service.tlsNodePort) }}
 {{- end }}
-
-{{- define "redis.rule.node-ports-differ.outside.tlsNodePort" -}}
-{{- $outside := .Values.outside }}
-{{- $haproxy := .Values.haproxy }}
-{{- $ports := list }}
-{{- if eq $outside.type "NodePort" }}
-{{- $ports = list (list "outside.nodePort" $outside.nodePort) (list "outside.tlsNodePort" $outside.tlsNodePort) }}
-{{- end }}
-{{- if and $haproxy.enabled (eq $haproxy.service.type "NodePort") }}
-{{- $ports = concat $ports (list (list "haproxy.service.nodePort" $haproxy.service.nodePort) (list "haproxy.service.tlsNodePort" $haproxy.service.tlsNodePort)) }}
-{{- end }}
-{{- $before := list 0 }}
-{{- range $ports }}
-{{- $port := last . | int }}
-{{- if and (ne $port 0) (has $port $before) (eq (first .) "outside.tlsNodePort") }}
-outside.tlsNodePort|{{ $port }}
-{{- end }}
-{{- $before = append $before $port }}
 {{- end }}
 {{- end }}
 
-{{- define "redis.rule.node-ports-differ.haproxy.service.nodePort" -}}
-{{- $outside := .Values.outside }}
-{{- $haproxy := .Values.haproxy }}
-{{- $ports := list }}
-{{- if eq $outside.type "NodePort" }}
-{{- $ports = list (list "outside.nodePort" $outside.nodePort) (list "outside.tlsNodePort" $outside.tlsNodePort) }}
+{{- define "redis.rule.node-ports-differ" -}}
+{{- if (and (ne (int $.Values.outside.tlsNodePort) 0) (eq (int $.Values.outside.tlsNodePort) (ternary 0 (int $.Values.outside.nodePort) (not (eq $.Values.outside.type "NodePort"))))) }}
+outside.tlsNodePort|{{ (int $.Values.outside.tlsNodePort) }}
 {{- end }}
-{{- if and $haproxy.enabled (eq $haproxy.service.type "NodePort") }}
-{{- $ports = concat $ports (list (list "haproxy.service.nodePort" $haproxy.service.nodePort) (list "haproxy.service.tlsNodePort" $haproxy.service.tlsNodePort)) }}
+{{- if (and $.Values.haproxy.enabled (eq $.Values.haproxy.service.type "NodePort")) }}
+{{- if (and (ne (int $.Values.haproxy.service.nodePort) 0) (or (eq (int $.Values.haproxy.service.nodePort) (ternary 0 (int $.Values.outside.nodePort) (not (eq $.Values.outside.type "NodePort")))) (eq (int $.Values.haproxy.service.nodePort) (ternary 0 (int $.Values.outside.tlsNodePort) (not (eq $.Values.outside.type "NodePort")))))) }}
+haproxy.service.nodePort|{{ (int $.Values.haproxy.service.nodePort) }}
 {{- end }}
-{{- $before := list 0 }}
-{{- range $ports }}
-{{- $port := last . | int }}
-{{- if and (ne $port 0) (has $port $before) (eq (first .) "haproxy.service.nodePort") }}
-haproxy.service.nodePort|{{ $port }}
+{{- if (and (ne (int $.Values.haproxy.service.tlsNodePort) 0) (or (eq (int $.Values.haproxy.service.tlsNodePort) (ternary 0 (int $.Values.outside.nodePort) (not (eq $.Values.outside.type "NodePort")))) (eq (int $.Values.haproxy.service.tlsNodePort) (ternary 0 (int $.Values.outside.tlsNodePort) (not (eq $.Values.outside.type "NodePort")))) (eq (int $.Values.haproxy.service.tlsNodePort) (int $.Values.haproxy.service.nodePort)))) }}
+haproxy.service.tlsNodePort|{{ (int $.Values.haproxy.service.tlsNodePort) }}
 {{- end }}
-{{- $before = append $before $port }}
-{{- end }}
-{{- end }}
-
-{{- define "redis.rule.node-ports-differ.haproxy.service.tlsNodePort" -}}
-{{- $outside := .Values.outside }}
-{{- $haproxy := .Values.haproxy }}
-{{- $ports := list }}
-{{- if eq $outside.type "NodePort" }}
-{{- $ports = list (list "outside.nodePort" $outside.nodePort) (list "outside.tlsNodePort" $outside.tlsNodePort) }}
-{{- end }}
-{{- if and $haproxy.enabled (eq $haproxy.service.type "NodePort") }}
-{{- $ports = concat $ports (list (list "haproxy.service.nodePort" $haproxy.service.nodePort) (list "haproxy.service.tlsNodePort" $haproxy.service.tlsNodePort)) }}
-{{- end }}
-{{- $before := list 0 }}
-{{- range $ports }}
-{{- $port := last . | int }}
-{{- if and (ne $port 0) (has $port $before) (eq (first .) "haproxy.service.tlsNodePort") }}
-haproxy.service.tlsNodePort|{{ $port }}
-{{- end }}
-{{- $before = append $before $port }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.configuration-is-not-owned" -}}
-{{- $owned := include "redis.ownedConfiguration" . | splitList " " }}
-{{- $prefixes := include "redis.ownedPrefixes" . | splitList " " }}
-{{- range $key, $_ := .Values.tuning.configuration }}
-{{- $wrong := has $key $owned }}
-{{- range $prefix := $prefixes }}
-{{- $wrong = or $wrong (hasPrefix $prefix $key) }}
-{{- end }}
-{{- if $wrong }}
+{{- range $key, $value := $.Values.tuning.configuration }}
+{{- if (or (eq $key "acl-pubsub-default" "aclfile" "activedefrag" "always-show-logo" "aof-load-truncated" "aof-use-rdb-preamble" "appenddirname" "appendfilename" "appendfsync" "appendonly" "auto-aof-rewrite-min-size" "auto-aof-rewrite-percentage" "bind" "bind-source-addr" "daemonize" "databases" "dbfilename" "dir" "enable-protected-configs" "include" "io-threads" "latency-monitor-threshold" "logfile" "masterauth" "masteruser" "maxclients" "maxmemory" "maxmemory-policy" "min-replicas-max-lag" "min-replicas-to-write" "min-slaves-max-lag" "min-slaves-to-write" "notify-keyspace-events" "pidfile" "port" "primaryauth" "primaryuser" "protected-mode" "rename-command" "replica-priority" "replicaof" "requirepass" "save" "shutdown-on-sigint" "shutdown-on-sigterm" "slaveof" "slowlog-log-slower-than" "slowlog-max-len" "supervised" "tcp-keepalive" "timeout" "unixsocket" "unixsocketgroup" "unixsocketperm" "user" "watchdog-period") (or (hasPrefix "cluster-" $key) (hasPrefix "hash-max-" $key) (hasPrefix "lazyfree-" $key) (hasPrefix "loadmodule" $key) (hasPrefix "rdma-" $key) (hasPrefix "replica-announce" $key) (hasPrefix "replica-lazy-" $key) (hasPrefix "sentinel" $key) (hasPrefix "slave-" $key) (hasPrefix "syslog-" $key) (hasPrefix "tls-" $key) (hasPrefix "zset-max-" $key))) }}
 tuning.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.release-name-makes-services" -}}
-{{- if not (regexMatch "^[a-z][a-z0-9-]*$" .Release.Name) }}
-Release.Name|{{ .Release.Name }}
+{{- if (or (not (regexMatch "^[a-z]" $.Release.Name)) (or (contains "." $.Release.Name))) }}
+Release.Name|{{ $.Release.Name }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.names-fit" -}}
-{{- $name := printf "%s-server" (include "redis.fullName" .) }}
-{{- if gt (len $name) 52 }}
-Release.Name|{{ $name }} with {{ len $name }} characters
+{{- if (gt (len (printf "%v-server" (include "redis.fullName" $))) 52) }}
+Release.Name|{{ (printf "%v with %v characters" (printf "%v-server" (include "redis.fullName" $)) (len (printf "%v-server" (include "redis.fullName" $)))) }}
 {{- end }}
 {{- end }}
 
@@ -262,88 +211,88 @@ hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $re
 {{- end }}
 
 {{- define "redis.rule.labels-are-not-owned.commonLabels" -}}
-{{- range $key, $_ := .Values.commonLabels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.commonLabels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 commonLabels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.labels-are-not-owned.server.pod.labels" -}}
-{{- range $key, $_ := .Values.server.pod.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.server.pod.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 server.pod.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.labels-are-not-owned.haproxy.pod.labels" -}}
-{{- range $key, $_ := .Values.haproxy.pod.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.haproxy.pod.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 haproxy.pod.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.labels-are-not-owned.metrics.serviceMonitor.labels" -}}
-{{- range $key, $_ := .Values.metrics.serviceMonitor.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.metrics.serviceMonitor.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 metrics.serviceMonitor.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.labels-are-not-owned.hook.labels" -}}
-{{- range $key, $_ := .Values.hook.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.hook.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 hook.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.annotations-are-not-hooks.commonAnnotations" -}}
-{{- range $key, $_ := .Values.commonAnnotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.commonAnnotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 commonAnnotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.annotations-are-not-hooks.server.pod.annotations" -}}
-{{- range $key, $_ := .Values.server.pod.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.server.pod.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 server.pod.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.annotations-are-not-hooks.outside.annotations" -}}
-{{- range $key, $_ := .Values.outside.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.outside.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 outside.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.annotations-are-not-hooks.haproxy.pod.annotations" -}}
-{{- range $key, $_ := .Values.haproxy.pod.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.haproxy.pod.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 haproxy.pod.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.annotations-are-not-hooks.haproxy.service.annotations" -}}
-{{- range $key, $_ := .Values.haproxy.service.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.haproxy.service.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 haproxy.service.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.annotations-are-not-hooks.hook.annotations" -}}
-{{- range $key, $_ := .Values.hook.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.hook.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 hook.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
@@ -351,49 +300,50 @@ hook.annotations.{{ $key }}|{{ $key }}
 
 {{- define "redis.rule.environment-is-distinct.server" -}}
 {{- $seen := dict }}
-{{- range $index, $variable := .Values.server.pod.env }}
-{{- if or (hasKey $seen $variable.name) (hasPrefix "MIDSHIPS_" $variable.name) (and (hasKey $variable "value") (hasKey $variable "valueFrom")) }}
-server.pod.env[{{ $index }}]|{{ $variable.name }}
+{{- range $index, $item := $.Values.server.pod.env }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (or (hasPrefix "MIDSHIPS_" (default "" $item.name | toString))) (and (hasKey (default (dict) $item) "value") (hasKey (default (dict) $item) "valueFrom"))) }}
+server.pod.env[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $variable.name true }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.volumes-are-distinct.server" -}}
-{{- $seen := dict "certificates" 1 "configuration" 1 "data" 1 "password" 1 "run" 1 "scripts" 1 "temporary" 1 }}
-{{- range $index, $volume := .Values.server.pod.volumes }}
-{{- if hasKey $seen $volume.name }}
-server.pod.volumes[{{ $index }}]|{{ $volume.name }}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.server.pod.volumes }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (eq (default "" $item.name | toString) "certificates" "configuration" "data" "password" "run" "scripts" "temporary")) }}
+server.pod.volumes[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $volume.name 1 }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.mounted-volumes-exist.server" -}}
-{{- $known := dict }}
-{{- range .Values.server.pod.volumes }}
-{{- $_ := set $known .name 1 }}
+{{- $volumes := dict }}
+{{- range $index, $item := $.Values.server.pod.volumes }}
+{{- $_ := set $volumes (default "" $item.name | toString) 1 }}
 {{- end }}
-{{- range $index, $mount := .Values.server.pod.volumeMounts }}
-{{- if not (hasKey $known $mount.name) }}
-server.pod.volumeMounts[{{ $index }}]|{{ $mount.name }}
+{{- range $index, $item := $.Values.server.pod.volumeMounts }}
+{{- if (not (hasKey $volumes (default "" $item.name | toString))) }}
+server.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.mounts-are-not-owned.server" -}}
-{{- $owned := list "/config/password" "/config/server" "/config/tls" "/data" "/run/redis" "/scripts" "/tmp" }}
-{{- range $index, $mount := .Values.server.pod.volumeMounts }}
-{{- if has (regexReplaceAll "/+$" (get $mount "mountPath" | toString) "") $owned }}
-server.pod.volumeMounts[{{ $index }}]|{{ $mount.mountPath }}
+{{- range $index, $item := $.Values.server.pod.volumeMounts }}
+{{- if (eq (regexReplaceAll "/+$" (default "" $item.mountPath | toString) "") "/config/password" "/config/server" "/config/tls" "/data" "/run/redis" "/scripts" "/tmp") }}
+server.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.mountPath | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.network-clients-select" -}}
-{{- range $index, $client := .Values.networkPolicy.clients }}
-{{- if and (empty $client.namespaces) (empty $client.pods) (empty $client.cidr) }}
-networkPolicy.clients[{{ $index }}]|no labels
+{{- range $index, $item := $.Values.networkPolicy.clients }}
+{{- if (and (not $item.namespaces) (not $item.pods) (not $item.cidr)) }}
+networkPolicy.clients[{{ $index }}]|{{ "no labels" }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -403,60 +353,60 @@ networkPolicy.clients[{{ $index }}]|no labels
 {{- end }}
 
 {{- define "redis.rule.alerts-need-metrics" -}}
-{{- if and .Values.alerts.enabled (not .Values.metrics.enabled) }}
-alerts.enabled|true
+{{- if (and $.Values.alerts.enabled (not $.Values.metrics.enabled)) }}
+alerts.enabled|{{ $.Values.alerts.enabled }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.alerts-need-recent-samples" -}}
-{{- $interval := int .Values.metrics.serviceMonitor.intervalSeconds }}
-{{- if and .Values.alerts.enabled (gt $interval 120) }}
-metrics.serviceMonitor.intervalSeconds|{{ $interval }}
+{{- if (and $.Values.alerts.enabled (gt (int $.Values.metrics.serviceMonitor.intervalSeconds) 120)) }}
+metrics.serviceMonitor.intervalSeconds|{{ (int $.Values.metrics.serviceMonitor.intervalSeconds) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.alert-labels-are-not-reserved" -}}
-{{- range $name, $_ := .Values.alerts.labels }}
-{{- if has $name (splitList ", " "alertname, alertstate, severity, namespace, release, chart, midships_cluster, pod, persistentvolumeclaim, job_name, node_id, topic, consumer_group") }}
-alerts.labels.{{ $name }}|a reserved label
+{{- range $key, $value := $.Values.alerts.labels }}
+{{- if (eq $key "alertname" "alertstate" "severity" "namespace" "release" "chart" "midships_cluster" "pod" "persistentvolumeclaim" "job_name" "node_id" "topic" "consumer_group") }}
+alerts.labels.{{ $key }}|{{ "a reserved label" }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.bundled-modules-exist" -}}
-{{- if and (eq (toString .Values.tuning.bundledModules) "Enabled") (not (include "redis.implied" . | fromYaml).hasBundledModules) }}
-tuning.bundledModules|Enabled with {{ .Values.version }}
+{{- if (and (eq $.Values.tuning.bundledModules "Enabled") (not (include "redis.implied" $ | fromYaml).hasBundledModules)) }}
+tuning.bundledModules|{{ (printf "Enabled with %v" $.Values.version) }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.disabled-commands-are-optional" -}}
-{{- range $index, $command := .Values.tuning.disabledCommands }}
-{{- if not (has (upper $command) (splitList ", " "DEBUG, EVAL, EVALSHA, FCALL, FLUSHALL, FLUSHDB, HKEYS, HVALS, KEYS, LOLWUT, MONITOR, MOVE, PFDEBUG, PFSELFTEST, RANDOMKEY, SAVE, SHUTDOWN, SORT, SWAPDB")) }}
-tuning.disabledCommands[{{ $index }}]|{{ $command }}
+{{- range $index, $item := $.Values.tuning.disabledCommands }}
+{{- if (not (eq (upper (default "" $item | toString)) "DEBUG" "EVAL" "EVALSHA" "FCALL" "FLUSHALL" "FLUSHDB" "HKEYS" "HVALS" "KEYS" "LOLWUT" "MONITOR" "MOVE" "PFDEBUG" "PFSELFTEST" "RANDOMKEY" "SAVE" "SHUTDOWN" "SORT" "SWAPDB")) }}
+tuning.disabledCommands[{{ $index }}]|{{ (default "" $item | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.acl-users-are-valid" -}}
-{{- $names := list "default" }}
-{{- range $index, $user := .Values.authentication.users }}
-{{- if not (include "redis.implied" $ | fromYaml).hasUsers }}
-authentication.users[{{ $index }}]|a user with {{ $.Values.version }}
-{{- else if has $user.name $names }}
-authentication.users[{{ $index }}].name|{{ $user.name }}
-{{- else if regexMatch "(^| )([#!<>]|(nopass|resetpass|reset)( |$))" (lower $user.rules) }}
-authentication.users[{{ $index }}].rules|a rule that changes passwords
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.authentication.users }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (not (include "redis.implied" $ | fromYaml).hasUsers) }}
+authentication.users[{{ $index }}]|{{ (printf "a user with %v" $.Values.version) }}
+{{- else if (or (hasKey $seen $identity) (eq (default "" $item.name | toString) "default")) }}
+authentication.users[{{ $index }}].name|{{ (default "" $item.name | toString) }}
+{{- else if (or (contains " >" (printf " %v " (lower (default "" $item.rules | toString)))) (contains " <" (printf " %v " (lower (default "" $item.rules | toString)))) (contains " #" (printf " %v " (lower (default "" $item.rules | toString)))) (contains " !" (printf " %v " (lower (default "" $item.rules | toString)))) (contains " nopass " (printf " %v " (lower (default "" $item.rules | toString)))) (contains " resetpass " (printf " %v " (lower (default "" $item.rules | toString)))) (contains " reset " (printf " %v " (lower (default "" $item.rules | toString))))) }}
+authentication.users[{{ $index }}].rules|{{ "a rule that changes passwords" }}
 {{- end }}
-{{- $names = append $names $user.name }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "redis.rule.confirmation-matches-role" -}}
-{{- with .Values.replication }}
-{{- $field := ternary "forcePromotion" "discardLocalData" (eq (toString .role) "Standby") }}
-{{- if get . $field }}
-replication.{{ $field }}|true with role {{ .role }}
+{{- if (and (eq $.Values.replication.role "Standby") $.Values.replication.forcePromotion) }}
+replication.forcePromotion|{{ (printf "true with role %v" $.Values.replication.role) }}
 {{- end }}
+{{- if (and (not (eq $.Values.replication.role "Standby")) $.Values.replication.discardLocalData) }}
+replication.discardLocalData|{{ (printf "true with role %v" $.Values.replication.role) }}
 {{- end }}
 {{- end }}
 
@@ -497,9 +447,8 @@ backup.drill.schedule|{{ $schedule }}
 {{- end }}
 
 {{- define "redis.rule.drill-can-decrypt" -}}
-{{- $encryption := (.Values.backup).encryption | default (dict) }}
-{{- if and ((.Values.backup).drill).enabled $encryption.recipients (not $encryption.identitySecretName) }}
-backup.encryption.identitySecretName|no value
+{{- if (and $.Values.backup.drill.enabled $.Values.backup.encryption.recipients (not $.Values.backup.encryption.identitySecretName)) }}
+backup.encryption.identitySecretName|{{ "no value" }}
 {{- end }}
 {{- end }}
 
@@ -934,7 +883,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis.rule.tls-has-certificates" .) }}
+{{- range $line := splitList "\n" (include "redis.rule.tls-has-certificates.tls" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a Secret with a certificate while tls.enforced is true; set tls.secretName, or set tls.enforced to false" }}
@@ -969,21 +918,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "redis.rule.node-ports-differ.outside.tlsNodePort" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: 0, or a port that no other NodePort field uses; choose another port, or set it to 0 to let Kubernetes assign one" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "redis.rule.node-ports-differ.haproxy.service.nodePort" .) }}
-{{- with trim $line }}
-{{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: 0, or a port that no other NodePort field uses; choose another port, or set it to 0 to let Kubernetes assign one" }}
-{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
-{{- end }}
-{{- end }}
-{{- range $line := splitList "\n" (include "redis.rule.node-ports-differ.haproxy.service.tlsNodePort" .) }}
+{{- range $line := splitList "\n" (include "redis.rule.node-ports-differ" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, or a port that no other NodePort field uses; choose another port, or set it to 0 to let Kubernetes assign one" }}

@@ -1,35 +1,32 @@
 {{/* What the schema cannot say: each rule writes a line `path|found` for what it refuses. */}}
 
 {{- define "rocketmq-topic-transfer.rule.sides-are-named.source" -}}
-{{- if not (or .Values.source.release .Values.source.cluster) }}
-source.release|no value
+{{- if (not (or $.Values.source.release $.Values.source.cluster)) }}
+source.release|{{ "no value" }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.sides-are-named.target" -}}
-{{- if not (or .Values.target.release .Values.target.cluster) }}
-target.release|no value
+{{- if (not (or $.Values.target.release $.Values.target.cluster)) }}
+target.release|{{ "no value" }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.name-servers-are-found" -}}
-{{- if not (or .Values.source.release .Values.nameServers.addresses) }}
-nameServers.addresses|no address
+{{- if (not (or $.Values.source.release $.Values.nameServers.addresses)) }}
+nameServers.addresses|{{ "no address" }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.sides-differ" -}}
-{{- $named := or .Values.source.release .Values.source.cluster }}
-{{- if and $named (eq (toJson .Values.source) (toJson .Values.target)) }}
-target.release|{{ .Values.target.release }}
+{{- if (and (or $.Values.source.release $.Values.source.cluster) (eq (toRawJson $.Values.source) (toRawJson $.Values.target))) }}
+target.release|{{ $.Values.target.release }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.deadline-covers-estimate" -}}
-{{- $set := int .Values.hook.deadlineSeconds }}
-{{- $estimate := include "rocketmq-topic-transfer.estimateSeconds" . | int }}
-{{- if and (ne $set 0) (lt $set $estimate) }}
-hook.deadlineSeconds|{{ $set }} s with an estimate of {{ $estimate }} s
+{{- if (and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "rocketmq-topic-transfer.estimateSeconds" $ | int))) }}
+hook.deadlineSeconds|{{ (printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "rocketmq-topic-transfer.estimateSeconds" $ | int)) }}
 {{- end }}
 {{- end }}
 
@@ -52,41 +49,40 @@ hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $re
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.labels-are-not-owned.commonLabels" -}}
-{{- range $key, $_ := .Values.commonLabels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.commonLabels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 commonLabels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.labels-are-not-owned.hook.labels" -}}
-{{- range $key, $_ := .Values.hook.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.hook.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 hook.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.annotations-are-not-hooks.commonAnnotations" -}}
-{{- range $key, $_ := .Values.commonAnnotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.commonAnnotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 commonAnnotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.annotations-are-not-hooks.hook.annotations" -}}
-{{- range $key, $_ := .Values.hook.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.hook.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 hook.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq-topic-transfer.rule.names-fit" -}}
-{{- $name := include "rocketmq-topic-transfer.fullName" . }}
-{{- if gt (len $name) 63 }}
-Release.Name|{{ $name }} with {{ len $name }} characters
+{{- if (gt (len (include "rocketmq-topic-transfer.fullName" $)) 63) }}
+Release.Name|{{ (printf "%v with %v characters" (include "rocketmq-topic-transfer.fullName" $) (len (include "rocketmq-topic-transfer.fullName" $))) }}
 {{- end }}
 {{- end }}
 

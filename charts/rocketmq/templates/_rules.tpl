@@ -838,217 +838,197 @@ userPropertyMaxNum int
 {{- end }}
 
 {{- define "rocketmq.rule.something-is-installed" -}}
-{{- if and (not .Values.brokers.enabled) (ne .Values.nameServers.source "Own") }}
-brokers.enabled|false with external name servers
+{{- if (and (not $.Values.brokers.enabled) (not (eq $.Values.nameServers.source "Own"))) }}
+brokers.enabled|{{ "false with external name servers" }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.other-release-is-another" -}}
-{{- $other := .Values.nameServers.release }}
-{{- if and (eq $other.name .Release.Name) (eq (default .Release.Namespace $other.namespace) .Release.Namespace) }}
-nameServers.release.name|the name of this release
+{{- if (and (eq $.Release.Name $.Values.nameServers.release.name) (eq $.Release.Namespace (default $.Release.Namespace $.Values.nameServers.release.namespace))) }}
+nameServers.release.name|{{ "the name of this release" }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.addresses-are-distinct" -}}
 {{- $seen := dict }}
-{{- range $index, $address := .Values.nameServers.addresses }}
-{{- if hasKey $seen (lower $address) }}
-nameServers.addresses[{{ $index }}]|{{ $address }}
+{{- range $index, $item := $.Values.nameServers.addresses }}
+{{- $identity := (lower (default "" $item | toString)) }}
+{{- if (hasKey $seen $identity) }}
+nameServers.addresses[{{ $index }}]|{{ (default "" $item | toString) }}
 {{- end }}
-{{- $_ := set $seen (lower $address) true }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.key-value-namespaces-are-additional" -}}
-{{- range $index, $namespace := .Values.nameServers.keyValueNamespaces }}
-{{- if eq $namespace "ORDER_TOPIC_CONFIG" }}
-nameServers.keyValueNamespaces[{{ $index }}]|{{ $namespace }}
+{{- range $index, $item := $.Values.nameServers.keyValueNamespaces }}
+{{- if (eq (default "" $item | toString) "ORDER_TOPIC_CONFIG") }}
+nameServers.keyValueNamespaces[{{ $index }}]|{{ (default "" $item | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.name-server-heap-fits" -}}
-{{- $limit := .Values.nameServers.resources.limits.memory }}
-{{- $heap := include "rocketmq.heap.nameServers" . | int }}
-{{- $direct := include "rocketmq.directMemory.nameServers" . | int }}
-{{- if or (lt $heap 32) (gt (add $heap $direct 72 | int) (include "rocketmq.mebibytes" $limit | int)) }}
-{{ ternary "nameServers.heapMegabytes" "nameServers.resources.limits.memory" (gt (int .Values.nameServers.heapMegabytes) 0) }}|a heap of {{ $heap }} MB and {{ $direct }} MB of direct memory with a limit of {{ $limit }}
+{{- define "rocketmq.rule.name-server-heap-fits.nameServers" -}}
+{{- if (or (lt (include "rocketmq.heap.nameServers" $ | int) 32) (gt (add (add (include "rocketmq.heap.nameServers" $ | int) (include "rocketmq.directMemory.nameServers" $ | int)) 72) (include "rocketmq.mebibytes" $.Values.nameServers.resources.limits.memory | int))) }}
+{{- if (ne (int $.Values.nameServers.heapMegabytes) 0) }}
+nameServers.heapMegabytes|{{ (printf "a heap of %v MB and %v MB of direct memory with a limit of %v" (include "rocketmq.heap.nameServers" $ | int) (include "rocketmq.directMemory.nameServers" $ | int) $.Values.nameServers.resources.limits.memory) }}
+{{- else if true }}
+nameServers.resources.limits.memory|{{ (printf "a heap of %v MB and %v MB of direct memory with a limit of %v" (include "rocketmq.heap.nameServers" $ | int) (include "rocketmq.directMemory.nameServers" $ | int) $.Values.nameServers.resources.limits.memory) }}
 {{- end }}
-{{- end }}
-
-{{- define "rocketmq.rule.broker-memory-fits" -}}
-{{- $limit := .Values.brokers.resources.limits.memory }}
-{{- $heap := include "rocketmq.heap.brokers" . | int }}
-{{- $direct := include "rocketmq.directMemory.brokers" . | int }}
-{{- if or (lt $heap 32) (gt (add $heap $direct 160 | int) (include "rocketmq.mebibytes" $limit | int)) }}
-{{ if gt (int .Values.brokers.heapMegabytes) 0 }}brokers.heapMegabytes{{ else if gt (int .Values.brokers.directMemoryMegabytes) 0 }}brokers.directMemoryMegabytes{{ else }}brokers.resources.limits.memory{{ end }}|a heap of {{ $heap }} MB and {{ $direct }} MB of direct memory with a limit of {{ $limit }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.proxy-memory-fits" -}}
-{{- $limit := .Values.proxy.resources.limits.memory }}
-{{- $heap := include "rocketmq.heap.proxy" . | int }}
-{{- $direct := include "rocketmq.directMemory.proxy" . | int }}
-{{- if or (lt $heap 32) (gt (add $heap $direct $direct 160 | int) (include "rocketmq.mebibytes" $limit | int)) }}
-{{ ternary "proxy.heapMegabytes" "proxy.resources.limits.memory" (gt (int .Values.proxy.heapMegabytes) 0) }}|a heap of {{ $heap }} MB and twice {{ $direct }} MB of direct memory with a limit of {{ $limit }}
+{{- define "rocketmq.rule.broker-memory-fits.brokers" -}}
+{{- if (or (lt (include "rocketmq.heap.brokers" $ | int) 32) (gt (add (add (include "rocketmq.heap.brokers" $ | int) (include "rocketmq.directMemory.brokers" $ | int)) 160) (include "rocketmq.mebibytes" $.Values.brokers.resources.limits.memory | int))) }}
+{{- if (ne (int $.Values.brokers.heapMegabytes) 0) }}
+brokers.heapMegabytes|{{ (printf "a heap of %v MB and %v MB of direct memory with a limit of %v" (include "rocketmq.heap.brokers" $ | int) (include "rocketmq.directMemory.brokers" $ | int) $.Values.brokers.resources.limits.memory) }}
+{{- else if (ne (int $.Values.brokers.directMemoryMegabytes) 0) }}
+brokers.directMemoryMegabytes|{{ (printf "a heap of %v MB and %v MB of direct memory with a limit of %v" (include "rocketmq.heap.brokers" $ | int) (include "rocketmq.directMemory.brokers" $ | int) $.Values.brokers.resources.limits.memory) }}
+{{- else if true }}
+brokers.resources.limits.memory|{{ (printf "a heap of %v MB and %v MB of direct memory with a limit of %v" (include "rocketmq.heap.brokers" $ | int) (include "rocketmq.directMemory.brokers" $ | int) $.Values.brokers.resources.limits.memory) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.proxy-memory-fits.proxy" -}}
+{{- if (or (lt (include "rocketmq.heap.proxy" $ | int) 32) (gt (add (add (include "rocketmq.heap.proxy" $ | int) (mul (include "rocketmq.directMemory.proxy" $ | int) 2)) 160) (include "rocketmq.mebibytes" $.Values.proxy.resources.limits.memory | int))) }}
+{{- if (ne (int $.Values.proxy.heapMegabytes) 0) }}
+proxy.heapMegabytes|{{ (printf "a heap of %v MB and twice %v MB of direct memory with a limit of %v" (include "rocketmq.heap.proxy" $ | int) (include "rocketmq.directMemory.proxy" $ | int) $.Values.proxy.resources.limits.memory) }}
+{{- else if true }}
+proxy.resources.limits.memory|{{ (printf "a heap of %v MB and twice %v MB of direct memory with a limit of %v" (include "rocketmq.heap.proxy" $ | int) (include "rocketmq.directMemory.proxy" $ | int) $.Values.proxy.resources.limits.memory) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.proxy-serves-brokers-of-version-5" -}}
-{{- if .Values.proxy.enabled }}
-{{- if not .Values.brokers.enabled }}
-proxy.enabled|no brokers
+{{- if $.Values.proxy.enabled }}
+{{- if (not $.Values.brokers.enabled) }}
+proxy.enabled|{{ "no brokers" }}
 {{- end }}
-{{- $tag := .Values.proxy.image.tag }}
-{{- if or (hasPrefix "4." $tag) (hasPrefix "5.0." $tag) (hasPrefix "5.1.0" $tag) }}
-proxy.image.tag|{{ $tag }}
+{{- if (or (hasPrefix "4." $.Values.proxy.image.tag) (hasPrefix "5.0." $.Values.proxy.image.tag) (hasPrefix "5.1.0" $.Values.proxy.image.tag)) }}
+proxy.image.tag|{{ $.Values.proxy.image.tag }}
 {{- end }}
-{{- if and .Values.brokers.enabled (hasPrefix "4." .Values.brokers.image.tag) }}
-brokers.image.tag|{{ .Values.brokers.image.tag }}
+{{- if (and $.Values.brokers.enabled (or (hasPrefix "4." $.Values.brokers.image.tag))) }}
+brokers.image.tag|{{ $.Values.brokers.image.tag }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.metrics-are-of-version-5-1" -}}
-{{- if and .Values.metrics.enabled .Values.brokers.enabled }}
-{{- $tag := .Values.brokers.image.tag }}
-{{- if or (hasPrefix "4." $tag) (hasPrefix "5.0." $tag) }}
-brokers.image.tag|{{ $tag }}
-{{- end }}
+{{- if (and $.Values.metrics.enabled $.Values.brokers.enabled (or (hasPrefix "4." $.Values.brokers.image.tag) (hasPrefix "5.0." $.Values.brokers.image.tag))) }}
+brokers.image.tag|{{ $.Values.brokers.image.tag }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.metrics-are-set-once.brokers" -}}
-{{- range $key, $_ := .Values.brokers.configuration }}
-{{- if and $.Values.metrics.enabled (has $key (list "metricsExporterType" "metricsPromExporterHost" "metricsPromExporterPort")) }}
+{{- range $key, $value := $.Values.brokers.configuration }}
+{{- if (and $.Values.metrics.enabled (eq $key "metricsExporterType" "metricsPromExporterHost" "metricsPromExporterPort")) }}
 brokers.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.metrics-are-set-once.proxy" -}}
-{{- range $key, $_ := .Values.proxy.configuration }}
-{{- if and $.Values.metrics.enabled (has $key (list "metricsExporterType" "metricsPromExporterHost" "metricsPromExporterPort")) }}
+{{- range $key, $value := $.Values.proxy.configuration }}
+{{- if (and $.Values.metrics.enabled (eq $key "metricsExporterType" "metricsPromExporterHost" "metricsPromExporterPort")) }}
 proxy.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.node-port-is-one" -}}
-{{- $port := int .Values.proxy.service.grpcNodePort }}
-{{- if and (eq .Values.proxy.service.type "NodePort") (ne $port 0) (lt $port 30000) }}
-proxy.service.grpcNodePort|{{ $port }}
+{{- define "rocketmq.rule.node-port-is-one.proxy.service.grpcNodePort" -}}
+{{- if (and (eq $.Values.proxy.service.type "NodePort") (and (ne (int $.Values.proxy.service.grpcNodePort) 0) (lt (int $.Values.proxy.service.grpcNodePort) 30000))) }}
+proxy.service.grpcNodePort|{{ (int $.Values.proxy.service.grpcNodePort) }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.node-ports-reach-the-last-broker" -}}
-{{- if .Values.outside.nodePorts }}
-{{- $first := int .Values.outside.firstNodePort }}
-{{- $last := include "rocketmq.lastNodePort" . | int }}
-{{- if or (lt $first 30000) (gt $last 32767) }}
-outside.firstNodePort|{{ $first }} to {{ $last }}
-{{- end }}
+{{- if (and $.Values.outside.nodePorts (or (lt (int $.Values.outside.firstNodePort) 30000) (gt (include "rocketmq.lastNodePort" $ | int) 32767))) }}
+outside.firstNodePort|{{ (printf "%v to %v" (int $.Values.outside.firstNodePort) (include "rocketmq.lastNodePort" $ | int)) }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.node-ports-are-not-taken" -}}
-{{- $port := int .Values.proxy.service.grpcNodePort }}
-{{- if and .Values.outside.nodePorts .Values.proxy.enabled (eq .Values.proxy.service.type "NodePort") }}
-{{- $last := include "rocketmq.lastNodePort" . | int }}
-{{- if and (ge $port (int .Values.outside.firstNodePort)) (le $port $last) }}
-proxy.service.grpcNodePort|{{ $port }}
-{{- end }}
+{{- define "rocketmq.rule.node-ports-are-not-taken.proxy.service.grpcNodePort" -}}
+{{- if (and $.Values.outside.nodePorts $.Values.proxy.enabled (eq $.Values.proxy.service.type "NodePort") (ge (int $.Values.proxy.service.grpcNodePort) (int $.Values.outside.firstNodePort)) (le (int $.Values.proxy.service.grpcNodePort) (include "rocketmq.lastNodePort" $ | int))) }}
+proxy.service.grpcNodePort|{{ (int $.Values.proxy.service.grpcNodePort) }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.proxy-grace-period-covers-its-stop" -}}
-{{- $set := int .Values.proxy.pod.terminationGracePeriodSeconds }}
-{{- if and (ne $set 0) (lt $set 60) }}
-proxy.pod.terminationGracePeriodSeconds|{{ $set }}
+{{- define "rocketmq.rule.proxy-grace-period-covers-its-stop.proxy" -}}
+{{- if (and (ne (int $.Values.proxy.pod.terminationGracePeriodSeconds) 0) (lt (int $.Values.proxy.pod.terminationGracePeriodSeconds) 60)) }}
+proxy.pod.terminationGracePeriodSeconds|{{ (int $.Values.proxy.pod.terminationGracePeriodSeconds) }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.controller-memory-fits" -}}
-{{- $limit := .Values.controllers.resources.limits.memory }}
-{{- $heap := include "rocketmq.heap.controllers" . | int }}
-{{- $direct := include "rocketmq.directMemory.controllers" . | int }}
-{{- if or (lt $heap 32) (gt (add $heap $direct 96 | int) (include "rocketmq.mebibytes" $limit | int)) }}
-{{ ternary "controllers.heapMegabytes" "controllers.resources.limits.memory" (gt (int .Values.controllers.heapMegabytes) 0) }}|a heap of {{ $heap }} MB and {{ $direct }} MB of direct memory with a limit of {{ $limit }}
+{{- define "rocketmq.rule.controller-memory-fits.controllers" -}}
+{{- if (or (lt (include "rocketmq.heap.controllers" $ | int) 32) (gt (add (add (include "rocketmq.heap.controllers" $ | int) (include "rocketmq.directMemory.controllers" $ | int)) 96) (include "rocketmq.mebibytes" $.Values.controllers.resources.limits.memory | int))) }}
+{{- if (ne (int $.Values.controllers.heapMegabytes) 0) }}
+controllers.heapMegabytes|{{ (printf "a heap of %v MB and %v MB of direct memory with a limit of %v" (include "rocketmq.heap.controllers" $ | int) (include "rocketmq.directMemory.controllers" $ | int) $.Values.controllers.resources.limits.memory) }}
+{{- else if true }}
+controllers.resources.limits.memory|{{ (printf "a heap of %v MB and %v MB of direct memory with a limit of %v" (include "rocketmq.heap.controllers" $ | int) (include "rocketmq.directMemory.controllers" $ | int) $.Values.controllers.resources.limits.memory) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.controllers-are-odd" -}}
-{{- $count := int .Values.controllers.count }}
-{{- if eq (mod $count 2) 0 }}
-controllers.count|{{ $count }}
+{{- if (eq (mod (int $.Values.controllers.count) 2) 0) }}
+controllers.count|{{ (int $.Values.controllers.count) }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.controllers-have-somebody-to-elect" -}}
-{{- if .Values.controllers.enabled }}
-{{- if not .Values.brokers.enabled }}
-controllers.enabled|no brokers
-{{- else if eq (int .Values.brokers.replicasPerGroup) 0 }}
-controllers.enabled|no replicas
+{{- if $.Values.controllers.enabled }}
+{{- if (not $.Values.brokers.enabled) }}
+controllers.enabled|{{ "no brokers" }}
+{{- else if (eq (int $.Values.brokers.replicasPerGroup) 0) }}
+controllers.enabled|{{ "no replicas" }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.controllers-are-of-version-5-2.brokers" -}}
-{{- $tag := .Values.brokers.image.tag }}
-{{- if .Values.controllers.enabled }}
-{{- range list "4." "5.0." "5.1." }}
-{{- if hasPrefix . $tag }}
-brokers.image.tag|{{ $tag }}
-{{- end }}
-{{- end }}
+{{- if (and $.Values.controllers.enabled (or (hasPrefix "4." $.Values.brokers.image.tag) (hasPrefix "5.0." $.Values.brokers.image.tag) (hasPrefix "5.1." $.Values.brokers.image.tag))) }}
+brokers.image.tag|{{ $.Values.brokers.image.tag }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.controllers-are-of-version-5-2.controllers" -}}
-{{- $tag := .Values.controllers.image.tag }}
-{{- if .Values.controllers.enabled }}
-{{- range list "4." "5.0." "5.1." }}
-{{- if hasPrefix . $tag }}
-controllers.image.tag|{{ $tag }}
-{{- end }}
-{{- end }}
+{{- if (and $.Values.controllers.enabled (or (hasPrefix "4." $.Values.controllers.image.tag) (hasPrefix "5.0." $.Values.controllers.image.tag) (hasPrefix "5.1." $.Values.controllers.image.tag))) }}
+controllers.image.tag|{{ $.Values.controllers.image.tag }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.elected-brokers-know-how-far-consumers-are" -}}
-{{- $tag := .Values.brokers.image.tag }}
-{{- if and .Values.controllers.enabled (hasPrefix "5.5.0" $tag) }}
-brokers.image.tag|{{ $tag }}
+{{- if (and $.Values.controllers.enabled (or (hasPrefix "5.5.0" $.Values.brokers.image.tag))) }}
+brokers.image.tag|{{ $.Values.brokers.image.tag }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.elected-brokers-keep-their-identity.brokers" -}}
-{{- if and .Values.controllers.enabled (eq .Values.brokers.storage.mode "EmptyDir") }}
-brokers.storage.mode|EmptyDir
+{{- if (and $.Values.controllers.enabled (eq $.Values.brokers.storage.mode "EmptyDir")) }}
+brokers.storage.mode|{{ $.Values.brokers.storage.mode }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.elected-brokers-keep-their-identity.controllers" -}}
-{{- if and .Values.controllers.enabled (eq .Values.controllers.storage.mode "EmptyDir") }}
-controllers.storage.mode|EmptyDir
+{{- if (and $.Values.controllers.enabled (eq $.Values.controllers.storage.mode "EmptyDir")) }}
+controllers.storage.mode|{{ $.Values.controllers.storage.mode }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.controllers-are-kept-like-brokers" -}}
-{{- $kept := .Values.controllers.storage.onUninstall }}
-{{- if and .Values.controllers.enabled (ne $kept .Values.brokers.storage.onUninstall) }}
-controllers.storage.onUninstall|{{ $kept }}
+{{- define "rocketmq.rule.controllers-are-kept-like-brokers.controllers.storage.onUninstall" -}}
+{{- if (and $.Values.controllers.enabled (not (eq $.Values.controllers.storage.onUninstall $.Values.brokers.storage.onUninstall))) }}
+controllers.storage.onUninstall|{{ $.Values.controllers.storage.onUninstall }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.console-memory-fits" -}}
-{{- $limit := .Values.console.resources.limits.memory }}
-{{- $heap := include "rocketmq.heap.console" . | int }}
-{{- $direct := include "rocketmq.directMemory.console" . | int }}
-{{- if or (lt $heap 32) (gt (add $heap $direct 160 | int) (include "rocketmq.mebibytes" $limit | int)) }}
-{{ ternary "console.heapMegabytes" "console.resources.limits.memory" (gt (int .Values.console.heapMegabytes) 0) }}|a heap of {{ $heap }} MB and {{ $direct }} MB of direct memory with a limit of {{ $limit }}
+{{- define "rocketmq.rule.console-memory-fits.console" -}}
+{{- if (or (lt (include "rocketmq.heap.console" $ | int) 32) (gt (add (add (include "rocketmq.heap.console" $ | int) (include "rocketmq.directMemory.console" $ | int)) 160) (include "rocketmq.mebibytes" $.Values.console.resources.limits.memory | int))) }}
+{{- if (ne (int $.Values.console.heapMegabytes) 0) }}
+console.heapMegabytes|{{ (printf "a heap of %v MB and %v MB of direct memory with a limit of %v" (include "rocketmq.heap.console" $ | int) (include "rocketmq.directMemory.console" $ | int) $.Values.console.resources.limits.memory) }}
+{{- else if true }}
+console.resources.limits.memory|{{ (printf "a heap of %v MB and %v MB of direct memory with a limit of %v" (include "rocketmq.heap.console" $ | int) (include "rocketmq.directMemory.console" $ | int) $.Values.console.resources.limits.memory) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
@@ -1160,49 +1140,45 @@ hook.resources.requests.cpu|{{ $resources.requests.cpu }} with a limit of {{ $re
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.broker-volumes-are-kept-alike" -}}
-{{- if ne .Values.brokers.storage.onScaleIn .Values.brokers.storage.onUninstall }}
-brokers.storage.onScaleIn|{{ .Values.brokers.storage.onScaleIn }}
+{{- define "rocketmq.rule.broker-volumes-are-kept-alike.brokers.storage.onScaleIn" -}}
+{{- if (not (eq $.Values.brokers.storage.onScaleIn $.Values.brokers.storage.onUninstall)) }}
+brokers.storage.onScaleIn|{{ $.Values.brokers.storage.onScaleIn }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.commit-log-fits-volume" -}}
-{{- $storage := .Values.brokers.storage }}
-{{- if and (ne $storage.mode "HostPath") (gt (mul (int .Values.brokers.commitLogFileMegabytes) 5 | int) (include "rocketmq.mebibytes" $storage.size | int)) }}
-brokers.commitLogFileMegabytes|{{ int .Values.brokers.commitLogFileMegabytes }} MB on a volume of {{ $storage.size }}
+{{- define "rocketmq.rule.commit-log-fits-volume.brokers" -}}
+{{- if (and (not (eq $.Values.brokers.storage.mode "HostPath")) (gt (mul (int $.Values.brokers.commitLogFileMegabytes) 5) (include "rocketmq.mebibytes" $.Values.brokers.storage.size | int))) }}
+brokers.commitLogFileMegabytes|{{ (printf "%v MB on a volume of %v" (int $.Values.brokers.commitLogFileMegabytes) $.Values.brokers.storage.size) }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.synchronous-replication-has-replicas" -}}
-{{- if and (eq .Values.brokers.replication "Synchronous") (eq (int .Values.brokers.replicasPerGroup) 0) }}
-brokers.replication|Synchronous without replicas
+{{- if (and (eq $.Values.brokers.replication "Synchronous") (eq (int $.Values.brokers.replicasPerGroup) 0)) }}
+brokers.replication|{{ "Synchronous without replicas" }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.source-group-exists" -}}
-{{- if and .Values.brokers.enabled (ge (int .Values.brokers.newGroupsFrom) (int .Values.brokers.groups)) }}
-brokers.newGroupsFrom|{{ int .Values.brokers.newGroupsFrom }} with {{ int .Values.brokers.groups }} groups
+{{- if (and $.Values.brokers.enabled (ge (int $.Values.brokers.newGroupsFrom) (int $.Values.brokers.groups))) }}
+brokers.newGroupsFrom|{{ (printf "%v with %v groups" (int $.Values.brokers.newGroupsFrom) (int $.Values.brokers.groups)) }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.grace-period-covers-drain" -}}
-{{- $set := int .Values.brokers.pod.terminationGracePeriodSeconds }}
-{{- if and (ne $set 0) (lt $set (add (int .Values.brokers.clientRouteRefreshSeconds) 105 | int)) }}
-brokers.pod.terminationGracePeriodSeconds|{{ $set }}
+{{- define "rocketmq.rule.grace-period-covers-drain.brokers" -}}
+{{- if (and (ne (int $.Values.brokers.pod.terminationGracePeriodSeconds) 0) (lt (int $.Values.brokers.pod.terminationGracePeriodSeconds) (add (include "rocketmq.drainSeconds" $ | int) 90))) }}
+brokers.pod.terminationGracePeriodSeconds|{{ (int $.Values.brokers.pod.terminationGracePeriodSeconds) }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.deadline-covers-estimate" -}}
-{{- $set := int .Values.hook.deadlineSeconds }}
-{{- $estimate := include "rocketmq.removalSeconds" . | int }}
-{{- if and (ne $set 0) (lt $set $estimate) }}
-hook.deadlineSeconds|{{ $set }} s with an estimate of {{ $estimate }} s
+{{- if (and (ne (int $.Values.hook.deadlineSeconds) 0) (lt (int $.Values.hook.deadlineSeconds) (include "rocketmq.removalSeconds" $ | int))) }}
+hook.deadlineSeconds|{{ (printf "%v s with an estimate of %v s" (int $.Values.hook.deadlineSeconds) (include "rocketmq.removalSeconds" $ | int)) }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.release-name-makes-services" -}}
-{{- if not (regexMatch "^[a-z][a-z0-9-]*$" .Release.Name) }}
-Release.Name|{{ .Release.Name }}
+{{- if (or (not (regexMatch "^[a-z]" $.Release.Name)) (or (contains "." $.Release.Name))) }}
+Release.Name|{{ $.Release.Name }}
 {{- end }}
 {{- end }}
 
@@ -1222,213 +1198,198 @@ Release.Name|{{ $longest }} with {{ len $longest }} characters
 {{- end }}
 
 {{- define "rocketmq.rule.configuration-is-not-owned" -}}
-{{- $owned := include "rocketmq.ownedConfiguration" . | splitList " " }}
-{{- range $key, $_ := .Values.brokers.configuration }}
-{{- if or (has $key $owned) (hasPrefix "storePath" $key) }}
+{{- range $key, $value := $.Values.brokers.configuration }}
+{{- if (or (eq $key "allAckInSyncStateSet" "bindAddress" "brokerClusterName" "brokerId" "brokerIP1" "brokerIP2" "brokerName" "brokerPermission" "brokerRole" "controllerAddr" "enableControllerMode" "enableDLegerCommitLog" "enableShutdownGracefully" "fastListenPort" "fetchNamesrvAddrByAddressServer" "fetchNameSrvAddrByDnsLookup" "flushDiskType" "haListenPort" "haMasterAddress" "listenPort" "mappedFileSizeCommitLog" "mappedFileSizeTimerLog" "maxHashSlotNum" "maxIndexNum" "namesrvAddr" "registerNameServerPeriod" "rocketmqHome" "shutdownWaitTimeSeconds" "timerWheelEnable" "updateNameServerAddrPeriod" "useTLS") (or (hasPrefix "storePath" $key))) }}
 brokers.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.proxy-configuration-is-not-owned" -}}
-{{- $owned := include "rocketmq.ownedProxyConfiguration" . | splitList " " }}
-{{- range $key, $_ := .Values.proxy.configuration }}
-{{- if has $key $owned }}
+{{- range $key, $value := $.Values.proxy.configuration }}
+{{- if (eq $key "brokerConfigPath" "enableAclRpcHookForClusterMode" "grpcServerPort" "grpcShutdownTimeSeconds" "heartbeatSyncerTopicClusterName" "localServeAddr" "namesrvAddr" "namesrvDomain" "namesrvDomainSubgroup" "proxyClusterName" "proxyMode" "proxyName" "remotingAccessAddr" "remotingListenPort" "rocketMQClusterName" "rocketmqHome" "tlsCertPath" "tlsKeyPath" "tlsTestModeEnable" "useEndpointPortFromRequest") }}
 proxy.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.access-control-has-credentials" -}}
-{{- if and .Values.accessControl.enforced (empty .Values.accessControl.secretName) }}
-accessControl.secretName|no Secret
+{{- define "rocketmq.rule.access-control-has-credentials.accessControl" -}}
+{{- if (and $.Values.accessControl.enforced (not $.Values.accessControl.secretName)) }}
+accessControl.secretName|{{ "no Secret" }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.access-control-is-of-version-4-or-5-3-3.brokers" -}}
-{{- $section := .Values.brokers }}
-{{- if and .Values.accessControl.secretName $section.enabled }}
-{{- range list "5.0." "5.1." "5.2." "5.3.0" "5.3.1" "5.3.2" }}
-{{- if hasPrefix . $section.image.tag }}
-brokers.image.tag|{{ $section.image.tag }}
-{{- end }}
-{{- end }}
+{{- if (and $.Values.accessControl.secretName $.Values.brokers.enabled (or (hasPrefix "5.0." $.Values.brokers.image.tag) (hasPrefix "5.1." $.Values.brokers.image.tag) (hasPrefix "5.2." $.Values.brokers.image.tag) (hasPrefix "5.3.0" $.Values.brokers.image.tag) (hasPrefix "5.3.1" $.Values.brokers.image.tag) (hasPrefix "5.3.2" $.Values.brokers.image.tag))) }}
+brokers.image.tag|{{ $.Values.brokers.image.tag }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.access-control-is-of-version-4-or-5-3-3.proxy" -}}
-{{- $section := .Values.proxy }}
-{{- if and .Values.accessControl.secretName $section.enabled }}
-{{- range list "5.0." "5.1." "5.2." "5.3.0" "5.3.1" "5.3.2" }}
-{{- if hasPrefix . $section.image.tag }}
-proxy.image.tag|{{ $section.image.tag }}
-{{- end }}
-{{- end }}
+{{- if (and $.Values.accessControl.secretName $.Values.proxy.enabled (or (hasPrefix "5.0." $.Values.proxy.image.tag) (hasPrefix "5.1." $.Values.proxy.image.tag) (hasPrefix "5.2." $.Values.proxy.image.tag) (hasPrefix "5.3.0" $.Values.proxy.image.tag) (hasPrefix "5.3.1" $.Values.proxy.image.tag) (hasPrefix "5.3.2" $.Values.proxy.image.tag))) }}
+proxy.image.tag|{{ $.Values.proxy.image.tag }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.access-control-of-version-4-has-no-replicas" -}}
-{{- $brokers := .Values.brokers }}
-{{- if and .Values.accessControl.secretName $brokers.enabled (hasPrefix "4." $brokers.image.tag) (gt (int $brokers.replicasPerGroup) 0) }}
-brokers.replicasPerGroup|{{ int $brokers.replicasPerGroup }}
+{{- if (and $.Values.accessControl.secretName $.Values.brokers.enabled (or (hasPrefix "4." $.Values.brokers.image.tag)) (ne (int $.Values.brokers.replicasPerGroup) 0)) }}
+brokers.replicasPerGroup|{{ (int $.Values.brokers.replicasPerGroup) }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.access-control-is-set-once.brokers" -}}
-{{- $access := include "rocketmq.accessConfiguration" . | splitList " " }}
-{{- range $key, $_ := .Values.brokers.configuration }}
-{{- if has $key $access }}
+{{- range $key, $value := $.Values.brokers.configuration }}
+{{- if (eq $key "aclEnable" "authConfigPath" "authenticationEnabled" "authenticationMetadataProvider" "authenticationProvider" "authorizationEnabled" "authorizationMetadataProvider" "authorizationProvider" "enableACL" "initAuthenticationUser" "innerClientAuthenticationCredentials" "migrateAuthFromV1Enabled") }}
 brokers.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.access-control-is-set-once.proxy" -}}
-{{- $access := include "rocketmq.accessConfiguration" . | splitList " " }}
-{{- range $key, $_ := .Values.proxy.configuration }}
-{{- if has $key $access }}
+{{- range $key, $value := $.Values.proxy.configuration }}
+{{- if (eq $key "aclEnable" "authConfigPath" "authenticationEnabled" "authenticationMetadataProvider" "authenticationProvider" "authorizationEnabled" "authorizationMetadataProvider" "authorizationProvider" "enableACL" "initAuthenticationUser" "innerClientAuthenticationCredentials" "migrateAuthFromV1Enabled") }}
 proxy.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- define "rocketmq.rule.tls-has-certificates" -}}
-{{- if and .Values.tls.enforced (empty .Values.tls.secretName) }}
-tls.secretName|no Secret
+{{- define "rocketmq.rule.tls-has-certificates.tls" -}}
+{{- if (and $.Values.tls.enforced (not $.Values.tls.secretName)) }}
+tls.secretName|{{ "no Secret" }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.labels-are-not-owned.commonLabels" -}}
-{{- range $key, $_ := .Values.commonLabels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.commonLabels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 commonLabels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.labels-are-not-owned.nameServers.pod.labels" -}}
-{{- range $key, $_ := .Values.nameServers.pod.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.nameServers.pod.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 nameServers.pod.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.labels-are-not-owned.brokers.pod.labels" -}}
-{{- range $key, $_ := .Values.brokers.pod.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.brokers.pod.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 brokers.pod.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.labels-are-not-owned.controllers.pod.labels" -}}
-{{- range $key, $_ := .Values.controllers.pod.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.controllers.pod.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 controllers.pod.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.labels-are-not-owned.proxy.pod.labels" -}}
-{{- range $key, $_ := .Values.proxy.pod.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.proxy.pod.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 proxy.pod.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.labels-are-not-owned.console.pod.labels" -}}
-{{- range $key, $_ := .Values.console.pod.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.console.pod.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 console.pod.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.labels-are-not-owned.metrics.serviceMonitor.labels" -}}
-{{- range $key, $_ := .Values.metrics.serviceMonitor.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.metrics.serviceMonitor.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 metrics.serviceMonitor.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.labels-are-not-owned.hook.labels" -}}
-{{- range $key, $_ := .Values.hook.labels }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
+{{- range $key, $value := $.Values.hook.labels }}
+{{- if (or (or (hasPrefix "helm.sh/" $key) (hasPrefix "midships/" $key)) (eq $key "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/managed-by")) }}
 hook.labels.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.annotations-are-not-hooks.commonAnnotations" -}}
-{{- range $key, $_ := .Values.commonAnnotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.commonAnnotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 commonAnnotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.annotations-are-not-hooks.nameServers.pod.annotations" -}}
-{{- range $key, $_ := .Values.nameServers.pod.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.nameServers.pod.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 nameServers.pod.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.annotations-are-not-hooks.brokers.pod.annotations" -}}
-{{- range $key, $_ := .Values.brokers.pod.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.brokers.pod.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 brokers.pod.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.annotations-are-not-hooks.controllers.pod.annotations" -}}
-{{- range $key, $_ := .Values.controllers.pod.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.controllers.pod.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 controllers.pod.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.annotations-are-not-hooks.proxy.pod.annotations" -}}
-{{- range $key, $_ := .Values.proxy.pod.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.proxy.pod.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 proxy.pod.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.annotations-are-not-hooks.console.pod.annotations" -}}
-{{- range $key, $_ := .Values.console.pod.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.console.pod.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 console.pod.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.annotations-are-not-hooks.proxy.service.annotations" -}}
-{{- range $key, $_ := .Values.proxy.service.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.proxy.service.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 proxy.service.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.annotations-are-not-hooks.outside.annotations" -}}
-{{- range $key, $_ := .Values.outside.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.outside.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 outside.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.annotations-are-not-hooks.hook.annotations" -}}
-{{- range $key, $_ := .Values.hook.annotations }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
+{{- range $key, $value := $.Values.hook.annotations }}
+{{- if (or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key)) }}
 hook.annotations.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
@@ -1436,213 +1397,218 @@ hook.annotations.{{ $key }}|{{ $key }}
 
 {{- define "rocketmq.rule.environment-is-distinct.nameServers" -}}
 {{- $seen := dict }}
-{{- range $index, $variable := .Values.nameServers.pod.env }}
-{{- if or (hasKey $seen $variable.name) (hasPrefix "MIDSHIPS_" $variable.name) (and (eq "nameServers" "console") (has $variable.name (list "JAVA_OPTS" "SPRING_CONFIG_ADDITIONAL_LOCATION"))) (and (hasKey $variable "value") (hasKey $variable "valueFrom")) }}
-nameServers.pod.env[{{ $index }}]|{{ $variable.name }}
+{{- range $index, $item := $.Values.nameServers.pod.env }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (or (hasPrefix "MIDSHIPS_" (default "" $item.name | toString))) (and (eq "nameServers" "console") (eq (default "" $item.name | toString) "JAVA_OPTS" "SPRING_CONFIG_ADDITIONAL_LOCATION")) (and (hasKey (default (dict) $item) "value") (hasKey (default (dict) $item) "valueFrom"))) }}
+nameServers.pod.env[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $variable.name true }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.environment-is-distinct.brokers" -}}
 {{- $seen := dict }}
-{{- range $index, $variable := .Values.brokers.pod.env }}
-{{- if or (hasKey $seen $variable.name) (hasPrefix "MIDSHIPS_" $variable.name) (and (eq "brokers" "console") (has $variable.name (list "JAVA_OPTS" "SPRING_CONFIG_ADDITIONAL_LOCATION"))) (and (hasKey $variable "value") (hasKey $variable "valueFrom")) }}
-brokers.pod.env[{{ $index }}]|{{ $variable.name }}
+{{- range $index, $item := $.Values.brokers.pod.env }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (or (hasPrefix "MIDSHIPS_" (default "" $item.name | toString))) (and (eq "brokers" "console") (eq (default "" $item.name | toString) "JAVA_OPTS" "SPRING_CONFIG_ADDITIONAL_LOCATION")) (and (hasKey (default (dict) $item) "value") (hasKey (default (dict) $item) "valueFrom"))) }}
+brokers.pod.env[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $variable.name true }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.environment-is-distinct.controllers" -}}
 {{- $seen := dict }}
-{{- range $index, $variable := .Values.controllers.pod.env }}
-{{- if or (hasKey $seen $variable.name) (hasPrefix "MIDSHIPS_" $variable.name) (and (eq "controllers" "console") (has $variable.name (list "JAVA_OPTS" "SPRING_CONFIG_ADDITIONAL_LOCATION"))) (and (hasKey $variable "value") (hasKey $variable "valueFrom")) }}
-controllers.pod.env[{{ $index }}]|{{ $variable.name }}
+{{- range $index, $item := $.Values.controllers.pod.env }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (or (hasPrefix "MIDSHIPS_" (default "" $item.name | toString))) (and (eq "controllers" "console") (eq (default "" $item.name | toString) "JAVA_OPTS" "SPRING_CONFIG_ADDITIONAL_LOCATION")) (and (hasKey (default (dict) $item) "value") (hasKey (default (dict) $item) "valueFrom"))) }}
+controllers.pod.env[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $variable.name true }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.environment-is-distinct.proxy" -}}
 {{- $seen := dict }}
-{{- range $index, $variable := .Values.proxy.pod.env }}
-{{- if or (hasKey $seen $variable.name) (hasPrefix "MIDSHIPS_" $variable.name) (and (eq "proxy" "console") (has $variable.name (list "JAVA_OPTS" "SPRING_CONFIG_ADDITIONAL_LOCATION"))) (and (hasKey $variable "value") (hasKey $variable "valueFrom")) }}
-proxy.pod.env[{{ $index }}]|{{ $variable.name }}
+{{- range $index, $item := $.Values.proxy.pod.env }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (or (hasPrefix "MIDSHIPS_" (default "" $item.name | toString))) (and (eq "proxy" "console") (eq (default "" $item.name | toString) "JAVA_OPTS" "SPRING_CONFIG_ADDITIONAL_LOCATION")) (and (hasKey (default (dict) $item) "value") (hasKey (default (dict) $item) "valueFrom"))) }}
+proxy.pod.env[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $variable.name true }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.environment-is-distinct.console" -}}
 {{- $seen := dict }}
-{{- range $index, $variable := .Values.console.pod.env }}
-{{- if or (hasKey $seen $variable.name) (hasPrefix "MIDSHIPS_" $variable.name) (and (eq "console" "console") (has $variable.name (list "JAVA_OPTS" "SPRING_CONFIG_ADDITIONAL_LOCATION"))) (and (hasKey $variable "value") (hasKey $variable "valueFrom")) }}
-console.pod.env[{{ $index }}]|{{ $variable.name }}
+{{- range $index, $item := $.Values.console.pod.env }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (or (hasPrefix "MIDSHIPS_" (default "" $item.name | toString))) (and (eq "console" "console") (eq (default "" $item.name | toString) "JAVA_OPTS" "SPRING_CONFIG_ADDITIONAL_LOCATION")) (and (hasKey (default (dict) $item) "value") (hasKey (default (dict) $item) "valueFrom"))) }}
+console.pod.env[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $variable.name true }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.volumes-are-distinct.nameServers" -}}
-{{- $seen := dict "certificates" 1 "configuration" 1 "credentials" 1 "data" 1 "home" 1 "name-servers" 1 "program" 1 "scripts" 1 "temporary" 1 "users" 1 }}
-{{- range $index, $volume := .Values.nameServers.pod.volumes }}
-{{- if hasKey $seen $volume.name }}
-nameServers.pod.volumes[{{ $index }}]|{{ $volume.name }}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.nameServers.pod.volumes }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (eq (default "" $item.name | toString) "certificates" "configuration" "credentials" "data" "home" "name-servers" "program" "scripts" "temporary" "users")) }}
+nameServers.pod.volumes[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $volume.name 1 }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.volumes-are-distinct.brokers" -}}
-{{- $seen := dict "certificates" 1 "configuration" 1 "credentials" 1 "data" 1 "home" 1 "name-servers" 1 "program" 1 "scripts" 1 "temporary" 1 "users" 1 }}
-{{- range $index, $volume := .Values.brokers.pod.volumes }}
-{{- if hasKey $seen $volume.name }}
-brokers.pod.volumes[{{ $index }}]|{{ $volume.name }}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.brokers.pod.volumes }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (eq (default "" $item.name | toString) "certificates" "configuration" "credentials" "data" "home" "name-servers" "program" "scripts" "temporary" "users")) }}
+brokers.pod.volumes[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $volume.name 1 }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.volumes-are-distinct.controllers" -}}
-{{- $seen := dict "certificates" 1 "configuration" 1 "credentials" 1 "data" 1 "home" 1 "name-servers" 1 "program" 1 "scripts" 1 "temporary" 1 "users" 1 }}
-{{- range $index, $volume := .Values.controllers.pod.volumes }}
-{{- if hasKey $seen $volume.name }}
-controllers.pod.volumes[{{ $index }}]|{{ $volume.name }}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.controllers.pod.volumes }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (eq (default "" $item.name | toString) "certificates" "configuration" "credentials" "data" "home" "name-servers" "program" "scripts" "temporary" "users")) }}
+controllers.pod.volumes[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $volume.name 1 }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.volumes-are-distinct.proxy" -}}
-{{- $seen := dict "certificates" 1 "configuration" 1 "credentials" 1 "data" 1 "home" 1 "name-servers" 1 "program" 1 "scripts" 1 "temporary" 1 "users" 1 }}
-{{- range $index, $volume := .Values.proxy.pod.volumes }}
-{{- if hasKey $seen $volume.name }}
-proxy.pod.volumes[{{ $index }}]|{{ $volume.name }}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.proxy.pod.volumes }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (eq (default "" $item.name | toString) "certificates" "configuration" "credentials" "data" "home" "name-servers" "program" "scripts" "temporary" "users")) }}
+proxy.pod.volumes[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $volume.name 1 }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.volumes-are-distinct.console" -}}
-{{- $seen := dict "certificates" 1 "configuration" 1 "credentials" 1 "data" 1 "home" 1 "name-servers" 1 "program" 1 "scripts" 1 "temporary" 1 "users" 1 }}
-{{- range $index, $volume := .Values.console.pod.volumes }}
-{{- if hasKey $seen $volume.name }}
-console.pod.volumes[{{ $index }}]|{{ $volume.name }}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.console.pod.volumes }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (eq (default "" $item.name | toString) "certificates" "configuration" "credentials" "data" "home" "name-servers" "program" "scripts" "temporary" "users")) }}
+console.pod.volumes[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $volume.name 1 }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.mounted-volumes-exist.nameServers" -}}
-{{- $known := dict }}
-{{- range .Values.nameServers.pod.volumes }}
-{{- $_ := set $known .name 1 }}
+{{- $volumes := dict }}
+{{- range $index, $item := $.Values.nameServers.pod.volumes }}
+{{- $_ := set $volumes (default "" $item.name | toString) 1 }}
 {{- end }}
-{{- range $index, $mount := .Values.nameServers.pod.volumeMounts }}
-{{- if not (hasKey $known $mount.name) }}
-nameServers.pod.volumeMounts[{{ $index }}]|{{ $mount.name }}
+{{- range $index, $item := $.Values.nameServers.pod.volumeMounts }}
+{{- if (not (hasKey $volumes (default "" $item.name | toString))) }}
+nameServers.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.mounted-volumes-exist.brokers" -}}
-{{- $known := dict }}
-{{- range .Values.brokers.pod.volumes }}
-{{- $_ := set $known .name 1 }}
+{{- $volumes := dict }}
+{{- range $index, $item := $.Values.brokers.pod.volumes }}
+{{- $_ := set $volumes (default "" $item.name | toString) 1 }}
 {{- end }}
-{{- range $index, $mount := .Values.brokers.pod.volumeMounts }}
-{{- if not (hasKey $known $mount.name) }}
-brokers.pod.volumeMounts[{{ $index }}]|{{ $mount.name }}
+{{- range $index, $item := $.Values.brokers.pod.volumeMounts }}
+{{- if (not (hasKey $volumes (default "" $item.name | toString))) }}
+brokers.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.mounted-volumes-exist.controllers" -}}
-{{- $known := dict }}
-{{- range .Values.controllers.pod.volumes }}
-{{- $_ := set $known .name 1 }}
+{{- $volumes := dict }}
+{{- range $index, $item := $.Values.controllers.pod.volumes }}
+{{- $_ := set $volumes (default "" $item.name | toString) 1 }}
 {{- end }}
-{{- range $index, $mount := .Values.controllers.pod.volumeMounts }}
-{{- if not (hasKey $known $mount.name) }}
-controllers.pod.volumeMounts[{{ $index }}]|{{ $mount.name }}
+{{- range $index, $item := $.Values.controllers.pod.volumeMounts }}
+{{- if (not (hasKey $volumes (default "" $item.name | toString))) }}
+controllers.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.mounted-volumes-exist.proxy" -}}
-{{- $known := dict }}
-{{- range .Values.proxy.pod.volumes }}
-{{- $_ := set $known .name 1 }}
+{{- $volumes := dict }}
+{{- range $index, $item := $.Values.proxy.pod.volumes }}
+{{- $_ := set $volumes (default "" $item.name | toString) 1 }}
 {{- end }}
-{{- range $index, $mount := .Values.proxy.pod.volumeMounts }}
-{{- if not (hasKey $known $mount.name) }}
-proxy.pod.volumeMounts[{{ $index }}]|{{ $mount.name }}
+{{- range $index, $item := $.Values.proxy.pod.volumeMounts }}
+{{- if (not (hasKey $volumes (default "" $item.name | toString))) }}
+proxy.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.mounted-volumes-exist.console" -}}
-{{- $known := dict }}
-{{- range .Values.console.pod.volumes }}
-{{- $_ := set $known .name 1 }}
+{{- $volumes := dict }}
+{{- range $index, $item := $.Values.console.pod.volumes }}
+{{- $_ := set $volumes (default "" $item.name | toString) 1 }}
 {{- end }}
-{{- range $index, $mount := .Values.console.pod.volumeMounts }}
-{{- if not (hasKey $known $mount.name) }}
-console.pod.volumeMounts[{{ $index }}]|{{ $mount.name }}
+{{- range $index, $item := $.Values.console.pod.volumeMounts }}
+{{- if (not (hasKey $volumes (default "" $item.name | toString))) }}
+console.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.mounts-are-not-owned.nameServers" -}}
-{{- $owned := list "/config/brokers" "/config/console" "/config/controller" "/config/credentials" "/config/proxy" "/config/tls" "/data" "/midships" "/scripts" "/tmp" "/var/rocketmq" }}
-{{- range $index, $mount := .Values.nameServers.pod.volumeMounts }}
-{{- if has (regexReplaceAll "/+$" (get $mount "mountPath" | toString) "") $owned }}
-nameServers.pod.volumeMounts[{{ $index }}]|{{ $mount.mountPath }}
+{{- range $index, $item := $.Values.nameServers.pod.volumeMounts }}
+{{- if (eq (regexReplaceAll "/+$" (default "" $item.mountPath | toString) "") "/config/brokers" "/config/console" "/config/controller" "/config/credentials" "/config/proxy" "/config/tls" "/data" "/midships" "/scripts" "/tmp" "/var/rocketmq") }}
+nameServers.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.mountPath | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.mounts-are-not-owned.brokers" -}}
-{{- $owned := list "/config/brokers" "/config/console" "/config/controller" "/config/credentials" "/config/proxy" "/config/tls" "/data" "/midships" "/scripts" "/tmp" "/var/rocketmq" }}
-{{- range $index, $mount := .Values.brokers.pod.volumeMounts }}
-{{- if has (regexReplaceAll "/+$" (get $mount "mountPath" | toString) "") $owned }}
-brokers.pod.volumeMounts[{{ $index }}]|{{ $mount.mountPath }}
+{{- range $index, $item := $.Values.brokers.pod.volumeMounts }}
+{{- if (eq (regexReplaceAll "/+$" (default "" $item.mountPath | toString) "") "/config/brokers" "/config/console" "/config/controller" "/config/credentials" "/config/proxy" "/config/tls" "/data" "/midships" "/scripts" "/tmp" "/var/rocketmq") }}
+brokers.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.mountPath | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.mounts-are-not-owned.controllers" -}}
-{{- $owned := list "/config/brokers" "/config/console" "/config/controller" "/config/credentials" "/config/proxy" "/config/tls" "/data" "/midships" "/scripts" "/tmp" "/var/rocketmq" }}
-{{- range $index, $mount := .Values.controllers.pod.volumeMounts }}
-{{- if has (regexReplaceAll "/+$" (get $mount "mountPath" | toString) "") $owned }}
-controllers.pod.volumeMounts[{{ $index }}]|{{ $mount.mountPath }}
+{{- range $index, $item := $.Values.controllers.pod.volumeMounts }}
+{{- if (eq (regexReplaceAll "/+$" (default "" $item.mountPath | toString) "") "/config/brokers" "/config/console" "/config/controller" "/config/credentials" "/config/proxy" "/config/tls" "/data" "/midships" "/scripts" "/tmp" "/var/rocketmq") }}
+controllers.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.mountPath | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.mounts-are-not-owned.proxy" -}}
-{{- $owned := list "/config/brokers" "/config/console" "/config/controller" "/config/credentials" "/config/proxy" "/config/tls" "/data" "/midships" "/scripts" "/tmp" "/var/rocketmq" }}
-{{- range $index, $mount := .Values.proxy.pod.volumeMounts }}
-{{- if has (regexReplaceAll "/+$" (get $mount "mountPath" | toString) "") $owned }}
-proxy.pod.volumeMounts[{{ $index }}]|{{ $mount.mountPath }}
+{{- range $index, $item := $.Values.proxy.pod.volumeMounts }}
+{{- if (eq (regexReplaceAll "/+$" (default "" $item.mountPath | toString) "") "/config/brokers" "/config/console" "/config/controller" "/config/credentials" "/config/proxy" "/config/tls" "/data" "/midships" "/scripts" "/tmp" "/var/rocketmq") }}
+proxy.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.mountPath | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.mounts-are-not-owned.console" -}}
-{{- $owned := list "/config/brokers" "/config/console" "/config/controller" "/config/credentials" "/config/proxy" "/config/tls" "/data" "/midships" "/scripts" "/tmp" "/var/rocketmq" }}
-{{- range $index, $mount := .Values.console.pod.volumeMounts }}
-{{- if has (regexReplaceAll "/+$" (get $mount "mountPath" | toString) "") $owned }}
-console.pod.volumeMounts[{{ $index }}]|{{ $mount.mountPath }}
+{{- range $index, $item := $.Values.console.pod.volumeMounts }}
+{{- if (eq (regexReplaceAll "/+$" (default "" $item.mountPath | toString) "") "/config/brokers" "/config/console" "/config/controller" "/config/credentials" "/config/proxy" "/config/tls" "/data" "/midships" "/scripts" "/tmp" "/var/rocketmq") }}
+console.pod.volumeMounts[{{ $index }}]|{{ (default "" $item.mountPath | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.network-clients-select" -}}
-{{- range $index, $client := .Values.networkPolicy.clients }}
-{{- if and (empty $client.namespaces) (empty $client.pods) (empty $client.cidr) }}
-networkPolicy.clients[{{ $index }}]|no labels
+{{- range $index, $item := $.Values.networkPolicy.clients }}
+{{- if (and (not $item.namespaces) (not $item.pods) (not $item.cidr)) }}
+networkPolicy.clients[{{ $index }}]|{{ "no labels" }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -1653,135 +1619,130 @@ networkPolicy.clients[{{ $index }}]|no labels
 
 {{- define "rocketmq.rule.declared-names-are-distinct.topics" -}}
 {{- $seen := dict }}
-{{- range $index, $entry := .Values.topics }}
-{{- if hasKey $seen $entry.name }}
-topics[{{ $index }}].name|{{ $entry.name }}
+{{- range $index, $item := $.Values.topics }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (hasKey $seen $identity) }}
+topics[{{ $index }}].name|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $entry.name true }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.declared-names-are-distinct.consumerGroups" -}}
 {{- $seen := dict }}
-{{- range $index, $entry := .Values.consumerGroups }}
-{{- if hasKey $seen $entry.name }}
-consumerGroups[{{ $index }}].name|{{ $entry.name }}
+{{- range $index, $item := $.Values.consumerGroups }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (hasKey $seen $identity) }}
+consumerGroups[{{ $index }}].name|{{ (default "" $item.name | toString) }}
 {{- end }}
-{{- $_ := set $seen $entry.name true }}
+{{- $_ := set $seen $identity 1 }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.message-type-is-supported" -}}
-{{- $tag := .Values.brokers.image.tag }}
-{{- range $index, $topic := .Values.topics }}
-{{- if and $topic.messageType (hasPrefix "4." $tag) }}
-topics[{{ $index }}].messageType|a message type with RocketMQ {{ $tag }}
+{{- if (or (hasPrefix "4." $.Values.brokers.image.tag)) }}
+{{- range $index, $item := $.Values.topics }}
+{{- if $item.messageType }}
+topics[{{ $index }}].messageType|{{ (printf "a message type with RocketMQ %v" $.Values.brokers.image.tag) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.jvm-memory-has-fields.nameServers" -}}
-{{- range $index, $option := .Values.nameServers.jvmOptions }}
-{{- if regexMatch "(^| )-X(m[sx]|X:Max(HeapSize|RAM|DirectMemorySize))" $option }}
-nameServers.jvmOptions[{{ $index }}]|{{ $option }}
+{{- range $index, $item := $.Values.nameServers.jvmOptions }}
+{{- if (or (contains " -Xmx" (printf " %v" (default "" $item | toString))) (contains " -Xms" (printf " %v" (default "" $item | toString))) (contains " -XX:MaxHeapSize" (printf " %v" (default "" $item | toString))) (contains " -XX:MaxRAM" (printf " %v" (default "" $item | toString))) (contains " -XX:MaxDirectMemorySize" (printf " %v" (default "" $item | toString)))) }}
+nameServers.jvmOptions[{{ $index }}]|{{ (default "" $item | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.jvm-memory-has-fields.brokers" -}}
-{{- range $index, $option := .Values.brokers.jvmOptions }}
-{{- if regexMatch "(^| )-X(m[sx]|X:Max(HeapSize|RAM|DirectMemorySize))" $option }}
-brokers.jvmOptions[{{ $index }}]|{{ $option }}
+{{- range $index, $item := $.Values.brokers.jvmOptions }}
+{{- if (or (contains " -Xmx" (printf " %v" (default "" $item | toString))) (contains " -Xms" (printf " %v" (default "" $item | toString))) (contains " -XX:MaxHeapSize" (printf " %v" (default "" $item | toString))) (contains " -XX:MaxRAM" (printf " %v" (default "" $item | toString))) (contains " -XX:MaxDirectMemorySize" (printf " %v" (default "" $item | toString)))) }}
+brokers.jvmOptions[{{ $index }}]|{{ (default "" $item | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.jvm-memory-has-fields.controllers" -}}
-{{- range $index, $option := .Values.controllers.jvmOptions }}
-{{- if regexMatch "(^| )-X(m[sx]|X:Max(HeapSize|RAM|DirectMemorySize))" $option }}
-controllers.jvmOptions[{{ $index }}]|{{ $option }}
+{{- range $index, $item := $.Values.controllers.jvmOptions }}
+{{- if (or (contains " -Xmx" (printf " %v" (default "" $item | toString))) (contains " -Xms" (printf " %v" (default "" $item | toString))) (contains " -XX:MaxHeapSize" (printf " %v" (default "" $item | toString))) (contains " -XX:MaxRAM" (printf " %v" (default "" $item | toString))) (contains " -XX:MaxDirectMemorySize" (printf " %v" (default "" $item | toString)))) }}
+controllers.jvmOptions[{{ $index }}]|{{ (default "" $item | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.jvm-memory-has-fields.proxy" -}}
-{{- range $index, $option := .Values.proxy.jvmOptions }}
-{{- if regexMatch "(^| )-X(m[sx]|X:Max(HeapSize|RAM|DirectMemorySize))" $option }}
-proxy.jvmOptions[{{ $index }}]|{{ $option }}
+{{- range $index, $item := $.Values.proxy.jvmOptions }}
+{{- if (or (contains " -Xmx" (printf " %v" (default "" $item | toString))) (contains " -Xms" (printf " %v" (default "" $item | toString))) (contains " -XX:MaxHeapSize" (printf " %v" (default "" $item | toString))) (contains " -XX:MaxRAM" (printf " %v" (default "" $item | toString))) (contains " -XX:MaxDirectMemorySize" (printf " %v" (default "" $item | toString)))) }}
+proxy.jvmOptions[{{ $index }}]|{{ (default "" $item | toString) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.advertised-address-is-exposed" -}}
-{{- $mode := .Values.outside.advertise | default "ClusterDNS" }}
-{{- $balanced := eq $mode "LoadBalancer" }}
-{{- if and $balanced (not .Values.outside.loadBalancers) }}
-outside.advertise|{{ $mode }} without outside.loadBalancers
-{{- else if and (ne $mode "ClusterDNS") (not .Values.outside.nodePorts) (or (not $balanced) .Values.controllers.enabled) }}
-outside.advertise|{{ $mode }} without outside.nodePorts
+{{- if (and (eq $.Values.outside.advertise "LoadBalancer") (not $.Values.outside.loadBalancers)) }}
+outside.advertise|{{ (printf "%v without outside.loadBalancers" $.Values.outside.advertise) }}
+{{- else if (and (not (eq $.Values.outside.advertise "ClusterDNS")) (not $.Values.outside.nodePorts) (or (not (eq $.Values.outside.advertise "LoadBalancer")) $.Values.controllers.enabled)) }}
+outside.advertise|{{ (printf "%v without outside.nodePorts" $.Values.outside.advertise) }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.name-server-configuration-is-not-managed" -}}
-{{- range $key, $_ := .Values.nameServers.configuration }}
-{{- if has $key (list "bindAddress" "configStorePath" "enableControllerInNamesrv" "kvConfigPath" "listenPort" "rocketmqHome" "useTLS") }}
+{{- range $key, $value := $.Values.nameServers.configuration }}
+{{- if (eq $key "bindAddress" "configStorePath" "enableControllerInNamesrv" "kvConfigPath" "listenPort" "rocketmqHome" "useTLS") }}
 nameServers.configuration.{{ $key }}|{{ $key }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.alerts-need-metrics" -}}
-{{- if and .Values.alerts.enabled (not .Values.metrics.enabled) }}
-alerts.enabled|true
+{{- if (and $.Values.alerts.enabled (not $.Values.metrics.enabled)) }}
+alerts.enabled|{{ $.Values.alerts.enabled }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.alerts-need-recent-samples" -}}
-{{- $interval := int .Values.metrics.serviceMonitor.intervalSeconds }}
-{{- if and .Values.alerts.enabled (gt $interval 120) }}
-metrics.serviceMonitor.intervalSeconds|{{ $interval }}
+{{- if (and $.Values.alerts.enabled (gt (int $.Values.metrics.serviceMonitor.intervalSeconds) 120)) }}
+metrics.serviceMonitor.intervalSeconds|{{ (int $.Values.metrics.serviceMonitor.intervalSeconds) }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.alert-labels-are-not-reserved" -}}
-{{- range $name, $_ := .Values.alerts.labels }}
-{{- if has $name (splitList ", " "alertname, alertstate, severity, namespace, release, chart, midships_cluster, pod, persistentvolumeclaim, job_name, node_id, topic, consumer_group") }}
-alerts.labels.{{ $name }}|a reserved label
+{{- range $key, $value := $.Values.alerts.labels }}
+{{- if (eq $key "alertname" "alertstate" "severity" "namespace" "release" "chart" "midships_cluster" "pod" "persistentvolumeclaim" "job_name" "node_id" "topic" "consumer_group") }}
+alerts.labels.{{ $key }}|{{ "a reserved label" }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.majority-survives-zone-loss.controllers.count" -}}
-{{- if (.Values.zones).enabled }}
-{{- $size := int .Values.controllers.count }}
-{{- $zones := .Values.zones.count | default 3 | int }}
-{{- $held := div (add $size $zones -1) $zones }}
-{{- if ge (mul $held 2) $size }}
-controllers.count|{{ $held }} of {{ $size }} members in one of {{ $zones }} zones
-{{- end }}
+{{- if (and $.Values.zones.enabled (ge (mul (div (add (int $.Values.controllers.count) (int $.Values.zones.count) -1) (int $.Values.zones.count)) 2) (int $.Values.controllers.count))) }}
+controllers.count|{{ (printf "%v of %v members in one of %v zones" (div (add (int $.Values.controllers.count) (int $.Values.zones.count) -1) (int $.Values.zones.count)) (int $.Values.controllers.count) (int $.Values.zones.count)) }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.copies-survive-zone-loss" -}}
-{{- if (.Values.zones).enabled }}
-{{- if and (eq .Values.nameServers.source "Own") (eq (int .Values.nameServers.count) 1) }}
-nameServers.count|1
+{{- if $.Values.zones.enabled }}
+{{- if (and $.Values.brokers.enabled (eq (int $.Values.brokers.replicasPerGroup) 0)) }}
+brokers.replicasPerGroup|{{ (int $.Values.brokers.replicasPerGroup) }}
 {{- end }}
-{{- if and .Values.brokers.enabled (eq (int .Values.brokers.replicasPerGroup) 0) }}
-brokers.replicasPerGroup|0
+{{- if (and (eq $.Values.nameServers.source "Own") (eq (int $.Values.nameServers.count) 1)) }}
+nameServers.count|{{ (int $.Values.nameServers.count) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.backup-needs-brokers.backup" -}}
-{{- if and .Values.backup.enabled (not .Values.brokers.enabled) }}
-backup.enabled|true without brokers
+{{- if (and $.Values.backup.enabled (not $.Values.brokers.enabled)) }}
+backup.enabled|{{ "true without brokers" }}
 {{- end }}
 {{- end }}
 
 {{- define "rocketmq.rule.backup-needs-brokers.restore" -}}
-{{- if and .Values.restore.enabled (not .Values.brokers.enabled) }}
-restore.enabled|true without brokers
+{{- if (and $.Values.restore.enabled (not $.Values.brokers.enabled)) }}
+restore.enabled|{{ "true without brokers" }}
 {{- end }}
 {{- end }}
 
@@ -2503,21 +2464,21 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.name-server-heap-fits" .) }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.name-server-heap-fits.nameServers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 72 MB; raise nameServers.resources.limits.memory or lower nameServers.heapMegabytes" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.broker-memory-fits" .) }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.broker-memory-fits.brokers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 160 MB; raise brokers.resources.limits.memory, or lower brokers.heapMegabytes or brokers.directMemoryMegabytes" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.proxy-memory-fits" .) }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.proxy-memory-fits.proxy" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 160 MB; raise proxy.resources.limits.memory or lower proxy.heapMegabytes" }}
@@ -2552,7 +2513,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.node-port-is-one" .) }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.node-port-is-one.proxy.service.grpcNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, or a port from 30000 to 32767; set proxy.service.grpcNodePort to 0 to let Kubernetes assign a port" }}
@@ -2566,21 +2527,21 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.node-ports-are-not-taken" .) }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.node-ports-are-not-taken.proxy.service.grpcNodePort" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, or a port outside the broker range that starts at outside.firstNodePort; set proxy.service.grpcNodePort to 0 to let Kubernetes assign a port" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.proxy-grace-period-covers-its-stop" .) }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.proxy-grace-period-covers-its-stop.proxy" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, or at least 60 seconds; set proxy.pod.terminationGracePeriodSeconds to 0 to derive it automatically" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.controller-memory-fits" .) }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.controller-memory-fits.controllers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 96 MB; raise controllers.resources.limits.memory or lower controllers.heapMegabytes" }}
@@ -2636,14 +2597,14 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.controllers-are-kept-like-brokers" .) }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.controllers-are-kept-like-brokers.controllers.storage.onUninstall" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: the same as brokers.storage.onUninstall; set controllers.storage.onUninstall and brokers.storage.onUninstall to the same value; elections need the broker IDs on both sets of volumes" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.console-memory-fits" .) }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.console-memory-fits.console" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a heap of at least 32 MB; heap and direct memory together at most the memory limit minus 160 MB; raise console.resources.limits.memory or lower console.heapMegabytes" }}
@@ -2692,14 +2653,14 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.broker-volumes-are-kept-alike" .) }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.broker-volumes-are-kept-alike.brokers.storage.onScaleIn" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: the same as brokers.storage.onUninstall; set brokers.storage.onScaleIn and brokers.storage.onUninstall to the same value; scale-in deletes a broker's StatefulSet, just as uninstall does" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.commit-log-fits-volume" .) }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.commit-log-fits-volume.brokers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: files of at most a fifth of brokers.storage.size; raise brokers.storage.size or lower brokers.commitLogFileMegabytes" }}
@@ -2720,7 +2681,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.grace-period-covers-drain" .) }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.grace-period-covers-drain.brokers" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, or at least brokers.clientRouteRefreshSeconds plus 105 seconds; set brokers.pod.terminationGracePeriodSeconds to 0 to derive it automatically" }}
@@ -2828,7 +2789,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.access-control-has-credentials" .) }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.access-control-has-credentials.accessControl" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a Secret with administrator credentials while accessControl.enforced is true; set accessControl.secretName, or set accessControl.enforced to false" }}
@@ -2870,7 +2831,7 @@ look anything up, so nothing is refused there. With a cluster, a list lookup is 
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}
-{{- range $line := splitList "\n" (include "rocketmq.rule.tls-has-certificates" .) }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.tls-has-certificates.tls" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a Secret with a certificate while tls.enforced is true; set tls.secretName, or set tls.enforced to false" }}

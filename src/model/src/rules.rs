@@ -1,10 +1,20 @@
 //! What a schema cannot say: rules between fields, written once for the generator, the charts and the hook program.
 
+pub(crate) mod buffer;
+mod checks;
+pub(crate) mod common;
 pub mod containers;
+pub(crate) mod emit;
+pub(crate) mod evaluate;
+mod examples;
+pub(crate) mod expression;
 pub(crate) mod manifest;
 pub mod pods;
+pub(crate) mod prelude;
 pub(crate) mod schedule;
+pub(crate) mod select;
 pub mod shared;
+pub(crate) mod spec;
 pub mod text;
 
 use std::fmt;
@@ -299,10 +309,49 @@ pub(crate) mod tests {
         }
     }
 
+    /// Checks name fields and enum values as strings, which the compiler cannot verify.
+    fn operands_match_the_schema(rule: &RuleText, description: &Description) {
+        for section in rule.sections {
+            let template = rule.template.replace("<< section >>", section);
+            let calls = |start| {
+                let calls = template.split(start).skip(1);
+                calls.map(|call: &str| call.split(')').next().unwrap())
+            };
+            for path in calls("(int $.Values.") {
+                let schema = description.schema_at(path).unwrap();
+                assert_eq!(schema["type"], "integer", "{}: {path}", rule.id);
+            }
+            for call in calls("(eq $.Values.") {
+                let (path, operands) = call.split_once(' ').unwrap();
+                let schema = description.schema_at(path).unwrap();
+                assert_eq!(schema["type"], "string", "{}: {path}", rule.id);
+                for operand in operands.split('"').skip(1).step_by(2) {
+                    let choices = schema["enum"].as_array();
+                    let exists = choices.is_none_or(|all| all.contains(&operand.into()));
+                    assert!(exists, "{}: {path} is never {operand}", rule.id);
+                }
+            }
+        }
+    }
+
+    #[test]
+    #[should_panic(expected = "is never Emptydir")]
+    fn a_misspelled_enum_value_is_detected() {
+        use super::prelude::*;
+        const MODE: Text = text("persistence.storage.mode");
+        let rule: Rule<crate::redis::Values> = rule!(Spec {
+            check: reject(MODE).when(&[MODE.is("Emptydir")]),
+            ..common::TLS_HAS_CERTIFICATES
+        });
+        let description = Model::of::<crate::redis::Values>().description().unwrap();
+        operands_match_the_schema(&rule.text(), &description);
+    }
+
     /// Each rule of a chart names the paths of its examples, and no other rule does.
     pub(crate) fn examples_hold<V: ChartValues>() {
         let description = Model::of::<V>().description().unwrap();
         for rule in V::RULES.iter().chain(V::ADVISORIES) {
+            operands_match_the_schema(&rule.text(), &description);
             assert!(
                 rule.examples.iter().any(|example| example.paths.is_empty()),
                 "{}",

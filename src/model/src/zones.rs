@@ -5,8 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::condition::at;
-use crate::model::ChartValues;
-use crate::rules::{Example, Rule, Violation};
+use crate::rules::prelude::*;
 
 /// Placement across availability zones.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -76,35 +75,27 @@ pub fn critical_zone<'a>(zones: &[&'a str], total: usize) -> Option<(&'a str, us
     counted.find(|(_, held)| is_critical(*held, total))
 }
 
-/// An even spread leaves a majority outside every zone. `field` lists the chart's [`Quorum::field`].
-pub(crate) const fn majority_survives<V: ChartValues>(
-    field: &'static [&'static str],
-    examples: &'static [Example],
-) -> Rule<V> {
-    Rule {
-        id: "majority-survives-zone-loss",
-        allowed: "fewer than half of the voting members in any one zone",
-        hint: "use at least 3 zones with 3, or 5 or more, members; two data centers cannot fail over automatically (see docs/disaster-recovery.md)",
-        check: |subject| Vec::from_iter(crowded(subject.values)),
-        template: r"{{- if (.Values.zones).enabled }}
-{{- $size := int .Values.<< section >> }}
-{{- $zones := .Values.zones.count | default 3 | int }}
-{{- $held := div (add $size $zones -1) $zones }}
-{{- if ge (mul $held 2) $size }}
-<< section >>|{{ $held }} of {{ $size }} members in one of {{ $zones }} zones
-{{- end }}
-{{- end }}",
-        sections: field,
-        examples,
-    }
-}
+pub(crate) const ENABLED: Bool = is_set("zones.enabled");
+pub(crate) const COUNT: Int = int("zones.count");
+const VOTERS: Int = int("{section}");
+const PER_ZONE: Int = VOTERS.div_ceil(&COUNT);
 
-fn crowded<V: ChartValues>(values: &V) -> Option<Violation> {
-    let (values, quorum) = (serde_json::to_value(values).ok()?, Quorum::of(V::CHART)?);
-    let Zones { enabled, count } = Zones::deserialize(&values["zones"]).ok()?;
-    let size = quorum.size(&values)?;
-    let held = size.div_ceil(count.max(1));
-    let found = format!("{held} of {size} members in one of {count} zones");
-    (enabled && is_critical(held, size))
-        .then(|| Violation::new(quorum.field, found).because("zones.count"))
-}
+/// An even spread leaves a majority outside every zone. The section is the chart's [`Quorum::field`].
+pub(crate) const MAJORITY_SURVIVES: Spec = Spec {
+    id: "majority-survives-zone-loss",
+    allowed: "fewer than half of the voting members in any one zone",
+    hint: "use at least 3 zones with 3, or 5 or more, members; two data centers cannot fail over automatically (see docs/disaster-recovery.md)",
+    check: report(
+        "{section}",
+        message!(
+            "{} of {} members in one of {} zones",
+            PER_ZONE,
+            VOTERS,
+            COUNT
+        ),
+    )
+    .when(&[ENABLED, PER_ZONE.times(&number(2)).at_least(&VOTERS)])
+    .because(&["zones.count"]),
+    sections: &[],
+    examples: &[],
+};

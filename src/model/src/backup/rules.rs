@@ -1,6 +1,9 @@
 //! Validation rules of the `backup` section, for every chart that has it.
 
+use serde::Serialize;
+
 use crate::rules::schedule::{descending, descending_template};
+use crate::rules::select::select;
 use crate::rules::shared::{accepted, refused};
 use crate::rules::{Rule, Subject, Violation};
 
@@ -36,6 +39,15 @@ pub const fn ranges_ascend<V>(check: fn(&Subject<V>) -> Vec<Violation>) -> Rule<
             ]
         },
     }
+}
+
+/// [`ranges_ascend`] for any chart with a `backup` section.
+pub(crate) const fn schedules_ascend<V: Serialize>() -> Rule<V> {
+    ranges_ascend(|subject| {
+        let backup = select(subject.values, "backup");
+        let schedule = backup["schedule"].as_str().unwrap_or_default();
+        descending_ranges(schedule, backup["drill"]["schedule"].as_str())
+    })
 }
 
 /// The violations in the backup schedule and, if the chart has a drill, in its schedule.

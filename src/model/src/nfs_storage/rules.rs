@@ -1,17 +1,9 @@
 //! The rule table of the chart `nfs-storage`.
-//!
-//! Each rule stands here twice, in Rust and as a Helm template; its examples are run through both, and the two must find the
-//! same in the same words. Templates may use the definitions of the chart's `_names.tpl`.
 
-use std::collections::BTreeMap;
-
-use super::{CHART, OnDelete, ReclaimPolicy, Values};
-use crate::model::full_name;
-use crate::rules::shared::{
-    self, above_limits, accepted, because, hook_annotations, named, one_if, owned_labels, refused,
-};
+use super::{CHART, Values};
+use crate::rules::prelude::*;
 use crate::rules::text::text_is_printable;
-use crate::rules::{Rule, Violation};
+use crate::rules::{common, shared};
 
 /// The most characters of the full name, which is the value of a label.
 pub const LONGEST_FULL_NAME: usize = 63;
@@ -30,33 +22,21 @@ macro_rules! with_server {
     };
 }
 
+const PATH_PATTERN: Text = text("storageClass.pathPattern");
+const ON_DELETE: Text = text("storageClass.onDelete");
+const RECLAIMS: Bool = text("storageClass.reclaimPolicy").is("Delete");
+
 /// The rules.
 pub const RULES: &[Rule<Values>] = &[
-    Rule {
+    rule!(Spec {
         id: "mount-options-are-distinct",
         allowed: "each option once",
         hint: "remove the duplicate option",
-        check: |subject| {
-            let mut seen = BTreeMap::new();
-            let options = subject.values.nfs.mount_options.iter().enumerate();
-            options
-                .filter_map(|(index, option)| {
-                    let name = option.split('=').next().unwrap_or_default();
-                    let first = *seen.entry(name).or_insert(index);
-                    let path = |index| format!("nfs.mountOptions[{index}]");
-                    (first != index)
-                        .then(|| Violation::new(path(index), option).because(path(first)))
-                })
-                .collect()
-        },
-        template: r#"{{- $seen := dict }}
-{{- range $index, $option := .Values.nfs.mountOptions }}
-{{- $name := splitList "=" $option | first }}
-{{- if hasKey $seen $name }}
-nfs.mountOptions[{{ $index }}]|{{ $option }}
-{{- end }}
-{{- $_ := set $seen $name 1 }}
-{{- end }}"#,
+        check: each_keyed(
+            "nfs.mountOptions",
+            ITEM.before(&literal("=")),
+            &reject(ITEM).when(&[IS_REPEATED]).because(&["{first}"])
+        ),
         sections: &[""],
         examples: &[
             accepted(
@@ -67,25 +47,18 @@ nfs.mountOptions[{{ $index }}]|{{ $option }}
                 &["nfs.mountOptions[2]"],
             ),
         ],
-    },
-    Rule {
+    }),
+    rule!(Spec {
         id: "nested-directories-are-not-deleted",
         allowed: "a pattern without slashes while storageClass.onDelete is Delete",
         hint: "remove the slashes from storageClass.pathPattern, or set storageClass.onDelete to Retain; with a nested path the provisioner deletes the wrong directory",
-        check: |subject| {
-            let class = &subject.values.storage_class;
-            let wrong = class.reclaim_policy == ReclaimPolicy::Delete
-                && class.on_delete == OnDelete::Delete
-                && class.path_pattern.contains('/');
-            because(
-                one_if(wrong, "storageClass.pathPattern", &class.path_pattern),
-                &["storageClass.onDelete", "storageClass.reclaimPolicy"],
-            )
-        },
-        template: r#"{{- $class := .Values.storageClass }}
-{{- if and (eq $class.reclaimPolicy "Delete") (eq $class.onDelete "Delete") (contains "/" $class.pathPattern) }}
-storageClass.pathPattern|{{ $class.pathPattern }}
-{{- end }}"#,
+        check: reject(PATH_PATTERN)
+            .when(&[
+                RECLAIMS,
+                ON_DELETE.is("Delete"),
+                PATH_PATTERN.contains(&["/"])
+            ])
+            .because(&["storageClass.onDelete", "storageClass.reclaimPolicy"]),
         sections: &[""],
         examples: &[
             accepted(with_server!(
@@ -104,25 +77,14 @@ storageClass.pathPattern|{{ $class.pathPattern }}
                 &["storageClass.pathPattern"],
             ),
         ],
-    },
-    Rule {
+    }),
+    rule!(Spec {
         id: "archives-have-names-of-their-own",
         allowed: "an empty pattern while storageClass.onDelete is Archive",
         hint: "clear storageClass.pathPattern, or set storageClass.onDelete to Retain; archiving a recreated PVC would collide with its earlier archive",
-        check: |subject| {
-            let class = &subject.values.storage_class;
-            let wrong = class.reclaim_policy == ReclaimPolicy::Delete
-                && class.on_delete == OnDelete::Archive
-                && !class.path_pattern.is_empty();
-            because(
-                one_if(wrong, "storageClass.pathPattern", &class.path_pattern),
-                &["storageClass.onDelete", "storageClass.reclaimPolicy"],
-            )
-        },
-        template: r#"{{- $class := .Values.storageClass }}
-{{- if and (eq $class.reclaimPolicy "Delete") (eq $class.onDelete "Archive") $class.pathPattern }}
-storageClass.pathPattern|{{ $class.pathPattern }}
-{{- end }}"#,
+        check: reject(PATH_PATTERN)
+            .when(&[RECLAIMS, ON_DELETE.is("Archive"), PATH_PATTERN.is_set()])
+            .because(&["storageClass.onDelete", "storageClass.reclaimPolicy"]),
         sections: &[""],
         examples: &[
             accepted(with_server!(
@@ -135,9 +97,8 @@ storageClass.pathPattern|{{ $class.pathPattern }}
                 &["storageClass.pathPattern"],
             ),
         ],
-    },
-    shared::requests_are_within_limits(
-        |subject| above_limits("provisioner", &subject.values.provisioner.resources),
+    }),
+    shared::requests_within_limits!(
         &["provisioner"],
         &[
             accepted(with_server!(
@@ -152,18 +113,11 @@ storageClass.pathPattern|{{ $class.pathPattern }}
                     "provisioner.resources.requests.memory",
                 ],
             ),
-        ],
+        ]
     ),
-    shared::labels_are_not_owned(
-        |subject| {
-            let values = subject.values;
-            owned_labels(&[
-                ("commonLabels", &values.common_labels),
-                ("provisioner.pod.labels", &values.provisioner.pod.labels),
-            ])
-        },
-        &["commonLabels", "provisioner.pod.labels"],
-        &[
+    rule!(Spec {
+        sections: &["commonLabels", "provisioner.pod.labels"],
+        examples: &[
             accepted(with_server!(r#""commonLabels":{"team":"storage"}"#)),
             refused(
                 with_server!(
@@ -175,20 +129,11 @@ storageClass.pathPattern|{{ $class.pathPattern }}
                 ],
             ),
         ],
-    ),
-    shared::annotations_are_not_hooks(
-        |subject| {
-            let values = subject.values;
-            hook_annotations(&[
-                ("commonAnnotations", &values.common_annotations),
-                (
-                    "provisioner.pod.annotations",
-                    &values.provisioner.pod.annotations,
-                ),
-            ])
-        },
-        &["commonAnnotations", "provisioner.pod.annotations"],
-        &[
+        ..common::LABELS_ARE_NOT_OWNED
+    }),
+    rule!(Spec {
+        sections: &["commonAnnotations", "provisioner.pod.annotations"],
+        examples: &[
             accepted(with_server!(
                 r#""provisioner":{"pod":{"annotations":{"sidecar.istio.io/inject":"false"}}}"#
             )),
@@ -197,26 +142,13 @@ storageClass.pathPattern|{{ $class.pathPattern }}
                 &["commonAnnotations.helm.sh/hook"],
             ),
         ],
-    ),
-    Rule {
+        ..common::ANNOTATIONS_ARE_NOT_HOOKS
+    }),
+    rule!(Spec {
         id: "names-fit",
         allowed: "a full name of at most 63 characters",
         hint: "choose a shorter release name; the suffix -nfs-storage is omitted if the name already contains nfs-storage",
-        check: |subject| {
-            let Some(release) = subject.release else {
-                return Vec::new();
-            };
-            let name = full_name(CHART, &release.name);
-            one_if(
-                name.len() > LONGEST_FULL_NAME,
-                "Release.Name",
-                format!("{name} with {} characters", name.len()),
-            )
-        },
-        template: r#"{{- $name := include "<< chart >>.fullName" . }}
-{{- if gt (len $name) 63 }}
-Release.Name|{{ $name }} with {{ len $name }} characters
-{{- end }}"#,
+        check: common::name_fits!(full_name(CHART), LONGEST_FULL_NAME),
         sections: &[""],
         examples: &[
             named(
@@ -235,7 +167,7 @@ Release.Name|{{ $name }} with {{ len $name }} characters
                 &[],
             ),
         ],
-    },
+    }),
     text_is_printable(&[
         accepted(with_server!(
             r#""commonAnnotations":{"a":"订单\n\tb\\u0085"}"#

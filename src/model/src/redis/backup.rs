@@ -3,13 +3,12 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::features::VERSION;
 use super::version::Version;
 use crate::backup::Backup;
 use crate::backup::rules::with_destination;
-use crate::fields::Resources;
 use crate::fields::self_healing::SCHEDULE_PATTERN;
-use crate::rules::shared::{accepted, because, one_if, refused};
-use crate::rules::{Rule, Subject, Violation};
+use crate::rules::prelude::*;
 
 /// A scheduled test restore.
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -70,106 +69,62 @@ pub struct ClusterBackup {
     pub write_pause_milliseconds: u32,
 }
 
-type Check<V> = fn(&Subject<V>) -> Vec<Violation>;
-
-/// The drill must be able to decrypt. The check is made of [`Drill::missing_identity`].
-pub(crate) const fn drill_can_decrypt<V>(check: Check<V>) -> Rule<V> {
-    Rule {
-        id: "drill-can-decrypt",
-        allowed: "a Secret name when backups are encrypted and the drill is enabled",
-        hint: "name the Secret with the age private key, or set backup.drill.enabled to false",
-        check,
-        template: r"{{- $encryption := (.Values.backup).encryption | default (dict) }}
-{{- if and ((.Values.backup).drill).enabled $encryption.recipients (not $encryption.identitySecretName) }}
-backup.encryption.identitySecretName|no value
-{{- end }}",
-        sections: &[""],
-        examples: const {
-            &[
-                accepted(with_destination!(r#""drill":{"enabled":true}"#)),
-                refused(
-                    with_destination!(
-                        r#""drill":{"enabled":true},"encryption":{"recipients":["age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq"]}"#
-                    ),
-                    &["backup.encryption.identitySecretName"],
-                ),
-            ]
-        },
-    }
-}
-
-impl Drill {
-    /// A violation if the drill would meet encrypted backups without a private key.
-    pub(crate) fn missing_identity(&self, backup: &Backup) -> Vec<Violation> {
-        let encryption = &backup.encryption;
-        let is_missing = self.enabled
-            && !encryption.recipients.is_empty()
-            && encryption.identity_secret_name.is_empty();
-        because(
-            one_if(
-                is_missing,
-                "backup.encryption.identitySecretName",
-                "no value",
+pub(crate) const DRILL_CAN_DECRYPT: Spec = Spec {
+    id: "drill-can-decrypt",
+    allowed: "a Secret name when backups are encrypted and the drill is enabled",
+    hint: "name the Secret with the age private key, or set backup.drill.enabled to false",
+    check: report("backup.encryption.identitySecretName", literal("no value"))
+        .when(&[
+            is_set("backup.drill.enabled"),
+            is_set("backup.encryption.recipients"),
+            is_set("backup.encryption.identitySecretName").not(),
+        ])
+        .because(&["backup.drill.enabled"]),
+    sections: &[""],
+    examples: &[
+        accepted(with_destination!(r#""drill":{"enabled":true}"#)),
+        refused(
+            with_destination!(
+                r#""drill":{"enabled":true},"encryption":{"recipients":["age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq"]}"#
             ),
-            &["backup.drill.enabled"],
-        )
-    }
-}
+            &["backup.encryption.identitySecretName"],
+        ),
+    ],
+};
 
-/// A write pause needs `CLIENT PAUSE WRITE`, and an upload buffer for every shard at once. The check is made of
-/// [`ClusterBackup::impossible_pause`].
-pub(crate) const fn write_pause_is_possible<V>(check: Check<V>) -> Rule<V> {
-    Rule {
-        id: "write-pause-is-possible",
-        allowed: "0, unless the version is 6.2 or later and hook Jobs may use 48Mi plus 8Mi per shard",
-        hint: "set it to 0, choose a later version, or raise hook.resources.limits.memory",
-        check,
-        template: r#"{{- $pause := int (.Values.backup).writePauseMilliseconds }}
-{{- $memory := include "<< chart >>.mebibytes" .Values.hook.resources.limits.memory | int }}
-{{- if and $pause (or (has .Values.version (list "Redis 5.0.6" "Redis 6.0")) (lt $memory (add 48 (mul 8 (int .Values.shards.count))))) }}
-backup.writePauseMilliseconds|{{ $pause }}
-{{- end }}"#,
-        sections: &[""],
-        examples: const {
-            &[
-                accepted(with_destination!(r#""writePauseMilliseconds":500"#)),
-                refused(
-                    with_destination!(
-                        r#""writePauseMilliseconds":500"#,
-                        r#","version":"Redis 6.0""#
-                    ),
-                    &["backup.writePauseMilliseconds"],
-                ),
-                refused(
-                    with_destination!(
-                        r#""writePauseMilliseconds":500"#,
-                        r#","shards":{"count":11}"#
-                    ),
-                    &["backup.writePauseMilliseconds"],
-                ),
-            ]
-        },
-    }
-}
+const PAUSE: Int = int("backup.writePauseMilliseconds");
+const JOB_MEMORY: Int = text("hook.resources.limits.memory").mebibytes();
 
-impl ClusterBackup {
-    /// A violation if the servers or the Job cannot do a write pause.
-    pub(crate) fn impossible_pause(
-        &self,
-        version: Version,
-        shards: u32,
-        job: &Resources,
-    ) -> Vec<Violation> {
-        let is_old = matches!(version, Version::Redis5_0 | Version::Redis6_0);
-        let is_short = job.limits.memory.mebibytes() < Some(48 + 8 * u64::from(shards));
-        let pause = self.write_pause_milliseconds;
-        because(
-            one_if(
-                pause > 0 && (is_old || is_short),
-                "backup.writePauseMilliseconds",
-                pause,
+/// A write pause needs `CLIENT PAUSE WRITE`, and an upload buffer for every shard at once.
+pub(crate) const WRITE_PAUSE_IS_POSSIBLE: Spec = Spec {
+    id: "write-pause-is-possible",
+    allowed: "0, unless the version is 6.2 or later and hook Jobs may use 48Mi plus 8Mi per shard",
+    hint: "set it to 0, choose a later version, or raise hook.resources.limits.memory",
+    check: reject(PAUSE)
+        .when(&[
+            PAUSE.is_set(),
+            any(&[
+                VERSION.is_in(&[Version::Redis5_0.name(), Version::Redis6_0.name()]),
+                JOB_MEMORY.below(&int("shards.count").times(&number(8)).plus(&number(48))),
+            ]),
+        ])
+        .because(&["version", "shards.count", "hook.resources.limits.memory"]),
+    sections: &[""],
+    examples: &[
+        accepted(with_destination!(r#""writePauseMilliseconds":500"#)),
+        refused(
+            with_destination!(
+                r#""writePauseMilliseconds":500"#,
+                r#","version":"Redis 6.0""#
             ),
-            &["version", "shards.count", "hook.resources.limits.memory"],
-        )
-    }
-}
+            &["backup.writePauseMilliseconds"],
+        ),
+        refused(
+            with_destination!(
+                r#""writePauseMilliseconds":500"#,
+                r#","shards":{"count":11}"#
+            ),
+            &["backup.writePauseMilliseconds"],
+        ),
+    ],
+};

@@ -4,6 +4,7 @@
 pub(crate) mod access_rules;
 pub mod authentication;
 pub mod backup;
+pub(crate) mod features;
 pub mod haproxy;
 pub(crate) mod image_rules;
 pub mod metrics;
@@ -17,6 +18,7 @@ pub mod rules_of_servers;
 pub mod server;
 pub mod servers;
 pub mod settings;
+pub(crate) mod shared_rules;
 pub mod tls;
 pub mod tuning;
 pub mod version;

@@ -5,8 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::patterns;
 use crate::risk::{Assessment, RiskKind};
-use crate::rules::shared::{accepted, one_if, refused};
-use crate::rules::{Rule, Subject, Violation};
+use crate::rules::prelude::*;
 
 /// The role of a release among sites.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -78,14 +77,6 @@ impl Replication {
         }
     }
 
-    pub(crate) fn stale_confirmations(&self) -> Vec<Violation> {
-        let (is_set, path) = match self.role {
-            Role::Standby => (self.force_promotion, "replication.forcePromotion"),
-            Role::Primary | Role::None => (self.discard_local_data, "replication.discardLocalData"),
-        };
-        one_if(is_set, path, format!("true with role {:?}", self.role))
-    }
-
     /// Adds the consequences of a role change. With Sentinel, leaving or returning to `None` changes the pods.
     pub(crate) fn assess(&self, new: &Self, has_sentinels: bool, assessment: &mut Assessment) {
         let role = ["replication.role"];
@@ -130,34 +121,32 @@ impl Replication {
     }
 }
 
-/// A confirmation that was left set would apply to the next role change. The check is [`Replication::stale_confirmations`].
-pub(crate) const fn confirmations_match_role<V>(
-    check: fn(&Subject<V>) -> Vec<Violation>,
-) -> Rule<V> {
-    Rule {
-        id: "confirmation-matches-role",
-        allowed: "forcePromotion only on a primary, and discardLocalData only on a standby",
-        hint: "set the field to false; it confirms a single role change",
-        check,
-        template: r#"{{- with .Values.replication }}
-{{- $field := ternary "forcePromotion" "discardLocalData" (eq (toString .role) "Standby") }}
-{{- if get . $field }}
-replication.{{ $field }}|true with role {{ .role }}
-{{- end }}
-{{- end }}"#,
-        sections: &[""],
-        examples: const {
-            &[
-                accepted(r#"{"replication":{"role":"Primary","forcePromotion":true}}"#),
-                refused(
-                    r#"{"replication":{"role":"Standby","primaryHost":"2001:db8::1","forcePromotion":true}}"#,
-                    &["replication.forcePromotion"],
-                ),
-                refused(
-                    r#"{"replication":{"role":"Primary","discardLocalData":true}}"#,
-                    &["replication.discardLocalData"],
-                ),
-            ]
-        },
-    }
-}
+pub(crate) const ROLE: Text = text("replication.role");
+const STALE: Text = message!("true with role {}", ROLE);
+
+/// A confirmation that was left set would apply to the next role change.
+pub(crate) const CONFIRMATIONS_MATCH_ROLE: Spec = Spec {
+    id: "confirmation-matches-role",
+    allowed: "forcePromotion only on a primary, and discardLocalData only on a standby",
+    hint: "set the field to false; it confirms a single role change",
+    check: group(&[
+        report("replication.forcePromotion", STALE)
+            .when(&[ROLE.is("Standby"), is_set("replication.forcePromotion")]),
+        report("replication.discardLocalData", STALE).when(&[
+            ROLE.is("Standby").not(),
+            is_set("replication.discardLocalData"),
+        ]),
+    ]),
+    sections: &[""],
+    examples: &[
+        accepted(r#"{"replication":{"role":"Primary","forcePromotion":true}}"#),
+        refused(
+            r#"{"replication":{"role":"Standby","primaryHost":"2001:db8::1","forcePromotion":true}}"#,
+            &["replication.forcePromotion"],
+        ),
+        refused(
+            r#"{"replication":{"role":"Primary","discardLocalData":true}}"#,
+            &["replication.discardLocalData"],
+        ),
+    ],
+};

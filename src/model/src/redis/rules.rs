@@ -1,69 +1,36 @@
 //! The rule table of the chart `redis`.
-//!
-//! Each rule stands here or in [`rules_of_servers`] twice, in Rust and as a Helm template; its examples are run through both, and the two
-//! must find the same in the same words.
 
-use super::persistence::PersistenceMode;
-use super::{CHART, Values, rules_of_servers};
+use super::{CHART, Values};
 use crate::backup::rules as backup_rules;
-use crate::fields::StorageMode;
-use crate::fields::network::{FIRST_NODE_PORT, ServiceType};
-use crate::model::full_name;
 use crate::monitoring::rules as alerts;
-use crate::redis::backup::drill_can_decrypt;
-use crate::redis::{access_rules, replication};
-use crate::rules::Rule;
-use crate::rules::schedule;
-use crate::rules::shared::{
-    self, LONGEST_STATEFUL_SET, above_limits, accepted, because, hook_annotations, named, one_if,
-    owned_labels, refused,
+use crate::redis::shared_rules::{
+    self, HAPROXY_HAS_NODE_PORTS, HAPROXY_PORT, HAPROXY_TLS_PORT, port_differs,
 };
-use crate::rules::text::text_is_printable;
+use crate::redis::{access_rules, backup, replication, rules_of_servers};
+use crate::rules::prelude::*;
+use crate::rules::shared::{self, LONGEST_STATEFUL_SET};
+use crate::rules::{common, schedule};
 
-/// The ports of nodes that are asked for, with their fields.
-fn node_ports(values: &Values) -> Vec<(&'static str, u16)> {
-    let (outside, haproxy) = (&values.outside, &values.haproxy);
-    let mut ports = Vec::new();
-    if outside.kind == ServiceType::NodePort {
-        ports.push(("outside.nodePort", outside.node_port));
-        ports.push(("outside.tlsNodePort", outside.tls_node_port));
-    }
-    if haproxy.enabled && haproxy.service.kind == ServiceType::NodePort {
-        ports.push(("haproxy.service.nodePort", haproxy.service.node_port));
-        ports.push(("haproxy.service.tlsNodePort", haproxy.service.tls_node_port));
-    }
-    ports
-}
-
-/// The field that says whether a port of nodes is asked for.
-fn kind_of(path: &str) -> &'static str {
-    if path.starts_with("outside") {
-        "outside.type"
-    } else {
-        "haproxy.service.type"
-    }
-}
+const STORAGE_MODE: Text = text("persistence.storage.mode");
+const HAS_NODE_PORTS: Bool = text("outside.type").is("NodePort");
+const IS_HAPROXY: Bool = SECTION.starts_with(&["haproxy."]);
+/// The node ports of the external Service; 0 if it has none.
+const PORT: Int = HAS_NODE_PORTS.select(&int("outside.nodePort"), &number(0));
+const TLS_PORT: Int = HAS_NODE_PORTS.select(&int("outside.tlsNodePort"), &number(0));
 
 /// The rules.
 pub const RULES: &[Rule<Values>] = &[
     rules_of_servers::memory_fits(),
-    Rule {
+    rule!(Spec {
         id: "nothing-kept-needs-no-volume",
         allowed: "EmptyDir while persistence.mode is None",
         hint: "set persistence.storage.mode to EmptyDir, or set persistence.mode to Snapshots, AppendOnly or Both",
-        check: |subject| {
-            let persistence = &subject.values.persistence;
-            let wrong = persistence.mode == PersistenceMode::None
-                && persistence.storage.mode != StorageMode::EmptyDir;
-            let found = format!("{:?}", persistence.storage.mode);
-            because(
-                one_if(wrong, "persistence.storage.mode", found),
-                &["persistence.mode"],
-            )
-        },
-        template: r#"{{- if and (eq .Values.persistence.mode "None") (ne .Values.persistence.storage.mode "EmptyDir") }}
-persistence.storage.mode|{{ .Values.persistence.storage.mode }}
-{{- end }}"#,
+        check: reject(STORAGE_MODE)
+            .when(&[
+                text("persistence.mode").is("None"),
+                STORAGE_MODE.is("EmptyDir").not()
+            ])
+            .because(&["persistence.mode"]),
         sections: &[""],
         examples: &[
             accepted(
@@ -75,7 +42,7 @@ persistence.storage.mode|{{ .Values.persistence.storage.mode }}
                 &["persistence.storage.mode"],
             ),
         ],
-    },
+    }),
     rules_of_servers::volume_holds_data(),
     rules_of_servers::grace_period_covers_stop(),
     rules_of_servers::deadline_covers_estimate(&[
@@ -88,23 +55,19 @@ persistence.storage.mode|{{ .Values.persistence.storage.mode }}
     rules_of_servers::threads_are_of_version_6(),
     rules_of_servers::tls_is_of_version_6(),
     rules_of_servers::tls_has_certificates(),
-    Rule {
+    rule!(Spec {
         id: "node-ports-are-ports-of-nodes",
         allowed: "0, or a port from 30000 to 32767",
         hint: "set the port to 0 to let Kubernetes assign one",
-        check: |subject| {
-            let ports = node_ports(subject.values).into_iter();
-            let wrong = |port| port != 0 && port < FIRST_NODE_PORT;
-            ports
-                .flat_map(|(path, port)| because(one_if(wrong(port), path, port), &[kind_of(path)]))
-                .collect()
-        },
-        template: r#"{{- $haproxy := .Values.haproxy }}
-{{- $port := int .Values.<< section >> }}
-{{- $isUsed := ternary (and $haproxy.enabled (eq $haproxy.service.type "NodePort")) (eq .Values.outside.type "NodePort") (hasPrefix "haproxy" "<< section >>") }}
-{{- if and $isUsed (ne $port 0) (lt $port 30000) }}
-<< section >>|{{ $port }}
-{{- end }}"#,
+        check: group(&[
+            reject(common::PORT)
+                .when(&[IS_HAPROXY.not(), HAS_NODE_PORTS])
+                .because(&["outside.type"]),
+            reject(common::PORT)
+                .when(&[IS_HAPROXY, HAPROXY_HAS_NODE_PORTS])
+                .because(&["haproxy.service.type"])
+        ])
+        .when(&[common::IS_BELOW_NODE_PORTS]),
         sections: &[
             "outside.nodePort",
             "outside.tlsNodePort",
@@ -124,45 +87,21 @@ persistence.storage.mode|{{ .Values.persistence.storage.mode }}
                 &["haproxy.service.nodePort"],
             ),
         ],
-    },
-    Rule {
+    }),
+    rule!(Spec {
         id: "node-ports-differ",
         allowed: "0, or a port that no other NodePort field uses",
         hint: "choose another port, or set it to 0 to let Kubernetes assign one",
-        check: |subject| {
-            let ports = node_ports(subject.values);
-            let taken = |place: usize, port: u16| {
-                let mut before = ports[..place].iter();
-                port != 0 && before.any(|(_, other)| *other == port)
-            };
-            let all = ports.iter().enumerate();
-            all.flat_map(|(place, (path, port))| {
-                because(one_if(taken(place, *port), path, port), &[kind_of(path)])
-            })
-            .collect()
-        },
-        template: r#"{{- $outside := .Values.outside }}
-{{- $haproxy := .Values.haproxy }}
-{{- $ports := list }}
-{{- if eq $outside.type "NodePort" }}
-{{- $ports = list (list "outside.nodePort" $outside.nodePort) (list "outside.tlsNodePort" $outside.tlsNodePort) }}
-{{- end }}
-{{- if and $haproxy.enabled (eq $haproxy.service.type "NodePort") }}
-{{- $ports = concat $ports (list (list "haproxy.service.nodePort" $haproxy.service.nodePort) (list "haproxy.service.tlsNodePort" $haproxy.service.tlsNodePort)) }}
-{{- end }}
-{{- $before := list 0 }}
-{{- range $ports }}
-{{- $port := last . | int }}
-{{- if and (ne $port 0) (has $port $before) (eq (first .) "<< section >>") }}
-<< section >>|{{ $port }}
-{{- end }}
-{{- $before = append $before $port }}
-{{- end }}"#,
-        sections: &[
-            "outside.tlsNodePort",
-            "haproxy.service.nodePort",
-            "haproxy.service.tlsNodePort",
-        ],
+        check: group(&[
+            port_differs!(int("outside.tlsNodePort"), PORT).because(&["outside.type"]),
+            group(&[
+                port_differs!(HAPROXY_PORT, PORT, TLS_PORT),
+                port_differs!(HAPROXY_TLS_PORT, PORT, TLS_PORT, HAPROXY_PORT)
+            ])
+            .when(&[HAPROXY_HAS_NODE_PORTS])
+            .because(&["haproxy.service.type"])
+        ]),
+        sections: &[""],
         examples: &[
             accepted(r#"{"outside":{"type":"NodePort","nodePort":30001,"tlsNodePort":30002}}"#),
             accepted(r#"{"outside":{"type":"NodePort"}}"#),
@@ -178,32 +117,17 @@ persistence.storage.mode|{{ .Values.persistence.storage.mode }}
                 &["haproxy.service.tlsNodePort"],
             ),
         ],
-    },
+    }),
     rules_of_servers::configuration_is_not_owned(),
-    shared::release_name_makes_services(&[
-        named("orders-1", "{}", &[]),
-        named("1-orders", "{}", &["Release.Name"]),
-        named("shop.orders", "{}", &["Release.Name"]),
-    ]),
-    Rule {
+    shared_rules::release_name_makes_services(),
+    rule!(Spec {
         id: "names-fit",
         allowed: "StatefulSet names of at most 52 characters",
         hint: "choose a shorter release name; the suffix -redis is omitted if the name already contains redis",
-        check: |subject| {
-            let Some(release) = subject.release else {
-                return Vec::new();
-            };
-            let name = format!("{}-server", full_name(CHART, &release.name));
-            one_if(
-                name.len() > LONGEST_STATEFUL_SET,
-                "Release.Name",
-                format!("{name} with {} characters", name.len()),
-            )
-        },
-        template: r#"{{- $name := printf "%s-server" (include "redis.fullName" .) }}
-{{- if gt (len $name) 52 }}
-Release.Name|{{ $name }} with {{ len $name }} characters
-{{- end }}"#,
+        check: common::name_fits!(
+            message!("{}-server", full_name(CHART)),
+            LONGEST_STATEFUL_SET
+        ),
         sections: &[""],
         examples: &[
             named("thirty-nine-characters-123456789-123456", "{}", &[]),
@@ -214,21 +138,8 @@ Release.Name|{{ $name }} with {{ len $name }} characters
             ),
             named("redis-of-forty-five-characters-3456789-123456", "{}", &[]),
         ],
-    },
-    shared::requests_are_within_limits(
-        |subject| {
-            let values = subject.values;
-            let sections = [
-                ("server", &values.server.resources),
-                ("haproxy", &values.haproxy.resources),
-                ("metrics", &values.metrics.resources),
-                ("hook", &values.hook.resources),
-            ];
-            let sections = sections.iter();
-            sections
-                .flat_map(|(section, resources)| above_limits(section, resources))
-                .collect()
-        },
+    }),
+    shared::requests_within_limits!(
         &["server", "haproxy", "metrics", "hook"],
         &[
             accepted(r#"{"server":{"resources":{"requests":{"cpu":2},"limits":{"cpu":"2000m"}}}}"#),
@@ -239,30 +150,17 @@ Release.Name|{{ $name }} with {{ len $name }} characters
                     "server.resources.requests.cpu",
                 ],
             ),
-        ],
+        ]
     ),
-    shared::labels_are_not_owned(
-        |subject| {
-            let values = subject.values;
-            owned_labels(&[
-                ("commonLabels", &values.common_labels),
-                ("server.pod.labels", &values.server.pod.labels),
-                ("haproxy.pod.labels", &values.haproxy.pod.labels),
-                (
-                    "metrics.serviceMonitor.labels",
-                    &values.metrics.service_monitor.labels,
-                ),
-                ("hook.labels", &values.hook.labels),
-            ])
-        },
-        &[
+    rule!(Spec {
+        sections: &[
             "commonLabels",
             "server.pod.labels",
             "haproxy.pod.labels",
             "metrics.serviceMonitor.labels",
             "hook.labels",
         ],
-        &[
+        examples: &[
             accepted(
                 r#"{"commonLabels":{"team":"orders"},"haproxy":{"pod":{"labels":{"a":"b"}}}}"#,
             ),
@@ -274,23 +172,10 @@ Release.Name|{{ $name }} with {{ len $name }} characters
                 ],
             ),
         ],
-    ),
-    shared::annotations_are_not_hooks(
-        |subject| {
-            let values = subject.values;
-            hook_annotations(&[
-                ("commonAnnotations", &values.common_annotations),
-                ("server.pod.annotations", &values.server.pod.annotations),
-                ("outside.annotations", &values.outside.annotations),
-                ("haproxy.pod.annotations", &values.haproxy.pod.annotations),
-                (
-                    "haproxy.service.annotations",
-                    &values.haproxy.service.annotations,
-                ),
-                ("hook.annotations", &values.hook.annotations),
-            ])
-        },
-        &[
+        ..common::LABELS_ARE_NOT_OWNED
+    }),
+    rule!(Spec {
+        sections: &[
             "commonAnnotations",
             "server.pod.annotations",
             "outside.annotations",
@@ -298,7 +183,7 @@ Release.Name|{{ $name }} with {{ len $name }} characters
             "haproxy.service.annotations",
             "hook.annotations",
         ],
-        &[
+        examples: &[
             accepted(r#"{"commonAnnotations":{"argocd.argoproj.io/sync-wave":"1"}}"#),
             refused(
                 r#"{"server":{"pod":{"annotations":{"helm.sh/hook":"pre-install"}}},"outside":{"type":"NodePort","annotations":{"argocd.argoproj.io/hook":"x"}}}"#,
@@ -308,44 +193,24 @@ Release.Name|{{ $name }} with {{ len $name }} characters
                 ],
             ),
         ],
-    ),
+        ..common::ANNOTATIONS_ARE_NOT_HOOKS
+    }),
     rules_of_servers::environment_is_distinct(),
     rules_of_servers::volumes_are_distinct(),
     rules_of_servers::mounted_volumes_exist(),
     rules_of_servers::mounts_are_not_owned(),
     rules_of_servers::network_clients_select(),
-    text_is_printable(&[
-        accepted(r#"{"commonAnnotations":{"a":"订单\n\tb\\u0085"}}"#),
-        refused(
-            r#"{"commonAnnotations":{"a":"x\n\u2028b: c"},"tuning":{"configuration":{"hz":"10\u0085    port 1"}}}"#,
-            &["commonAnnotations.a", "tuning.configuration.hz"],
-        ),
-    ]),
-    alerts::need_metrics(|subject| {
-        alerts::without_metrics(&subject.values.alerts, subject.values.metrics.enabled)
-    }),
-    alerts::need_recent_samples(|subject| {
-        let values = subject.values;
-        alerts::slow_scrapes(&values.alerts, &values.metrics.service_monitor)
-    }),
-    alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
-    access_rules::bundled_modules_exist(),
-    access_rules::disabled_commands_are_optional(),
-    access_rules::users_are_valid(|subject| {
-        access_rules::invalid_users(&subject.values.authentication, subject.values.version)
-    }),
-    replication::confirmations_match_role(|subject| {
-        subject.values.replication.stale_confirmations()
-    }),
-    schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
-    backup_rules::ranges_ascend(|subject| {
-        let backup = &subject.values.backup;
-        backup_rules::descending_ranges(&backup.common.schedule, Some(&backup.drill.schedule))
-    }),
-    drill_can_decrypt(|subject| {
-        let backup = &subject.values.backup;
-        backup.drill.missing_identity(&backup.common)
-    }),
+    shared_rules::text_is_printable(),
+    rule!(alerts::NEED_METRICS),
+    rule!(alerts::NEED_RECENT_SAMPLES),
+    rule!(alerts::LABELS_ARE_FREE),
+    rule!(access_rules::BUNDLED_MODULES_EXIST),
+    rule!(access_rules::DISABLED_COMMANDS_ARE_OPTIONAL),
+    rule!(access_rules::USERS_ARE_VALID),
+    rule!(replication::CONFIRMATIONS_MATCH_ROLE),
+    schedule::ranges_ascend(),
+    backup_rules::schedules_ascend(),
+    rule!(backup::DRILL_CAN_DECRYPT),
 ];
 
 #[cfg(test)]

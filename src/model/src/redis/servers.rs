@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use serde::Serialize;
+
 use super::metrics::Metrics;
 use super::persistence::{Persistence, PersistenceMode};
 use super::server::{MEMORY_PERCENT, MEMORY_PERCENT_OF_WRITERS, Memory, Server};
@@ -15,7 +17,8 @@ use crate::fields::hook::Hook;
 use crate::fields::network::NetworkPolicy;
 
 /// The groups of fields that all these charts have.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Groups<'a> {
     /// The product and its version.
     pub version: Version,

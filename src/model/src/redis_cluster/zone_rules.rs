@@ -1,35 +1,27 @@
 //! Rules for a cluster across zones.
 
-use super::Values;
-use crate::rules::Rule;
-use crate::rules::shared::{accepted, because, one_if, refused};
+use crate::rules::prelude::*;
 use crate::zones;
 
-pub(super) const MAJORITY_SURVIVES: Rule<Values> = zones::majority_survives(
-    &["shards.count"],
-    &[
+pub(super) const MAJORITY_SURVIVES: Spec = Spec {
+    sections: &["shards.count"],
+    examples: &[
         accepted(r#"{"zones":{"enabled":true},"shards":{"count":5}}"#),
         refused(
             r#"{"zones":{"enabled":true},"shards":{"count":4}}"#,
             &["shards.count"],
         ),
     ],
-);
+    ..zones::MAJORITY_SURVIVES
+};
 
-pub(super) const SHARDS_SURVIVE: Rule<Values> = Rule {
+pub(super) const SHARDS_SURVIVE: Spec = Spec {
     id: "shards-survive-zone-loss",
     allowed: "at least 1 while zones.enabled is true",
     hint: "add a replica, so that each shard has a copy in another zone",
-    check: |subject| {
-        let wrong = subject.values.zones.enabled && subject.values.shards.replicas_per_shard == 0;
-        because(
-            one_if(wrong, "shards.replicasPerShard", 0),
-            &["zones.enabled"],
-        )
-    },
-    template: r"{{- if and (.Values.zones).enabled (eq (int .Values.shards.replicasPerShard) 0) }}
-shards.replicasPerShard|0
-{{- end }}",
+    check: reject(int("shards.replicasPerShard"))
+        .when(&[zones::ENABLED, int("shards.replicasPerShard").is_zero()])
+        .because(&["zones.enabled"]),
     sections: &[""],
     examples: &[
         accepted(r#"{"zones":{"enabled":true}}"#),

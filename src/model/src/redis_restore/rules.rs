@@ -1,12 +1,11 @@
 //! Validation rules of the `redis-restore` chart.
 
 use super::{CHART, Values};
-use crate::model::full_name;
-use crate::rules::Rule;
-use crate::rules::shared::{
-    self, above_limits, accepted, hook_annotations, named, one_if, owned_labels, refused,
-};
+use crate::rules::prelude::*;
 use crate::rules::text::text_is_printable;
+use crate::rules::{common, shared};
+
+const LONGEST_FULL_NAME: usize = 59;
 
 /// Example values: the required fields, and optionally more.
 macro_rules! with_target {
@@ -17,8 +16,7 @@ macro_rules! with_target {
 
 /// The rules.
 pub const RULES: &[Rule<Values>] = &[
-    shared::requests_are_within_limits(
-        |subject| above_limits("hook", &subject.values.hook.resources),
+    shared::requests_within_limits!(
         &["hook"],
         &[
             accepted(with_target!()),
@@ -26,54 +24,35 @@ pub const RULES: &[Rule<Values>] = &[
                 with_target!(r#""hook":{"resources":{"requests":{"memory":"1Gi"}}}"#),
                 &["hook.resources.requests.memory"],
             ),
-        ],
+        ]
     ),
-    shared::labels_are_not_owned(
-        |subject| {
-            owned_labels(&[
-                ("commonLabels", &subject.values.common_labels),
-                ("hook.labels", &subject.values.hook.labels),
-            ])
-        },
-        &["commonLabels", "hook.labels"],
-        &[
+    rule!(Spec {
+        sections: &["commonLabels", "hook.labels"],
+        examples: &[
             accepted(with_target!(r#""commonLabels":{"team":"orders"}"#)),
             refused(
                 with_target!(r#""commonLabels":{"midships/cluster":"x"}"#),
                 &["commonLabels.midships/cluster"],
             ),
         ],
-    ),
-    shared::annotations_are_not_hooks(
-        |subject| {
-            hook_annotations(&[
-                ("commonAnnotations", &subject.values.common_annotations),
-                ("hook.annotations", &subject.values.hook.annotations),
-            ])
-        },
-        &["commonAnnotations", "hook.annotations"],
-        &[
+        ..common::LABELS_ARE_NOT_OWNED
+    }),
+    rule!(Spec {
+        sections: &["commonAnnotations", "hook.annotations"],
+        examples: &[
             accepted(with_target!(r#""commonAnnotations":{"team":"orders"}"#)),
             refused(
                 with_target!(r#""commonAnnotations":{"helm.sh/hook":"test"}"#),
                 &["commonAnnotations.helm.sh/hook"],
             ),
         ],
-    ),
-    Rule {
+        ..common::ANNOTATIONS_ARE_NOT_HOOKS
+    }),
+    rule!(Spec {
         id: "names-fit",
         allowed: "a full name of at most 59 characters",
         hint: "choose a shorter release name",
-        check: |subject| {
-            let name = subject.release.map(|it| full_name(CHART, &it.name));
-            let name = name.unwrap_or_default();
-            let found = format!("{name} with {} characters", name.len());
-            one_if(name.len() > 59, "Release.Name", found)
-        },
-        template: r#"{{- $name := include "<< chart >>.fullName" . }}
-{{- if gt (len $name) 59 }}
-Release.Name|{{ $name }} with {{ len $name }} characters
-{{- end }}"#,
+        check: common::name_fits!(full_name(CHART), LONGEST_FULL_NAME),
         sections: &[""],
         examples: &[
             accepted(with_target!()),
@@ -83,7 +62,7 @@ Release.Name|{{ $name }} with {{ len $name }} characters
                 &["Release.Name"],
             ),
         ],
-    },
+    }),
     text_is_printable(&[
         accepted(with_target!(r#""commonAnnotations":{"a":"订单"}"#)),
         refused(

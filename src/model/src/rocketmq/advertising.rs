@@ -3,9 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::Values;
-use crate::rules::Rule;
-use crate::rules::shared::{accepted, because, one_if, refused};
+use crate::rules::prelude::*;
 
 /// Where a broker's advertised host (`brokerIP1`) comes from.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
@@ -25,33 +23,33 @@ pub enum Advertise {
     Host,
 }
 
+const MODE: Text = text("outside.advertise");
+const IS_BALANCED: Bool = MODE.is("LoadBalancer");
+
 /// With controllers, broker IDs change, so the hook identifies an externally advertised broker by its node port.
-pub(super) const ADDRESS_IS_EXPOSED: Rule<Values> = Rule {
+pub(super) const ADDRESS_IS_EXPOSED: Spec = Spec {
     id: "advertised-address-is-exposed",
     allowed: "NodeIP or Host with outside.nodePorts; LoadBalancer with outside.loadBalancers, and \
               with controllers also outside.nodePorts",
     hint: "enable the missing field, or set outside.advertise to ClusterDNS",
-    check: |subject| {
-        let outside = &subject.values.outside;
-        let (field, is_enabled) = match outside.advertise {
-            Advertise::ClusterDNS => return Vec::new(),
-            Advertise::LoadBalancer
-                if !outside.load_balancers || !subject.values.controllers.enabled =>
-            {
-                ("outside.loadBalancers", outside.load_balancers)
-            }
-            _ => ("outside.nodePorts", outside.node_ports),
-        };
-        let found = format!("{:?} without {field}", outside.advertise);
-        because(one_if(!is_enabled, "outside.advertise", found), &[field])
-    },
-    template: r#"{{- $mode := .Values.outside.advertise | default "ClusterDNS" }}
-{{- $balanced := eq $mode "LoadBalancer" }}
-{{- if and $balanced (not .Values.outside.loadBalancers) }}
-outside.advertise|{{ $mode }} without outside.loadBalancers
-{{- else if and (ne $mode "ClusterDNS") (not .Values.outside.nodePorts) (or (not $balanced) .Values.controllers.enabled) }}
-outside.advertise|{{ $mode }} without outside.nodePorts
-{{- end }}"#,
+    check: first_of(&[
+        report(
+            "outside.advertise",
+            message!("{} without outside.loadBalancers", MODE),
+        )
+        .when(&[IS_BALANCED, is_set("outside.loadBalancers").not()])
+        .because(&["outside.loadBalancers"]),
+        report(
+            "outside.advertise",
+            message!("{} without outside.nodePorts", MODE),
+        )
+        .when(&[
+            MODE.is("ClusterDNS").not(),
+            is_set("outside.nodePorts").not(),
+            any(&[IS_BALANCED.not(), is_set("controllers.enabled")]),
+        ])
+        .because(&["outside.nodePorts"]),
+    ]),
     sections: &[""],
     examples: &[
         accepted(r#"{"outside":{"advertise":"NodeIP","nodePorts":true}}"#),

@@ -1,8 +1,7 @@
 //! `nameServers.configuration`: the properties that the chart sets itself.
 
-use super::{NameServers, Values};
-use crate::rules::Rule;
-use crate::rules::shared::{accepted, refused, refused_keys};
+use super::NameServers;
+use crate::rules::prelude::*;
 
 /// The property that makes a name server include the order configuration in topic routes. The chart turns it on by default.
 pub const SERVE_ORDER: &str = "orderMessageEnable";
@@ -26,19 +25,14 @@ impl NameServers {
     }
 }
 
-pub(super) const KEYS_ARE_NOT_MANAGED: Rule<Values> = Rule {
+pub(super) const KEYS_ARE_NOT_MANAGED: Spec = Spec {
     id: "name-server-configuration-is-not-managed",
     allowed: "properties that the chart does not manage",
     hint: "remove the key; use nameServers.storage, outside, tls or controllers instead",
-    check: |subject| {
-        let configuration = &subject.values.name_servers.configuration;
-        refused_keys("nameServers", configuration, |key| MANAGED.contains(&key))
-    },
-    template: r#"{{- range $key, $_ := .Values.nameServers.configuration }}
-{{- if has $key (list "bindAddress" "configStorePath" "enableControllerInNamesrv" "kvConfigPath" "listenPort" "rocketmqHome" "useTLS") }}
-nameServers.configuration.{{ $key }}|{{ $key }}
-{{- end }}
-{{- end }}"#,
+    check: each_entry(
+        "nameServers.configuration",
+        &reject(KEY).when(&[KEY.is_in(&MANAGED)]),
+    ),
     sections: &[""],
     examples: &[
         accepted(r#"{"nameServers":{"configuration":{"orderMessageEnable":false}}}"#),

@@ -1,14 +1,10 @@
 //! Topics and consumer groups declared in values. An omitted setting keeps its value on the brokers, so that an existing topic
 //! can be adopted by its name alone.
 
-use std::collections::BTreeSet;
-
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::Values;
-use crate::rules::shared::{accepted, refused};
-use crate::rules::{Rule, Violation};
+use crate::rules::prelude::*;
 
 /// The queues per broker group of a new topic, as with `mqadmin updateTopic`.
 pub const DEFAULT_QUEUES: u32 = 8;
@@ -111,27 +107,15 @@ pub struct ConsumerGroup {
     pub paused: Option<bool>,
 }
 
-pub(super) const NAMES_ARE_DISTINCT: Rule<Values> = Rule {
+pub(super) const NAMES_ARE_DISTINCT: Spec = Spec {
     id: "declared-names-are-distinct",
     allowed: "each topic and each consumer group once",
     hint: "remove or rename the duplicate entry",
-    check: |subject| {
-        let values = subject.values;
-        let topics = values.topics.iter().map(|topic| &topic.name);
-        let groups = values.consumer_groups.iter().map(|group| &group.name);
-        [
-            duplicates("topics", topics),
-            duplicates("consumerGroups", groups),
-        ]
-        .concat()
-    },
-    template: r"{{- $seen := dict }}
-{{- range $index, $entry := .Values.<< section >> }}
-{{- if hasKey $seen $entry.name }}
-<< section >>[{{ $index }}].name|{{ $entry.name }}
-{{- end }}
-{{- $_ := set $seen $entry.name true }}
-{{- end }}",
+    check: each_keyed(
+        "{section}",
+        ITEM_NAME,
+        &reject(ITEM_NAME).when(&[IS_REPEATED]),
+    ),
     sections: &["topics", "consumerGroups"],
     examples: &[
         accepted(r#"{"topics":[{"name":"a"},{"name":"A"}],"consumerGroups":[{"name":"a"}]}"#),
@@ -146,28 +130,20 @@ pub(super) const NAMES_ARE_DISTINCT: Rule<Values> = Rule {
     ],
 };
 
-pub(super) const MESSAGE_TYPE_IS_SUPPORTED: Rule<Values> = Rule {
+pub(super) const MESSAGE_TYPE_IS_SUPPORTED: Spec = Spec {
     id: "message-type-is-supported",
     allowed: "a message type only with RocketMQ 5",
     hint: "remove messageType; RocketMQ 4 topics accept every kind of message",
-    check: |subject| {
-        let tag = &subject.values.brokers.image.tag;
-        let topics = subject.values.topics.iter().enumerate();
-        topics
-            .filter(|(_, topic)| topic.message_type.is_some() && tag.starts_with("4."))
-            .map(|(index, _)| {
-                let path = format!("topics[{index}].messageType");
-                Violation::new(path, format!("a message type with RocketMQ {tag}"))
-                    .because("brokers.image.tag")
-            })
-            .collect()
-    },
-    template: r#"{{- $tag := .Values.brokers.image.tag }}
-{{- range $index, $topic := .Values.topics }}
-{{- if and $topic.messageType (hasPrefix "4." $tag) }}
-topics[{{ $index }}].messageType|a message type with RocketMQ {{ $tag }}
-{{- end }}
-{{- end }}"#,
+    check: each(
+        "topics",
+        &report(
+            "{item}.messageType",
+            message!("a message type with RocketMQ {}", text("brokers.image.tag")),
+        )
+        .when(&[is_set("{item}.messageType")]),
+    )
+    .when(&[text("brokers.image.tag").starts_with(&["4."])])
+    .because(&["brokers.image.tag"]),
     sections: &[""],
     examples: &[
         accepted(r#"{"topics":[{"name":"a","messageType":"Fifo"}]}"#),
@@ -177,12 +153,3 @@ topics[{{ $index }}].messageType|a message type with RocketMQ {{ $tag }}
         ),
     ],
 };
-
-fn duplicates<'a>(list: &str, names: impl Iterator<Item = &'a String>) -> Vec<Violation> {
-    let mut seen = BTreeSet::new();
-    names
-        .enumerate()
-        .filter(|(_, name)| !seen.insert(*name))
-        .map(|(index, name)| Violation::new(format!("{list}[{index}].name"), name))
-        .collect()
-}

@@ -1,15 +1,9 @@
 //! The rule table of the chart `rocketmq-topic-transfer`.
-//!
-//! Each rule stands here twice, in Rust and as a Helm template; its examples are run through both, and the two must find the
-//! same in the same words. Templates may use the definitions of the chart's `_names.tpl`.
 
-use super::{CHART, Side, Values};
-use crate::model::full_name;
-use crate::rules::Rule;
-use crate::rules::shared::{
-    self, above_limits, accepted, because, hook_annotations, named, one_if, owned_labels, refused,
-};
+use super::{CHART, Values};
+use crate::rules::prelude::*;
 use crate::rules::text::text_is_printable;
+use crate::rules::{common, shared};
 
 /// The most characters of the full name, which is the value of a label and makes the name of a Job.
 pub const LONGEST_FULL_NAME: usize = 63;
@@ -28,30 +22,20 @@ macro_rules! with_sides {
     };
 }
 
-/// Both sides with the fields that hold them.
-fn sides(values: &Values) -> [(&'static str, &Side); 2] {
-    [("source", &values.source), ("target", &values.target)]
+/// The Rust equivalents of the named templates that the rules use.
+fn helpers(values: &Values, name: &str) -> Option<u64> {
+    (name == "estimateSeconds").then(|| values.estimate_seconds().into())
 }
 
 /// The rules.
 pub const RULES: &[Rule<Values>] = &[
-    Rule {
+    rule!(Spec {
         id: "sides-are-named",
         allowed: "a release name or a cluster name",
         hint: "set release to a release of the rocketmq chart, or set cluster to a brokerClusterName",
-        check: |subject| {
-            sides(subject.values)
-                .into_iter()
-                .flat_map(|(path, side)| {
-                    let violations =
-                        one_if(side.is_empty(), &format!("{path}.release"), "no value");
-                    because(violations, &[&format!("{path}.cluster")])
-                })
-                .collect()
-        },
-        template: r"{{- if not (or .Values.<< section >>.release .Values.<< section >>.cluster) }}
-<< section >>.release|no value
-{{- end }}",
+        check: report("{section}.release", literal("no value"))
+            .when(&[any(&[is_set("{section}.release"), is_set("{section}.cluster")]).not()])
+            .because(&["{section}.cluster"]),
         sections: &["source", "target"],
         examples: &[
             accepted(with_sides!()),
@@ -63,23 +47,14 @@ pub const RULES: &[Rule<Values>] = &[
                 &["target.release"],
             ),
         ],
-    },
-    Rule {
+    }),
+    rule!(Spec {
         id: "name-servers-are-found",
         allowed: "at least one address while source.release is empty",
         hint: "add a name server shared by source and target to nameServers.addresses, such as shop-rocketmq-name-server-0.shop-rocketmq-name-server:9876",
-        check: |subject| {
-            let values = subject.values;
-            let wrong =
-                values.source.release.is_empty() && values.name_servers.addresses.is_empty();
-            because(
-                one_if(wrong, "nameServers.addresses", "no address"),
-                &["source.release"],
-            )
-        },
-        template: r"{{- if not (or .Values.source.release .Values.nameServers.addresses) }}
-nameServers.addresses|no address
-{{- end }}",
+        check: report("nameServers.addresses", literal("no address"))
+            .when(&[any(&[is_set("source.release"), is_set("nameServers.addresses")]).not()])
+            .because(&["source.release"]),
         sections: &[""],
         examples: &[
             accepted(with_sides!()),
@@ -88,23 +63,17 @@ nameServers.addresses|no address
                 &["nameServers.addresses"],
             ),
         ],
-    },
-    Rule {
+    }),
+    rule!(Spec {
         id: "sides-differ",
         allowed: "a target that differs from the source",
         hint: "change target.release, target.cluster or target.groups",
-        check: |subject| {
-            let values = subject.values;
-            let wrong = values.source == values.target && !values.source.is_empty();
-            because(
-                one_if(wrong, "target.release", &values.target.release),
-                &["source.release"],
-            )
-        },
-        template: r"{{- $named := or .Values.source.release .Values.source.cluster }}
-{{- if and $named (eq (toJson .Values.source) (toJson .Values.target)) }}
-target.release|{{ .Values.target.release }}
-{{- end }}",
+        check: reject(text("target.release"))
+            .when(&[
+                any(&[is_set("source.release"), is_set("source.cluster")]),
+                json("source").encoded().equals(&json("target").encoded())
+            ])
+            .because(&["source.release"]),
         sections: &[""],
         examples: &[
             accepted(with_sides!()),
@@ -116,39 +85,25 @@ target.release|{{ .Values.target.release }}
                 &["target.release"],
             ),
         ],
-    },
-    Rule {
-        id: "deadline-covers-estimate",
-        allowed: "0, or at least the estimated duration of the longest operation",
-        hint: "set hook.deadlineSeconds to 0 to derive it automatically",
-        check: |subject| {
-            let set = subject.values.hook.deadline_seconds;
-            let estimate = subject.values.estimate_seconds();
-            let found = format!("{set} s with an estimate of {estimate} s");
-            because(
-                one_if(set != 0 && set < estimate, "hook.deadlineSeconds", found),
-                &["drainMinutes", "clientRouteRefreshSeconds"],
-            )
-        },
-        template: r#"{{- $set := int .Values.hook.deadlineSeconds }}
-{{- $estimate := include "<< chart >>.estimateSeconds" . | int }}
-{{- if and (ne $set 0) (lt $set $estimate) }}
-hook.deadlineSeconds|{{ $set }} s with an estimate of {{ $estimate }} s
-{{- end }}"#,
-        sections: &[""],
-        examples: &[
-            accepted(with_sides!(r#""hook":{"deadlineSeconds":8700}"#)),
-            accepted(with_sides!(
-                r#""drainMinutes":10,"hook":{"deadlineSeconds":2700}"#
-            )),
-            refused(
-                with_sides!(r#""hook":{"deadlineSeconds":8699}"#),
-                &["hook.deadlineSeconds"],
-            ),
-        ],
-    },
-    shared::requests_are_within_limits(
-        |subject| above_limits("hook", &subject.values.hook.resources),
+    }),
+    rule!(
+        common::deadline_covers_estimate!(
+            helper("estimateSeconds"),
+            &["drainMinutes", "clientRouteRefreshSeconds"],
+            &[
+                accepted(with_sides!(r#""hook":{"deadlineSeconds":8700}"#)),
+                accepted(with_sides!(
+                    r#""drainMinutes":10,"hook":{"deadlineSeconds":2700}"#
+                )),
+                refused(
+                    with_sides!(r#""hook":{"deadlineSeconds":8699}"#),
+                    &["hook.deadlineSeconds"],
+                ),
+            ]
+        ),
+        helpers
+    ),
+    shared::requests_within_limits!(
         &["hook"],
         &[
             accepted(with_sides!(
@@ -163,18 +118,11 @@ hook.deadlineSeconds|{{ $set }} s with an estimate of {{ $estimate }} s
                     "hook.resources.requests.memory",
                 ],
             ),
-        ],
+        ]
     ),
-    shared::labels_are_not_owned(
-        |subject| {
-            let values = subject.values;
-            owned_labels(&[
-                ("commonLabels", &values.common_labels),
-                ("hook.labels", &values.hook.labels),
-            ])
-        },
-        &["commonLabels", "hook.labels"],
-        &[
+    rule!(Spec {
+        sections: &["commonLabels", "hook.labels"],
+        examples: &[
             accepted(with_sides!(r#""commonLabels":{"team":"orders"}"#)),
             refused(
                 with_sides!(
@@ -183,17 +131,11 @@ hook.deadlineSeconds|{{ $set }} s with an estimate of {{ $estimate }} s
                 &["commonLabels.midships/cluster", "hook.labels.helm.sh/chart"],
             ),
         ],
-    ),
-    shared::annotations_are_not_hooks(
-        |subject| {
-            let values = subject.values;
-            hook_annotations(&[
-                ("commonAnnotations", &values.common_annotations),
-                ("hook.annotations", &values.hook.annotations),
-            ])
-        },
-        &["commonAnnotations", "hook.annotations"],
-        &[
+        ..common::LABELS_ARE_NOT_OWNED
+    }),
+    rule!(Spec {
+        sections: &["commonAnnotations", "hook.annotations"],
+        examples: &[
             accepted(with_sides!(
                 r#""hook":{"annotations":{"sidecar.istio.io/inject":"false"}}"#
             )),
@@ -202,26 +144,13 @@ hook.deadlineSeconds|{{ $set }} s with an estimate of {{ $estimate }} s
                 &["commonAnnotations.helm.sh/hook"],
             ),
         ],
-    ),
-    Rule {
+        ..common::ANNOTATIONS_ARE_NOT_HOOKS
+    }),
+    rule!(Spec {
         id: "names-fit",
         allowed: "a full name of at most 63 characters",
         hint: "choose a shorter release name; the suffix -rocketmq-topic-transfer is omitted if the name already contains rocketmq-topic-transfer",
-        check: |subject| {
-            let Some(release) = subject.release else {
-                return Vec::new();
-            };
-            let name = full_name(CHART, &release.name);
-            one_if(
-                name.len() > LONGEST_FULL_NAME,
-                "Release.Name",
-                format!("{name} with {} characters", name.len()),
-            )
-        },
-        template: r#"{{- $name := include "<< chart >>.fullName" . }}
-{{- if gt (len $name) 63 }}
-Release.Name|{{ $name }} with {{ len $name }} characters
-{{- end }}"#,
+        check: common::name_fits!(full_name(CHART), LONGEST_FULL_NAME),
         sections: &[""],
         examples: &[
             named(
@@ -235,7 +164,7 @@ Release.Name|{{ $name }} with {{ len $name }} characters
                 &["Release.Name"],
             ),
         ],
-    },
+    }),
     text_is_printable(&[
         accepted(with_sides!(
             r#""commonAnnotations":{"a":"订单\n\tb\\u0085"}"#

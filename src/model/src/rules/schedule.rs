@@ -1,8 +1,10 @@
 //! The part of cron validation that a pattern cannot express.
 
+use serde::Serialize;
+
+use super::select::select;
 use super::shared::{accepted, one_if, refused};
-use super::{Rule, Subject, Violation};
-use crate::fields::self_healing::SelfHealing;
+use super::{Rule, Violation};
 
 /// The Helm equivalent of [`descending`], for a template expression and its path.
 macro_rules! descending_template {
@@ -21,13 +23,19 @@ macro_rules! descending_template {
 }
 pub(crate) use descending_template;
 
-/// Kubernetes rejects a CronJob with a descending range. The check is made of [`descending_range`].
-pub(crate) const fn ranges_ascend<V>(check: fn(&Subject<V>) -> Vec<Violation>) -> Rule<V> {
+/// Kubernetes rejects a CronJob with a descending range.
+pub(crate) const fn ranges_ascend<V: Serialize>() -> Rule<V> {
     Rule {
         id: "schedule-ranges-ascend",
         allowed: "cron ranges from a lower to a higher value",
         hint: "split a range that wraps around, such as 22-2, into 22-23,0-2",
-        check,
+        check: |subject| {
+            let schedule = select(subject.values, "selfHealing.schedule");
+            descending(
+                "selfHealing.schedule",
+                schedule.as_str().unwrap_or_default(),
+            )
+        },
         template: descending_template!("(.Values.selfHealing).schedule", "selfHealing.schedule"),
         sections: &[""],
         examples: const {
@@ -49,11 +57,6 @@ pub(crate) const fn ranges_ascend<V>(check: fn(&Subject<V>) -> Vec<Violation>) -
 }
 
 /// A violation if the schedule has a range that ends before it starts.
-pub(crate) fn descending_range(self_healing: &SelfHealing) -> Vec<Violation> {
-    descending("selfHealing.schedule", &self_healing.schedule)
-}
-
-/// The same for the schedule at any path.
 pub(crate) fn descending(path: &str, schedule: &str) -> Vec<Violation> {
     let number = |word: &str| {
         let position = |names: &str| {

@@ -4,48 +4,23 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
-use super::{Example, Rule, Subject, Violation};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::evaluate::Input;
+pub use super::examples::{RELEASE, accepted, named, refused};
+use super::select::select;
+use super::spec::{Spec, rule, template};
+use super::{Example, Rule, Subject, Violation, common};
 use crate::fields::Resources;
 use crate::fields::configuration::ConfigurationValue;
 use crate::fields::network::NetworkPolicy;
 
-/// The release of an example, unless it names one.
-pub const RELEASE: &str = "orders";
-
 /// The most characters of a `StatefulSet`'s name: its pods carry it, with a dash and a hash of ten, in a label of at most 63.
 pub const LONGEST_STATEFUL_SET: usize = 52;
 
-/// The label that names one node.
-pub(crate) const NODE_LABEL: &str = "kubernetes.io/hostname";
-
 /// A check of a chart.
 type Check<V> = fn(&Subject<V>) -> Vec<Violation>;
-
-/// An example that every rule accepts.
-#[must_use]
-pub const fn accepted(values: &'static str) -> Example {
-    named(RELEASE, values, &[])
-}
-
-/// An example that a rule refuses, at these paths.
-#[must_use]
-pub const fn refused(values: &'static str, paths: &'static [&'static str]) -> Example {
-    named(RELEASE, values, paths)
-}
-
-/// An example of a release that has a name of its own.
-#[must_use]
-pub const fn named(
-    release: &'static str,
-    values: &'static str,
-    paths: &'static [&'static str],
-) -> Example {
-    Example {
-        release,
-        values,
-        paths,
-    }
-}
 
 /// One violation if something is wrong, else none.
 #[must_use]
@@ -99,6 +74,32 @@ pub const fn requests_are_within_limits<V>(
     }
 }
 
+/// [`requests_are_within_limits`] with a check that is derived from the sections. `$field` is as in `rule!`.
+macro_rules! requests_within_limits {
+    ($sections:expr, $examples:expr) => {
+        $crate::rules::shared::requests_within_limits!(
+            $sections,
+            $examples,
+            $crate::rules::select::select
+        )
+    };
+    ($sections:expr, $examples:expr, $field:expr) => {
+        $crate::rules::shared::requests_are_within_limits(
+            |subject| {
+                let violations = $sections.iter().filter_map(|section| {
+                    let resources = $field(subject.values, &format!("{section}.resources"));
+                    let resources = serde_json::from_value(resources).ok()?;
+                    Some($crate::rules::shared::above_limits(section, &resources))
+                });
+                violations.flatten().collect()
+            },
+            $sections,
+            const { $examples },
+        )
+    };
+}
+pub(crate) use requests_within_limits;
+
 /// What a section's container asks for above its limits.
 #[must_use]
 pub fn above_limits(section: &str, resources: &Resources) -> Vec<Violation> {
@@ -128,25 +129,14 @@ pub const fn labels_are_not_owned<V>(
     sections: &'static [&'static str],
     examples: &'static [Example],
 ) -> Rule<V> {
-    Rule {
-        id: "labels-are-not-owned",
-        allowed: "keys other than app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, helm.sh/* and midships/*",
-        hint: "remove the label; the chart sets it",
-        check,
-        template: r#"{{- range $key, $_ := .Values.<< section >> }}
-{{- if regexMatch "^(app\\.kubernetes\\.io/(name|instance|managed-by)$|helm\\.sh/|midships/)" $key }}
-<< section >>.{{ $key }}|{{ $key }}
-{{- end }}
-{{- end }}"#,
-        sections,
-        examples,
-    }
+    let spec = common::LABELS_ARE_NOT_OWNED.with(sections, examples);
+    spec.into_rule(template!(common::LABELS_ARE_NOT_OWNED), check)
 }
 
 /// The labels of fields that the chart sets itself.
 #[must_use]
 pub fn owned_labels(fields: &[(&str, &BTreeMap<String, String>)]) -> Vec<Violation> {
-    of_keys(fields, is_owned_label)
+    in_maps(&common::LABELS_ARE_NOT_OWNED, fields)
 }
 
 /// No annotation makes an object a hook. The check is made of [`hook_annotations`]; the sections are the fields with annotations.
@@ -156,98 +146,44 @@ pub const fn annotations_are_not_hooks<V>(
     sections: &'static [&'static str],
     examples: &'static [Example],
 ) -> Rule<V> {
-    Rule {
-        id: "annotations-are-not-hooks",
-        allowed: "keys that do not begin with helm.sh/ or argocd.argoproj.io/hook",
-        hint: "remove the annotation; Helm and Argo CD reserve it for hooks and resource lifecycle",
-        check,
-        template: r#"{{- range $key, $_ := .Values.<< section >> }}
-{{- if or (hasPrefix "helm.sh/" $key) (hasPrefix "argocd.argoproj.io/hook" $key) }}
-<< section >>.{{ $key }}|{{ $key }}
-{{- end }}
-{{- end }}"#,
-        sections,
-        examples,
-    }
+    let spec = common::ANNOTATIONS_ARE_NOT_HOOKS.with(sections, examples);
+    spec.into_rule(template!(common::ANNOTATIONS_ARE_NOT_HOOKS), check)
 }
 
 /// The annotations of fields that make an object a hook.
 #[must_use]
 pub fn hook_annotations(fields: &[(&str, &BTreeMap<String, String>)]) -> Vec<Violation> {
-    of_keys(fields, is_hook_annotation)
+    in_maps(&common::ANNOTATIONS_ARE_NOT_HOOKS, fields)
 }
 
 /// Whoever enforces TLS has a certificate. The check is made of [`enforced_without`].
 #[must_use]
 pub const fn tls_has_certificates<V>(check: Check<V>, examples: &'static [Example]) -> Rule<V> {
-    Rule {
-        id: "tls-has-certificates",
-        allowed: "a Secret with a certificate while tls.enforced is true",
-        hint: "set tls.secretName, or set tls.enforced to false",
-        check,
-        template: r"{{- if and .Values.tls.enforced (empty .Values.tls.secretName) }}
-tls.secretName|no Secret
-{{- end }}",
-        sections: &[""],
-        examples,
-    }
+    let spec = common::TLS_HAS_CERTIFICATES.with_examples(examples);
+    spec.into_rule(template!(common::TLS_HAS_CERTIFICATES), check)
 }
 
 /// Each client of the network policy has labels. The check is made of [`clients_without_labels`].
 #[must_use]
 pub const fn network_clients_select<V>(check: Check<V>, examples: &'static [Example]) -> Rule<V> {
-    Rule {
-        id: "network-clients-select",
-        allowed: "namespace labels, pod labels or a CIDR",
-        hint: "add labels under namespaces or pods, set cidr, or remove the entry; an empty networkPolicy.clients allows all pods in the cluster",
-        check,
-        template: r"{{- range $index, $client := .Values.networkPolicy.clients }}
-{{- if and (empty $client.namespaces) (empty $client.pods) (empty $client.cidr) }}
-networkPolicy.clients[{{ $index }}]|no labels
-{{- end }}
-{{- end }}",
-        sections: &[""],
-        examples,
-    }
+    let spec = common::NETWORK_CLIENTS_SELECT.with_examples(examples);
+    spec.into_rule(template!(common::NETWORK_CLIENTS_SELECT), check)
 }
 
 /// The clients of a network policy that would be everybody.
 #[must_use]
 pub fn clients_without_labels(policy: &NetworkPolicy) -> Vec<Violation> {
-    let clients = policy.clients.iter().enumerate();
-    clients
-        .filter(|(_, client)| {
-            client.namespaces.is_empty() && client.pods.is_empty() && client.cidr.is_empty()
-        })
-        .map(|(index, _)| Violation::new(format!("networkPolicy.clients[{index}]"), "no labels"))
-        .collect()
+    in_group(&common::NETWORK_CLIENTS_SELECT, "networkPolicy", policy)
 }
 
 /// Services can be named after the release.
 #[must_use]
 pub const fn release_name_makes_services<V>(examples: &'static [Example]) -> Rule<V> {
     Rule {
-        id: "release-name-makes-services",
-        allowed: "lower-case letters, digits and dashes, beginning with a letter",
-        hint: "choose another release name; it must be valid as a Service name",
-        check: |subject| {
-            let Some(release) = subject.release else {
-                return Vec::new();
-            };
-            let begins = release
-                .name
-                .starts_with(|first: char| first.is_ascii_lowercase());
-            one_if(
-                !begins || release.name.contains('.'),
-                "Release.Name",
-                &release.name,
-            )
-        },
-        template: r#"{{- if not (regexMatch "^[a-z][a-z0-9-]*$" .Release.Name) }}
-Release.Name|{{ .Release.Name }}
-{{- end }}"#,
-        sections: &[""],
         examples,
+        ..rule!(common::RELEASE_NAME_MAKES_SERVICES, |_, _| None, |_, _| {
+            Value::Null
+        })
     }
 }
 
@@ -266,33 +202,49 @@ pub fn refused_keys(
 /// That a section enforces what it has no Secret for.
 #[must_use]
 pub fn enforced_without(secret: &str, section: &str, is_enforced: bool) -> Vec<Violation> {
-    let path = format!("{section}.secretName");
-    let is_lacking = is_enforced && secret.is_empty();
-    because(
-        one_if(is_lacking, &path, "no Secret"),
-        &[&format!("{section}.enforced")],
-    )
+    let group = json!({ "secretName": secret, "enforced": is_enforced });
+    in_group(&common::TLS_HAS_CERTIFICATES, section, &group)
 }
 
-fn of_keys(
-    fields: &[(&str, &BTreeMap<String, String>)],
-    is_wrong: fn(&str) -> bool,
-) -> Vec<Violation> {
-    let keys = fields.iter().flat_map(|(path, members)| {
-        let keys = members.keys().filter(|key| is_wrong(key));
-        keys.map(move |key| Violation::new(format!("{path}.{key}"), key))
-    });
-    keys.collect()
+fn in_maps(spec: &Spec, maps: &[(&str, &BTreeMap<String, String>)]) -> Vec<Violation> {
+    maps.iter()
+        .flat_map(|(path, map)| in_group(spec, path, map))
+        .collect()
 }
 
-fn is_owned_label(key: &str) -> bool {
-    key.starts_with("helm.sh/")
-        || key.starts_with("midships/")
-        || ["name", "instance", "managed-by"]
-            .iter()
-            .any(|name| key.strip_prefix("app.kubernetes.io/") == Some(name))
+/// Runs a rule that reads only one group of the values, located at `section`.
+fn in_group(spec: &Spec, section: &str, group: &impl Serialize) -> Vec<Violation> {
+    let input = Input {
+        release: None,
+        field: &|path| {
+            let relative = path.strip_prefix(section).unwrap_or(path);
+            select(group, relative.trim_start_matches('.'))
+        },
+        helper: &|_| None,
+    };
+    input.violations(&spec.check, &[section])
 }
 
-fn is_hook_annotation(key: &str) -> bool {
-    key.starts_with("helm.sh/") || key.starts_with("argocd.argoproj.io/hook")
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn public_checks_run_the_common_rules_on_one_group() {
+        let keys = ["helm.sh/hook", "midships/a", "team"];
+        let map = keys.map(|key| (key.to_owned(), String::new())).into();
+        let [hook, own, _] = keys.map(|key| Violation::new(format!("a.b.{key}"), key));
+        assert_eq!(owned_labels(&[("a.b", &map)]), [hook.clone(), own]);
+        assert_eq!(hook_annotations(&[("a.b", &map)]), [hook]);
+
+        let missing = Violation::new("acl.secretName", "no Secret").because("acl.enforced");
+        assert_eq!(enforced_without("", "acl", true), [missing]);
+        assert_eq!(enforced_without("keys", "acl", true), []);
+
+        let policy = json!({ "enabled": true, "clients": [{ "cidr": "10.0.0.0/8" }, {}] });
+        assert_eq!(
+            clients_without_labels(&serde_json::from_value(policy).unwrap()),
+            [Violation::new("networkPolicy.clients[1]", "no labels")]
+        );
+    }
 }

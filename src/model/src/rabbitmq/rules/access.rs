@@ -1,10 +1,13 @@
 //! Rules for authentication and for the values that come from Secrets.
 
-use super::configuration::{is_extended, is_under};
+use super::configuration::IS_EXTENDED;
 use crate::rabbitmq::configuration::{RESERVED, SECTIONS};
 use crate::rabbitmq::values::Values;
-use crate::rules::Rule;
-use crate::rules::shared::{accepted, one_if, refused};
+use crate::rules::prelude::*;
+use crate::rules::shared::one_if;
+
+const SETTING: Text = text("{item}.key");
+const IS_PASSWORDLESS: Bool = is_set("{item}.passwordless");
 
 /// Whether a setting lets the internal user log in with its password.
 fn admits_internal_user(values: &Values, key: &str) -> bool {
@@ -78,32 +81,20 @@ tuning.configuration.{{ $key }}|{{ $key }}
     ],
 };
 
-pub(super) const SECRET_SETTINGS_ARE_VALID: Rule<Values> = Rule {
+pub(super) const SECRET_SETTINGS_ARE_VALID: Spec = Spec {
     id: "secret-settings-are-valid",
     allowed: "a rabbitmq.conf key that the chart does not manage and that is set only once",
     hint: "correct the key, or remove its other entry",
-    check: |subject| {
-        let tuning = &subject.values.tuning;
-        let mut seen: Vec<_> = tuning.configuration.keys().collect();
-        let mut violations = Vec::new();
-        for (index, setting) in tuning.secret_configuration.iter().enumerate() {
-            let key = &setting.key;
-            let exists = is_extended(subject.values) || is_under(key, SECTIONS);
-            let wrong = !exists || is_under(key, RESERVED) || seen.contains(&key);
-            let path = format!("tuning.secretConfiguration[{index}].key");
-            violations.extend(one_if(wrong, &path, key));
-            seen.push(key);
-        }
-        violations
-    },
-    template: r#"{{- $seen := keys .Values.tuning.configuration }}
-{{- range $index, $_ := .Values.tuning.secretConfiguration }}
-{{- $exists := or $.Values.server.image.repository $.Values.server.pod.volumeMounts (regexMatch (include "<< chart >>.knownKeys" $) .key) }}
-{{- if or (not $exists) (regexMatch (include "<< chart >>.reservedKeys" $) .key) (has .key $seen) }}
-tuning.secretConfiguration[{{ $index }}].key|{{ .key }}
-{{- end }}
-{{- $seen = append $seen .key }}
-{{- end }}"#,
+    check: each_keyed(
+        "tuning.secretConfiguration",
+        SETTING,
+        &reject(SETTING).when(&[any(&[
+            IS_REPEATED,
+            json("tuning.configuration").has_key(&SETTING),
+            SETTING.is_under(&literal(RESERVED)),
+            any(&[IS_EXTENDED, SETTING.is_under(&literal(SECTIONS))]).not(),
+        ])]),
+    ),
     sections: &[""],
     examples: &[
         accepted(
@@ -117,29 +108,18 @@ tuning.secretConfiguration[{{ $index }}].key|{{ .key }}
     ],
 };
 
-pub(super) const USERS_HAVE_ONE_LOGIN: Rule<Values> = Rule {
+pub(super) const USERS_HAVE_ONE_LOGIN: Spec = Spec {
     id: "users-have-one-login",
     allowed: "a user with either secretName or passwordless",
     hint: "set secretName to a Secret with the password, or set only passwordless to true",
-    check: |subject| {
-        let users = subject.values.topology.users.iter().enumerate();
-        users
-            .flat_map(|(index, user)| {
-                let path = format!("topology.users[{index}].secretName");
-                let found = if user.passwordless { "both" } else { "neither" };
-                one_if(
-                    user.secret_name.is_empty() != user.passwordless,
-                    &path,
-                    found,
-                )
-            })
-            .collect()
-    },
-    template: r#"{{- range $index, $_ := .Values.topology.users }}
-{{- if eq (empty .secretName) (empty .passwordless) }}
-topology.users[{{ $index }}].secretName|{{ empty .passwordless | ternary "neither" "both" }}
-{{- end }}
-{{- end }}"#,
+    check: each(
+        "topology.users",
+        &report(
+            "{item}.secretName",
+            IS_PASSWORDLESS.select(&literal("both"), &literal("neither")),
+        )
+        .when(&[is_set("{item}.secretName").equals(&IS_PASSWORDLESS)]),
+    ),
     sections: &[""],
     examples: &[
         accepted(r#"{"topology":{"users":[{"name":"CN=a","passwordless":true}]}}"#),
@@ -150,22 +130,14 @@ topology.users[{{ $index }}].secretName|{{ empty .passwordless | ternary "neithe
     ],
 };
 
-pub(super) const DEFINITIONS_HAVE_ONE_SOURCE: Rule<Values> = Rule {
+pub(super) const DEFINITIONS_HAVE_ONE_SOURCE: Spec = Spec {
     id: "definitions-have-one-source",
     allowed: "empty when topology.definitions.secretName is set",
     hint: "keep the file in either a Secret or a ConfigMap",
-    check: |subject| {
-        let file = &subject.values.topology.definitions;
-        let wrong = !file.secret_name.is_empty() && !file.config_map_name.is_empty();
-        one_if(
-            wrong,
-            "topology.definitions.configMapName",
-            &file.config_map_name,
-        )
-    },
-    template: r"{{- if and .Values.topology.definitions.secretName .Values.topology.definitions.configMapName }}
-topology.definitions.configMapName|{{ .Values.topology.definitions.configMapName }}
-{{- end }}",
+    check: reject(text("topology.definitions.configMapName")).when(&[
+        is_set("topology.definitions.secretName"),
+        is_set("topology.definitions.configMapName"),
+    ]),
     sections: &[""],
     examples: &[
         accepted(r#"{"topology":{"definitions":{"configMapName":"a"}}}"#),
@@ -176,21 +148,12 @@ topology.definitions.configMapName|{{ .Values.topology.definitions.configMapName
     ],
 };
 
-pub(super) const INTER_NODE_TLS_HAS_CERTIFICATES: Rule<Values> = Rule {
+pub(super) const INTER_NODE_TLS_HAS_CERTIFICATES: Spec = Spec {
     id: "inter-node-tls-has-certificates",
     allowed: "false without tls.secretName",
     hint: "set tls.secretName to a Secret with tls.crt, tls.key and ca.crt",
-    check: |subject| {
-        let tls = &subject.values.tls;
-        one_if(
-            tls.inter_node && tls.secret_name.is_empty(),
-            "tls.interNode",
-            true,
-        )
-    },
-    template: r"{{- if and .Values.tls.interNode (empty .Values.tls.secretName) }}
-tls.interNode|true
-{{- end }}",
+    check: reject(is_set("tls.interNode"))
+        .when(&[is_set("tls.interNode"), is_set("tls.secretName").not()]),
     sections: &[""],
     examples: &[
         accepted(r#"{"tls":{"secretName":"tls","interNode":true}}"#),

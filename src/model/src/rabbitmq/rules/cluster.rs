@@ -1,31 +1,37 @@
 //! Rules for the size, version, storage and endpoints of the cluster.
 
-use crate::fields::StorageMode;
-use crate::fields::network::FIRST_NODE_PORT;
-use crate::model::full_name;
 use crate::rabbitmq::values::{CHART, Values};
 use crate::rabbitmq::version::Version;
-use crate::rules::Rule;
-use crate::rules::shared::{LONGEST_STATEFUL_SET, accepted, because, named, one_if, refused};
+use crate::rules::common::{self, IS_BELOW_NODE_PORTS, PORT};
+use crate::rules::prelude::*;
+use crate::rules::shared::{LONGEST_STATEFUL_SET, because, one_if};
 
-pub(super) const REPLICAS_ARE_ODD: Rule<Values> = Rule {
+pub(super) const IS_VERSION_3: Bool = text("version").is(Version::V3_13.name());
+const COUNT: Int = int("{section}");
+const STORAGE_MODE: Text = text("persistence.storage.mode");
+const SIZE: Text = text("persistence.storage.size");
+const FREE_LIMIT: Int = text("tuning.diskFreeLimit").mebibytes();
+const WATERMARK: Int = helper("watermarkMebibytes");
+const PORTS_COLLIDE: Bool = int("outside.nodePort").equals(&int("outside.tlsNodePort"));
+const HAS_WEB_SOCKETS: Bool = json("plugins")
+    .encoded()
+    .contains(&["_web_mqtt", "_web_stomp"]);
+
+/// The Rust equivalents of the named templates that the rules use.
+pub(super) fn helpers(values: &Values, name: &str) -> Option<u64> {
+    match name {
+        "watermarkMebibytes" => values.watermark_mebibytes(),
+        "estimateSeconds" => Some(values.estimate_seconds().into()),
+        _ => None,
+    }
+}
+
+pub(super) const REPLICAS_ARE_ODD: Spec = Spec {
     id: "replicas-are-odd",
     allowed: "1, 3, 5 or 7",
     hint: "use an odd number; an even one tolerates no more failures and can split into \
         halves without a majority",
-    check: |subject| {
-        let counts = [
-            ("replicas", subject.values.replicas),
-            ("queues.replicas", subject.values.queues.replicas),
-        ];
-        counts
-            .into_iter()
-            .flat_map(|(path, count)| one_if(matches!(count, 2 | 4 | 6), path, count))
-            .collect()
-    },
-    template: r"{{- if has (int .Values.<< section >>) (list 2 4 6) }}
-<< section >>|{{ .Values.<< section >> }}
-{{- end }}",
+    check: reject(COUNT).when(&[COUNT.is_set(), COUNT.is_even()]),
     sections: &["replicas", "queues.replicas"],
     examples: &[
         accepted(r#"{"replicas":5,"queues":{"replicas":3}}"#),
@@ -36,21 +42,16 @@ pub(super) const REPLICAS_ARE_ODD: Rule<Values> = Rule {
     ],
 };
 
-pub(super) const CLUSTER_NEEDS_PERSISTENT_VOLUMES: Rule<Values> = Rule {
+pub(super) const CLUSTER_NEEDS_PERSISTENT_VOLUMES: Spec = Spec {
     id: "cluster-needs-persistent-volumes",
     allowed: "StorageClass when replicas is above 1",
     hint: "set persistence.storage.mode to StorageClass, or set replicas to 1",
-    check: |subject| {
-        let values = subject.values;
-        let wrong = values.replicas > 1 && values.persistence.storage.mode == StorageMode::EmptyDir;
-        because(
-            one_if(wrong, "persistence.storage.mode", "EmptyDir"),
-            &["replicas"],
-        )
-    },
-    template: r#"{{- if and (gt (int .Values.replicas) 1) (eq .Values.persistence.storage.mode "EmptyDir") }}
-persistence.storage.mode|EmptyDir
-{{- end }}"#,
+    check: reject(STORAGE_MODE)
+        .when(&[
+            int("replicas").above(&number(1)),
+            STORAGE_MODE.is("EmptyDir"),
+        ])
+        .because(&["replicas"]),
     sections: &[""],
     examples: &[
         accepted(r#"{"replicas":1,"persistence":{"storage":{"mode":"EmptyDir"}}}"#),
@@ -61,24 +62,14 @@ persistence.storage.mode|EmptyDir
     ],
 };
 
-pub(super) const VOLUME_EXCEEDS_FREE_LIMIT: Rule<Values> = Rule {
+pub(super) const VOLUME_EXCEEDS_FREE_LIMIT: Spec = Spec {
     id: "volume-exceeds-free-limit",
     allowed: "at least twice tuning.diskFreeLimit",
     hint: "increase the volume size or lower tuning.diskFreeLimit; otherwise the disk alarm \
         blocks publishers",
-    check: |subject| {
-        let size = &subject.values.persistence.storage.size;
-        let half = size.mebibytes().map(|size| size / 2);
-        let wrong = half < subject.values.tuning.disk_free_limit.mebibytes();
-        because(
-            one_if(wrong, "persistence.storage.size", &size.0),
-            &["tuning.diskFreeLimit"],
-        )
-    },
-    template: r#"{{- $size := .Values.persistence.storage.size }}
-{{- if lt (div (include "<< chart >>.mebibytes" $size) 2) (include "<< chart >>.mebibytes" .Values.tuning.diskFreeLimit | int64) }}
-persistence.storage.size|{{ $size }}
-{{- end }}"#,
+    check: reject(SIZE)
+        .when(&[SIZE.mebibytes().below(&FREE_LIMIT.times(&number(2)))])
+        .because(&["tuning.diskFreeLimit"]),
     sections: &[""],
     examples: &[
         accepted(r#"{"persistence":{"storage":{"size":"1Gi"}}}"#),
@@ -89,25 +80,17 @@ persistence.storage.size|{{ $size }}
     ],
 };
 
-pub(super) const WATERMARK_EXCEEDS_IDLE_MEMORY: Rule<Values> = Rule {
+pub(super) const WATERMARK_EXCEEDS_IDLE_MEMORY: Spec = Spec {
     id: "watermark-exceeds-idle-memory",
     allowed: "a memory high watermark of at least 200Mi",
     hint: "raise the memory limit or tuning.memoryPercent; otherwise even an idle node can \
         block publishers",
-    check: |subject| {
-        let Some(watermark) = subject.values.watermark_mebibytes() else {
-            return Vec::new();
-        };
-        let found = format!("a watermark of {watermark}Mi");
-        because(
-            one_if(watermark < 200, "server.resources.limits.memory", found),
-            &["tuning.memoryPercent"],
-        )
-    },
-    template: r#"{{- $watermark := include "<< chart >>.watermarkMebibytes" . | int }}
-{{- if lt $watermark 200 }}
-server.resources.limits.memory|a watermark of {{ $watermark }}Mi
-{{- end }}"#,
+    check: report(
+        "server.resources.limits.memory",
+        message!("a watermark of {}Mi", WATERMARK),
+    )
+    .when(&[WATERMARK.below(&number(200))])
+    .because(&["tuning.memoryPercent"]),
     sections: &[""],
     examples: &[
         accepted(r#"{"tuning":{"memoryPercent":20}}"#),
@@ -118,18 +101,13 @@ server.resources.limits.memory|a watermark of {{ $watermark }}Mi
     ],
 };
 
-pub(super) const KHEPRI_NEEDS_VERSION_4: Rule<Values> = Rule {
+pub(super) const KHEPRI_NEEDS_VERSION_4: Spec = Spec {
     id: "khepri-needs-version-4",
     allowed: "false on version 3.13",
     hint: "upgrade to 4.2 first; a 3.13 cluster that uses Khepri can never be upgraded",
-    check: |subject| {
-        let values = subject.values;
-        let wrong = values.feature_flags.khepri && values.version == Version::V3_13;
-        because(one_if(wrong, "featureFlags.khepri", true), &["version"])
-    },
-    template: r#"{{- if and .Values.featureFlags.khepri (eq .Values.version "3.13") }}
-featureFlags.khepri|true
-{{- end }}"#,
+    check: reject(is_set("featureFlags.khepri"))
+        .when(&[is_set("featureFlags.khepri"), IS_VERSION_3])
+        .because(&["version"]),
     sections: &[""],
     examples: &[
         accepted(r#"{"version":"4.0","featureFlags":{"khepri":true}}"#),
@@ -175,25 +153,17 @@ server.image.tag|{{ .Values.server.image.tag }} with version {{ .Values.version 
     ],
 };
 
-pub(super) const CLIENT_VERIFICATION_NEEDS_TLS: Rule<Values> = Rule {
+pub(super) const CLIENT_VERIFICATION_NEEDS_TLS: Spec = Spec {
     id: "client-verification-needs-tls",
     allowed: "false without tls.secretName, and with the Web MQTT or Web STOMP plugin",
     hint: "set tls.secretName and remove those plugins, which would accept clients without a \
         certificate, or set tls.verifyClients to false",
-    check: |subject| {
-        let tls = &subject.values.tls;
-        let plugins = subject.values.plugins.join(" ");
-        let has_web_socket = plugins.contains("_web_mqtt") || plugins.contains("_web_stomp");
-        let wrong = tls.verify_clients && (tls.secret_name.is_empty() || has_web_socket);
-        because(
-            one_if(wrong, "tls.verifyClients", true),
-            &["tls.secretName"],
-        )
-    },
-    template: r#"{{- $hasWebSocket := regexMatch "_web_(mqtt|stomp)" (join " " .Values.plugins) }}
-{{- if and .Values.tls.verifyClients (or (empty .Values.tls.secretName) $hasWebSocket) }}
-tls.verifyClients|true
-{{- end }}"#,
+    check: reject(is_set("tls.verifyClients"))
+        .when(&[
+            is_set("tls.verifyClients"),
+            any(&[is_set("tls.secretName").not(), HAS_WEB_SOCKETS]),
+        ])
+        .because(&["tls.secretName"]),
     sections: &[""],
     examples: &[
         accepted(r#"{"tls":{"secretName":"tls","verifyClients":true}}"#),
@@ -205,26 +175,11 @@ tls.verifyClients|true
     ],
 };
 
-pub(super) const NODE_PORTS_ARE_VALID: Rule<Values> = Rule {
+pub(super) const NODE_PORTS_ARE_VALID: Spec = Spec {
     id: "node-ports-are-valid",
     allowed: "0, or a port from 30000 to 32767 that no other field uses",
     hint: "choose another port, or set it to 0 to let Kubernetes assign one",
-    check: |subject| {
-        let outside = &subject.values.outside;
-        let collide = outside.node_port == outside.tls_node_port;
-        [
-            ("outside.nodePort", outside.node_port),
-            ("outside.tlsNodePort", outside.tls_node_port),
-        ]
-        .into_iter()
-        .filter(|(_, port)| *port != 0)
-        .flat_map(|(path, port)| one_if(collide || port < FIRST_NODE_PORT, path, port))
-        .collect()
-    },
-    template: r"{{- $port := int .Values.<< section >> }}
-{{- if and $port (or (lt $port 30000) (eq (int .Values.outside.nodePort) (int .Values.outside.tlsNodePort))) }}
-<< section >>|{{ $port }}
-{{- end }}",
+    check: reject(PORT).when(&[PORT.is_set(), any(&[IS_BELOW_NODE_PORTS, PORTS_COLLIDE])]),
     sections: &["outside.nodePort", "outside.tlsNodePort"],
     examples: &[
         accepted(r#"{"outside":{"type":"NodePort","nodePort":30000}}"#),
@@ -239,50 +194,27 @@ pub(super) const NODE_PORTS_ARE_VALID: Rule<Values> = Rule {
     ],
 };
 
-pub(super) const DEADLINE_COVERS_ESTIMATE: Rule<Values> = Rule {
-    id: "deadline-covers-estimate",
-    allowed: "0, or at least the estimated duration of the longest operation",
-    hint: "set hook.deadlineSeconds to 0 to derive it automatically",
-    check: |subject| {
-        let (deadline, estimate) = (
-            subject.values.deadline_seconds(),
-            subject.values.estimate_seconds(),
-        );
-        let found = format!("{deadline} s with an estimate of {estimate} s");
-        one_if(deadline < estimate, "hook.deadlineSeconds", found)
-    },
-    template: r#"{{- $deadline := include "<< chart >>.deadlineSeconds" . | int }}
-{{- $estimate := include "<< chart >>.estimateSeconds" . | int }}
-{{- if lt $deadline $estimate }}
-hook.deadlineSeconds|{{ $deadline }} s with an estimate of {{ $estimate }} s
-{{- end }}"#,
-    sections: &[""],
-    examples: &[
+pub(super) const DEADLINE_COVERS_ESTIMATE: Spec = common::deadline_covers_estimate!(
+    helper("estimateSeconds"),
+    &[],
+    &[
         accepted(r#"{"hook":{"deadlineSeconds":2040}}"#),
         refused(
             r#"{"hook":{"deadlineSeconds":2039}}"#,
             &["hook.deadlineSeconds"],
         ),
-    ],
-};
+    ]
+);
 
-pub(super) const NAMES_FIT: Rule<Values> = Rule {
+pub(super) const NAMES_FIT: Spec = Spec {
     id: "names-fit",
     allowed: "StatefulSet names of at most 52 characters",
     hint: "choose a shorter release name; the suffix -rabbitmq is omitted if the name \
         already contains rabbitmq",
-    check: |subject| {
-        let Some(release) = subject.release else {
-            return Vec::new();
-        };
-        let name = format!("{}-server", full_name(CHART, &release.name));
-        let found = format!("{name} with {} characters", name.len());
-        one_if(name.len() > LONGEST_STATEFUL_SET, "Release.Name", found)
-    },
-    template: r#"{{- $name := printf "%s-server" (include "<< chart >>.fullName" .) }}
-{{- if gt (len $name) 52 }}
-Release.Name|{{ $name }} with {{ len $name }} characters
-{{- end }}"#,
+    check: common::name_fits!(
+        message!("{}-server", full_name(CHART)),
+        LONGEST_STATEFUL_SET
+    ),
     sections: &[""],
     examples: &[
         named("thirty-six-characters-xxxxxxxxxxxxxx", "{}", &[]),

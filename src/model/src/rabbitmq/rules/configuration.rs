@@ -1,35 +1,29 @@
 //! Rules for `rabbitmq.conf` settings and plugins.
 
-use crate::description::is_within;
 use crate::rabbitmq::configuration::{RESERVED, SECTIONS};
 use crate::rabbitmq::plugins::BUNDLED;
-use crate::rabbitmq::values::Values;
-use crate::rules::Rule;
-use crate::rules::shared::{accepted, one_if, refused, refused_keys};
+use crate::rules::prelude::*;
 
 /// Whether a custom image or a volume can provide plugins, and keys, that the official image lacks.
-pub(super) fn is_extended(values: &Values) -> bool {
-    !values.server.image.repository.is_empty() || !values.server.pod.volume_mounts.is_empty()
-}
+pub(super) const IS_EXTENDED: Bool = any(&[
+    is_set("server.image.repository"),
+    is_set("server.pod.volumeMounts"),
+]);
 
-pub(super) fn is_under(key: &str, prefixes: &str) -> bool {
-    prefixes.split(' ').any(|prefix| is_within(key, prefix))
-}
+const IS_BUNDLED: Bool = all(&[
+    ITEM.starts_with(&["rabbitmq_"]),
+    ITEM.trim_prefix(&literal("rabbitmq_"))
+        .is_under(&literal(BUNDLED)),
+]);
 
-pub(super) const CONFIGURATION_IS_NOT_OWNED: Rule<Values> = Rule {
+pub(super) const CONFIGURATION_IS_NOT_OWNED: Spec = Spec {
     id: "configuration-is-not-owned",
     allowed: "keys that the chart does not manage",
     hint: "remove the key; cluster formation, listeners and the hook Jobs depend on it",
-    check: |subject| {
-        refused_keys("tuning", &subject.values.tuning.configuration, |key| {
-            is_under(key, RESERVED)
-        })
-    },
-    template: r#"{{- range $key, $_ := .Values.tuning.configuration }}
-{{- if regexMatch (include "<< chart >>.reservedKeys" $) $key }}
-tuning.configuration.{{ $key }}|{{ $key }}
-{{- end }}
-{{- end }}"#,
+    check: each_entry(
+        "tuning.configuration",
+        &reject(KEY).when(&[KEY.is_under(&literal(RESERVED))]),
+    ),
     sections: &[""],
     examples: &[
         accepted(r#"{"tuning":{"configuration":{"default_users.a.tags":"monitoring"}}}"#),
@@ -43,21 +37,15 @@ tuning.configuration.{{ $key }}|{{ $key }}
     ],
 };
 
-pub(super) const CONFIGURATION_KEYS_EXIST: Rule<Values> = Rule {
+pub(super) const CONFIGURATION_KEYS_EXIST: Spec = Spec {
     id: "configuration-keys-exist",
     allowed: "a rabbitmq.conf key",
     hint: "correct the key, because a node with an unknown key does not start; setting \
         server.image.repository skips this check",
-    check: |subject| {
-        refused_keys("tuning", &subject.values.tuning.configuration, |key| {
-            !is_extended(subject.values) && !is_under(key, SECTIONS)
-        })
-    },
-    template: r#"{{- range $key, $_ := .Values.tuning.configuration }}
-{{- if not (or $.Values.server.image.repository $.Values.server.pod.volumeMounts (regexMatch (include "<< chart >>.knownKeys" $) $key)) }}
-tuning.configuration.{{ $key }}|{{ $key }}
-{{- end }}
-{{- end }}"#,
+    check: each_entry(
+        "tuning.configuration",
+        &reject(KEY).when(&[IS_EXTENDED.not(), KEY.is_under(&literal(SECTIONS)).not()]),
+    ),
     sections: &[""],
     examples: &[
         accepted(r#"{"tuning":{"configuration":{"a":1}},"server":{"image":{"repository":"a"}}}"#),
@@ -68,27 +56,14 @@ tuning.configuration.{{ $key }}|{{ $key }}
     ],
 };
 
-pub(super) const CONFIGURATION_HAS_VALUES: Rule<Values> = Rule {
+pub(super) const CONFIGURATION_HAS_VALUES: Spec = Spec {
     id: "configuration-has-values",
     allowed: "a non-empty value",
     hint: "set a value or remove the key",
-    check: |subject| {
-        subject
-            .values
-            .tuning
-            .configuration
-            .iter()
-            .flat_map(|(key, value)| {
-                let path = format!("tuning.configuration.{key}");
-                one_if(value.to_string().trim().is_empty(), &path, "no value")
-            })
-            .collect()
-    },
-    template: r"{{- range $key, $value := .Values.tuning.configuration }}
-{{- if not (toString $value | trim) }}
-tuning.configuration.{{ $key }}|no value
-{{- end }}
-{{- end }}",
+    check: each_entry(
+        "tuning.configuration",
+        &report("{entry}", literal("no value")).when(&[ENTRY_VALUE.is_blank()]),
+    ),
     sections: &[""],
     examples: &[
         accepted(r#"{"tuning":{"configuration":{"heartbeat":0}}}"#),
@@ -99,29 +74,15 @@ tuning.configuration.{{ $key }}|no value
     ],
 };
 
-pub(super) const PLUGINS_EXIST: Rule<Values> = Rule {
+pub(super) const PLUGINS_EXIST: Spec = Spec {
     id: "plugins-exist",
     allowed: "a plugin of the official image, such as rabbitmq_mqtt, other than peer discovery",
     hint: "correct the name; for a community plugin, set server.image.repository to an \
         image that contains it",
-    check: |subject| {
-        subject
-            .values
-            .plugins
-            .iter()
-            .enumerate()
-            .flat_map(|(index, plugin)| {
-                let name = plugin.strip_prefix("rabbitmq_").unwrap_or_default();
-                let exists = is_extended(subject.values) || is_under(name, BUNDLED);
-                one_if(!exists, &format!("plugins[{index}]"), plugin)
-            })
-            .collect()
-    },
-    template: r#"{{- range $index, $plugin := .Values.plugins }}
-{{- if not (or $.Values.server.image.repository $.Values.server.pod.volumeMounts (regexMatch (include "<< chart >>.bundledPlugins" $) $plugin)) }}
-plugins[{{ $index }}]|{{ $plugin }}
-{{- end }}
-{{- end }}"#,
+    check: each(
+        "plugins",
+        &reject(ITEM).when(&[IS_EXTENDED.not(), IS_BUNDLED.not()]),
+    ),
     sections: &[""],
     examples: &[
         accepted(r#"{"plugins":["rabbitmq_shovel"]}"#),

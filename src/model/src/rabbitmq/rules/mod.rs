@@ -1,4 +1,4 @@
-//! The rule table of the `rabbitmq` chart. Each rule exists in Rust and as a Helm template, and its examples test both.
+//! The rule table of the `rabbitmq` chart.
 
 mod access;
 mod cluster;
@@ -10,9 +10,9 @@ mod zones;
 use super::values::Values;
 use crate::backup::rules as backup_rules;
 use crate::monitoring::rules as alerts;
-use crate::rules::shared::{self, accepted, named, refused};
+use crate::rules::prelude::*;
 use crate::rules::text::text_is_printable;
-use crate::rules::{Rule, pods, schedule};
+use crate::rules::{common, pods, schedule, shared};
 
 /// Variables that the chart sets, or that would override its configuration.
 pub const RESERVED_VARIABLES: &[&str] = &[
@@ -54,64 +54,53 @@ const RESERVED_MOUNTS: &[&str] = &[
 ];
 
 pub(super) const RULES: &[Rule<Values>] = &[
-    cluster::REPLICAS_ARE_ODD,
-    zones::MAJORITY_SURVIVES,
-    zones::QUEUES_SURVIVE,
-    cluster::CLUSTER_NEEDS_PERSISTENT_VOLUMES,
-    cluster::VOLUME_EXCEEDS_FREE_LIMIT,
-    cluster::WATERMARK_EXCEEDS_IDLE_MEMORY,
-    cluster::KHEPRI_NEEDS_VERSION_4,
+    rule!(cluster::REPLICAS_ARE_ODD),
+    rule!(zones::MAJORITY_SURVIVES),
+    rule!(zones::QUEUES_SURVIVE),
+    rule!(cluster::CLUSTER_NEEDS_PERSISTENT_VOLUMES),
+    rule!(cluster::VOLUME_EXCEEDS_FREE_LIMIT),
+    rule!(cluster::WATERMARK_EXCEEDS_IDLE_MEMORY, cluster::helpers),
+    rule!(cluster::KHEPRI_NEEDS_VERSION_4),
     cluster::IMAGE_MATCHES_VERSION,
-    cluster::CLIENT_VERIFICATION_NEEDS_TLS,
-    cluster::NODE_PORTS_ARE_VALID,
-    cluster::DEADLINE_COVERS_ESTIMATE,
-    cluster::NAMES_FIT,
-    configuration::CONFIGURATION_IS_NOT_OWNED,
-    configuration::CONFIGURATION_KEYS_EXIST,
-    configuration::CONFIGURATION_HAS_VALUES,
-    configuration::PLUGINS_EXIST,
-    topology::TOPOLOGY_ENTRIES_ARE_UNIQUE,
-    topology::VHOSTS_ARE_DECLARED,
-    topology::USERS_ARE_DECLARED,
-    topology::BINDING_ENDS_ARE_DECLARED,
-    topology::USERNAMES_ARE_NOT_RESERVED,
-    topology::NAMES_ARE_NOT_RESERVED,
+    rule!(cluster::CLIENT_VERIFICATION_NEEDS_TLS),
+    rule!(cluster::NODE_PORTS_ARE_VALID),
+    rule!(cluster::DEADLINE_COVERS_ESTIMATE, cluster::helpers),
+    rule!(cluster::NAMES_FIT),
+    rule!(configuration::CONFIGURATION_IS_NOT_OWNED),
+    rule!(configuration::CONFIGURATION_KEYS_EXIST),
+    rule!(configuration::CONFIGURATION_HAS_VALUES),
+    rule!(configuration::PLUGINS_EXIST),
+    rule!(topology::TOPOLOGY_ENTRIES_ARE_UNIQUE),
+    rule!(topology::VHOSTS_ARE_DECLARED),
+    rule!(topology::USERS_ARE_DECLARED),
+    rule!(topology::BINDING_ENDS_ARE_DECLARED),
+    rule!(topology::USERNAMES_ARE_NOT_RESERVED),
+    rule!(topology::NAMES_ARE_NOT_RESERVED),
     topology::ARGUMENTS_ARE_INTEGERS,
-    topology::QUEUE_TYPE_IS_CONSISTENT,
-    topology::POLICY_KEYS_ARE_VALID,
-    topology::UPSTREAMS_ARE_DECLARED,
+    rule!(topology::QUEUE_TYPE_IS_CONSISTENT),
+    rule!(topology::POLICY_KEYS_ARE_VALID),
+    rule!(topology::UPSTREAMS_ARE_DECLARED),
     topology::TOPOLOGY_PLUGINS_ARE_ENABLED,
-    routing::DELIVERY_LIMIT_APPLIES,
-    routing::DEAD_LETTERS_HAVE_A_TARGET,
-    routing::SHOVELS_HAVE_A_DESTINATION,
+    rule!(routing::DELIVERY_LIMIT_APPLIES),
+    rule!(routing::DEAD_LETTERS_HAVE_A_TARGET),
+    rule!(routing::SHOVELS_HAVE_A_DESTINATION),
     access::HOOK_CAN_LOG_IN,
-    access::SECRET_SETTINGS_ARE_VALID,
-    access::USERS_HAVE_ONE_LOGIN,
-    access::DEFINITIONS_HAVE_ONE_SOURCE,
-    access::INTER_NODE_TLS_HAS_CERTIFICATES,
-    shared::tls_has_certificates(
-        |subject| {
-            let tls = &subject.values.tls;
-            shared::enforced_without(&tls.secret_name, "tls", tls.enforced)
-        },
-        &[
+    rule!(access::SECRET_SETTINGS_ARE_VALID),
+    rule!(access::USERS_HAVE_ONE_LOGIN),
+    rule!(access::DEFINITIONS_HAVE_ONE_SOURCE),
+    rule!(access::INTER_NODE_TLS_HAS_CERTIFICATES),
+    rule!(Spec {
+        examples: &[
             accepted(r#"{"tls":{"secretName":"tls","enforced":true}}"#),
             refused(r#"{"tls":{"enforced":true}}"#, &["tls.secretName"]),
         ],
-    ),
+        ..common::TLS_HAS_CERTIFICATES
+    }),
     shared::release_name_makes_services(&[
         named("orders-1", "{}", &[]),
         named("shop.orders", "{}", &["Release.Name"]),
     ]),
-    shared::requests_are_within_limits(
-        |subject| {
-            [
-                shared::above_limits("server", &subject.values.server.resources),
-                shared::above_limits("agent", &subject.values.agent.resources),
-                shared::above_limits("hook", &subject.values.hook.resources),
-            ]
-            .concat()
-        },
+    shared::requests_within_limits!(
         &["server", "agent", "hook"],
         &[
             accepted(r#"{"server":{"resources":{"requests":{"memory":"1Gi"}}}}"#),
@@ -119,81 +108,54 @@ pub(super) const RULES: &[Rule<Values>] = &[
                 r#"{"server":{"resources":{"requests":{"memory":"2Gi"}}}}"#,
                 &["server.resources.requests.memory"],
             ),
-        ],
+        ]
     ),
-    shared::labels_are_not_owned(
-        |subject| {
-            let values = subject.values;
-            shared::owned_labels(&[
-                ("commonLabels", &values.common_labels),
-                ("server.pod.labels", &values.server.pod.labels),
-                (
-                    "metrics.serviceMonitor.labels",
-                    &values.metrics.service_monitor.labels,
-                ),
-                ("hook.labels", &values.hook.labels),
-            ])
-        },
-        &[
+    rule!(Spec {
+        sections: &[
             "commonLabels",
             "server.pod.labels",
             "metrics.serviceMonitor.labels",
             "hook.labels",
         ],
-        &[
+        examples: &[
             accepted(r#"{"commonLabels":{"team":"orders"}}"#),
             refused(
                 r#"{"commonLabels":{"midships/cluster":"a"}}"#,
                 &["commonLabels.midships/cluster"],
             ),
         ],
-    ),
-    shared::annotations_are_not_hooks(
-        |subject| {
-            let values = subject.values;
-            shared::hook_annotations(&[
-                ("commonAnnotations", &values.common_annotations),
-                ("server.pod.annotations", &values.server.pod.annotations),
-                ("outside.annotations", &values.outside.annotations),
-                ("ingress.annotations", &values.ingress.annotations),
-                ("hook.annotations", &values.hook.annotations),
-            ])
-        },
-        &[
+        ..common::LABELS_ARE_NOT_OWNED
+    }),
+    rule!(Spec {
+        sections: &[
             "commonAnnotations",
             "server.pod.annotations",
             "outside.annotations",
             "ingress.annotations",
             "hook.annotations",
         ],
-        &[
+        examples: &[
             accepted(r#"{"commonAnnotations":{"team":"orders"}}"#),
             refused(
                 r#"{"commonAnnotations":{"helm.sh/hook":"test"}}"#,
                 &["commonAnnotations.helm.sh/hook"],
             ),
         ],
-    ),
-    shared::network_clients_select(
-        |subject| shared::clients_without_labels(&subject.values.network_policy),
-        &[
+        ..common::ANNOTATIONS_ARE_NOT_HOOKS
+    }),
+    rule!(Spec {
+        examples: &[
             accepted(r#"{"networkPolicy":{"clients":[{"pods":{"a":"b"}}]}}"#),
             refused(
                 r#"{"networkPolicy":{"clients":[{}]}}"#,
                 &["networkPolicy.clients[0]"],
             ),
         ],
-    ),
-    pods::environment_is_distinct!(
-        |subject| {
-            let variables = &subject.values.server.pod.env;
-            pods::repeated_variables("server", variables, |name| {
-                RESERVED_VARIABLES.contains(&name)
-            })
-        },
+        ..common::NETWORK_CLIENTS_SELECT
+    }),
+    rule!(pods::environment_is_distinct!(
         "each name once, with value or valueFrom, and no variable that overrides the node \
         name, ports, directories, credentials or configuration",
-        r#" (has $variable.name (include "<< chart >>.reservedVariables" $ | splitList " "))"#,
         &["server"],
         &[
             accepted(r#"{"server":{"pod":{"env":[{"name":"TZ","value":"UTC"}]}}}"#),
@@ -201,23 +163,11 @@ pub(super) const RULES: &[Rule<Values>] = &[
                 r#"{"server":{"pod":{"env":[{"name":"RABBITMQ_NODENAME","value":"a"}]}}}"#,
                 &["server.pod.env[0]"],
             ),
-        ]
-    ),
-    pods::volumes_are_distinct!(
-        |subject| {
-            let pod = &subject.values.server.pod;
-            pods::repeated_volumes("server", &pod.volumes, RESERVED_VOLUMES)
-        },
-        [
-            "data",
-            "run",
-            "tmp",
-            "logs",
-            "configuration",
-            "agent",
-            "credentials",
-            "certificates"
         ],
+        ITEM_NAME.is_in(RESERVED_VARIABLES)
+    )),
+    rule!(pods::volumes_are_distinct!(
+        RESERVED_VOLUMES,
         &["server"],
         &[
             accepted(r#"{"server":{"pod":{"volumes":[{"name":"a","emptyDir":{}}]}}}"#),
@@ -226,24 +176,20 @@ pub(super) const RULES: &[Rule<Values>] = &[
                 &["server.pod.volumes[0]"],
             ),
         ]
-    ),
-    pods::mounted_volumes_exist!(
-        |subject| {
-            let pod = &subject.values.server.pod;
-            pods::mounts_of_nothing("server", &pod.volumes, &pod.volume_mounts)
-        },
-        &["server"],
-        &[
+    )),
+    rule!(Spec {
+        sections: &["server"],
+        examples: &[
             accepted(EXTRA_MOUNT),
             refused(
                 r#"{"server":{"pod":{"volumeMounts":[{"name":"a","mountPath":"/a"}]}}}"#,
                 &["server.pod.volumeMounts[0]"]
             )
-        ]
-    ),
-    pods::mounts_are_not_owned!(
-        |subject| pods::owned_mounts("server", &subject.values.server.pod.volume_mounts, RESERVED_MOUNTS),
-        ["/var/lib/rabbitmq", "/var/log/rabbitmq", "/run/midships", "/tmp", "/etc/rabbitmq"; "/etc/rabbitmq-tls"],
+        ],
+        ..pods::MOUNTED_VOLUMES_EXIST
+    }),
+    rule!(pods::mounts_are_not_owned!(
+        RESERVED_MOUNTS,
         &["server"],
         &[
             accepted(EXTRA_MOUNT),
@@ -252,8 +198,8 @@ pub(super) const RULES: &[Rule<Values>] = &[
                 "volumeMounts":[{"name":"a","mountPath":"/etc/rabbitmq/"}]}}}"#,
                 &["server.pod.volumeMounts[0]"],
             ),
-        ],
-    ),
+        ]
+    )),
     text_is_printable(&[
         accepted(r#"{"tuning":{"configuration":{"cluster_name":"订单"}}}"#),
         refused(
@@ -261,18 +207,11 @@ pub(super) const RULES: &[Rule<Values>] = &[
             &["tuning.configuration.heartbeat"],
         ),
     ]),
-    alerts::need_metrics(|subject| {
-        alerts::without_metrics(&subject.values.alerts, subject.values.metrics.enabled)
-    }),
-    alerts::need_recent_samples(|subject| {
-        let values = subject.values;
-        alerts::slow_scrapes(&values.alerts, &values.metrics.service_monitor)
-    }),
-    alerts::labels_are_free(|subject| alerts::reserved(&subject.values.alerts)),
-    backup_rules::ranges_ascend(|subject| {
-        backup_rules::descending_ranges(&subject.values.backup.schedule, None)
-    }),
-    schedule::ranges_ascend(|subject| schedule::descending_range(&subject.values.self_healing)),
+    rule!(alerts::NEED_METRICS),
+    rule!(alerts::NEED_RECENT_SAMPLES),
+    rule!(alerts::LABELS_ARE_FREE),
+    backup_rules::schedules_ascend(),
+    schedule::ranges_ascend(),
 ];
 
 const EXTRA_MOUNT: &str = r#"{"server":{"pod":{"volumes":[{"name":"a","emptyDir":{}}],

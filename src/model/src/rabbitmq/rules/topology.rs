@@ -1,16 +1,15 @@
-//! Rules for the declared topology. Helm does not fill in the defaults of list entries, so the templates repeat them.
-
-use std::collections::BTreeSet;
+//! Rules for the declared topology. Helm does not fill in the defaults of list entries, so the rules repeat them.
 
 use serde_json::{Value, json};
 
+use super::cluster::IS_VERSION_3;
 use crate::rabbitmq::arguments::takes_integer;
 use crate::rabbitmq::security::HOOK_USER;
-use crate::rabbitmq::topology::{DEFAULT_VHOST, DestinationType, Topology};
+use crate::rabbitmq::topology::DEFAULT_VHOST;
 use crate::rabbitmq::values::Values;
 use crate::rabbitmq::version::Version;
-use crate::rules::shared::{accepted, one_if, refused};
-use crate::rules::{Rule, Violation};
+use crate::rules::Violation;
+use crate::rules::prelude::*;
 
 /// An entry of any topology list, for the rules that apply to several lists.
 struct Entry {
@@ -26,10 +25,6 @@ impl Entry {
 
     fn path(&self) -> String {
         format!("topology.{}[{}]", self.list, self.index)
-    }
-
-    fn violation(&self, field: &str) -> Violation {
-        Violation::new(format!("{}.{field}", self.path()), self.text(field))
     }
 }
 
@@ -73,58 +68,53 @@ const WITH_A_USER: &[&str] = &["permissions", "topicPermissions"];
 const WITH_A_PLUGIN: &[&str] = &["exchanges", "policies", "federationUpstreams", "shovels"];
 const WITH_ARGUMENTS: &[&str] = &["policies", "queues"];
 
-pub(super) fn exists(topology: &Topology, kind: DestinationType, vhost: &str, name: &str) -> bool {
-    match kind {
-        DestinationType::Queue => topology
-            .queues
-            .iter()
-            .any(|queue| queue.name == name && queue.vhost == vhost),
-        DestinationType::Exchange => {
-            matches!(
-                name.strip_prefix("amq."),
-                Some("direct" | "fanout" | "headers" | "match" | "topic")
-            ) || name.starts_with("amq.rabbitmq.")
-                || topology
-                    .exchanges
-                    .iter()
-                    .any(|exchange| exchange.name == name && exchange.vhost == vhost)
-        }
-    }
-}
+pub(super) const VHOST: Text = text("{item}.vhost").or(&literal(DEFAULT_VHOST));
+pub(super) const QUEUE_TYPE: Text = text("{item}.type").or(&literal("quorum"));
+const USER: Text = text("{item}.user");
+const ADMIN: Text = text("authentication.username");
 
-pub(super) const TOPOLOGY_ENTRIES_ARE_UNIQUE: Rule<Values> = Rule {
+/// Qualifies a name with the item's virtual host. Neither can contain a line break.
+macro_rules! in_vhost {
+    ($name:expr) => {
+        message!("{}\n{}", VHOST, $name)
+    };
+}
+pub(super) use in_vhost;
+
+const VHOSTS: Index = Index {
+    name: "vhosts",
+    list: "topology.vhosts",
+    key: ITEM_NAME,
+};
+const USERS: Index = Index {
+    name: "users",
+    list: "topology.users",
+    key: ITEM_NAME,
+};
+const EXCHANGES: Index = Index {
+    name: "exchanges",
+    list: "topology.exchanges",
+    key: in_vhost!(ITEM_NAME),
+};
+pub(super) const QUEUES: Index = Index {
+    name: "queues",
+    list: "topology.queues",
+    key: in_vhost!(ITEM_NAME),
+};
+
+pub(super) const TOPOLOGY_ENTRIES_ARE_UNIQUE: Spec = Spec {
     id: "topology-entries-are-unique",
     allowed: "one entry per name and virtual host",
     hint: "remove or rename the duplicate",
-    check: |subject| {
-        let mut seen = BTreeSet::new();
-        entries(subject.values, NAMED)
-            .filter_map(|entry| {
-                let field = if matches!(entry.list, "permissions" | "topicPermissions") {
-                    "user"
-                } else {
-                    "name"
-                };
-                let exchange = if field == "user" {
-                    entry.text("exchange")
-                } else {
-                    ""
-                };
-                let key = [entry.list, entry.text("vhost"), entry.text(field), exchange]
-                    .map(str::to_owned);
-                (!seen.insert(key)).then(|| entry.violation(field))
-            })
-            .collect()
-    },
-    template: r#"{{- $seen := dict }}
-{{- $field := ternary "user" "name" (eq "<< section >>" "permissions" "topicPermissions") }}
-{{- range $index, $entry := .Values.topology.<< section >> }}
-{{- $key := list (default "/" .vhost) (get $entry $field) (and (eq $field "user") .exchange) | toJson }}
-{{- if hasKey $seen $key }}
-topology.<< section >>[{{ $index }}].{{ $field }}|{{ get $entry $field }}
-{{- end }}
-{{- $_ := set $seen $key true }}
-{{- end }}"#,
+    check: each_keyed(
+        "topology.{section}",
+        in_vhost!(ITEM_NAME.or(&message!("{}\n{}", USER, text("{item}.exchange")))),
+        &first_of(&[
+            reject(USER).when(&[SECTION.is_in(WITH_A_USER)]),
+            reject(ITEM_NAME),
+        ])
+        .when(&[IS_REPEATED]),
+    ),
     sections: NAMED,
     examples: &[
         accepted(
@@ -138,27 +128,15 @@ topology.<< section >>[{{ $index }}].{{ $field }}|{{ get $entry $field }}
     ],
 };
 
-pub(super) const VHOSTS_ARE_DECLARED: Rule<Values> = Rule {
+pub(super) const VHOSTS_ARE_DECLARED: Spec = Spec {
     id: "vhosts-are-declared",
     allowed: "/ or a name in topology.vhosts",
     hint: "correct the name, or add the virtual host to topology.vhosts",
-    check: |subject| {
-        let vhosts = &subject.values.topology.vhosts;
-        entries(subject.values, IN_A_VHOST)
-            .filter(|entry| {
-                let name = entry.text("vhost");
-                name != DEFAULT_VHOST && vhosts.iter().all(|vhost| vhost.name != name)
-            })
-            .map(|entry| entry.violation("vhost"))
-            .collect()
-    },
-    template: r#"{{- $declared := dict "/" true }}
-{{- range .Values.topology.vhosts }}{{ $_ := set $declared .name true }}{{ end }}
-{{- range $index, $_ := .Values.topology.<< section >> }}
-{{- if not (hasKey $declared (default "/" .vhost)) }}
-topology.<< section >>[{{ $index }}].vhost|{{ .vhost }}
-{{- end }}
-{{- end }}"#,
+    check: each(
+        "topology.{section}",
+        &report("{item}.vhost", VHOST)
+            .when(&[VHOST.is(DEFAULT_VHOST).not(), VHOSTS.contains(&VHOST).not()]),
+    ),
     sections: IN_A_VHOST,
     examples: &[
         accepted(r#"{"topology":{"exchanges":[{"name":"a"}]}}"#),
@@ -169,25 +147,15 @@ topology.<< section >>[{{ $index }}].vhost|{{ .vhost }}
     ],
 };
 
-pub(super) const USERS_ARE_DECLARED: Rule<Values> = Rule {
+pub(super) const USERS_ARE_DECLARED: Spec = Spec {
     id: "users-are-declared",
     allowed: "a name in topology.users",
     hint: "correct the name, or add the user to topology.users; the administrator needs no \
         entry",
-    check: |subject| {
-        let users = &subject.values.topology.users;
-        entries(subject.values, WITH_A_USER)
-            .filter(|entry| users.iter().all(|user| user.name != entry.text("user")))
-            .map(|entry| entry.violation("user"))
-            .collect()
-    },
-    template: r"{{- $declared := dict }}
-{{- range .Values.topology.users }}{{ $_ := set $declared .name true }}{{ end }}
-{{- range $index, $_ := .Values.topology.<< section >> }}
-{{- if not (hasKey $declared .user) }}
-topology.<< section >>[{{ $index }}].user|{{ .user }}
-{{- end }}
-{{- end }}",
+    check: each(
+        "topology.{section}",
+        &reject(USER).when(&[USERS.contains(&USER).not()]),
+    ),
     sections: WITH_A_USER,
     examples: &[
         accepted(
@@ -201,46 +169,33 @@ topology.<< section >>[{{ $index }}].user|{{ .user }}
     ],
 };
 
-pub(super) const BINDING_ENDS_ARE_DECLARED: Rule<Values> = Rule {
+const END: Text = text("{item}.{section}");
+const END_IS_EXCHANGE: Bool = any(&[
+    SECTION.is("source"),
+    text("{item}.destinationType").is("exchange"),
+]);
+const EXCHANGE_EXISTS: Bool = any(&[
+    EXCHANGES.contains(&in_vhost!(END)),
+    END.is_in(&[
+        "amq.direct",
+        "amq.fanout",
+        "amq.headers",
+        "amq.match",
+        "amq.topic",
+    ]),
+    END.starts_with(&["amq.rabbitmq."]),
+]);
+const END_EXISTS: Bool =
+    END_IS_EXCHANGE.select(&EXCHANGE_EXISTS, &QUEUES.contains(&in_vhost!(END)));
+
+pub(super) const BINDING_ENDS_ARE_DECLARED: Spec = Spec {
     id: "binding-ends-are-declared",
     allowed: "an exchange or queue that is declared in the binding's virtual host, or a \
         built-in exchange",
     hint: "correct the name, vhost or destinationType, or add the object to \
         topology.exchanges or topology.queues",
-    check: |subject| {
-        let topology = &subject.values.topology;
-        let mut violations = Vec::new();
-        for (index, binding) in topology.bindings.iter().enumerate() {
-            for (field, kind, name) in [
-                ("source", DestinationType::Exchange, &binding.source),
-                (
-                    "destination",
-                    binding.destination_type,
-                    &binding.destination,
-                ),
-            ] {
-                if !exists(topology, kind, &binding.vhost, name) {
-                    let path = format!("topology.bindings[{index}].{field}");
-                    violations.push(Violation::new(path, name));
-                }
-            }
-        }
-        violations
-    },
-    template: r#"{{- $declared := dict }}
-{{- range $kind, $list := dict "exchange" .Values.topology.exchanges "queue" .Values.topology.queues }}
-{{- range $list }}{{ $_ := set $declared (list $kind (default "/" .vhost) .name | toJson) true }}{{ end }}
-{{- end }}
-{{- range $index, $binding := .Values.topology.bindings }}
-{{- range $field, $kind := dict "source" "exchange" "destination" (default "queue" .destinationType) }}
-{{- $name := get $binding $field }}
-{{- $builtIn := and (eq $kind "exchange") (regexMatch "^amq[.](direct|fanout|headers|match|topic|rabbitmq[.].*)$" $name) }}
-{{- if not (or $builtIn (hasKey $declared (list $kind (default "/" $binding.vhost) $name | toJson))) }}
-topology.bindings[{{ $index }}].{{ $field }}|{{ $name }}
-{{- end }}
-{{- end }}
-{{- end }}"#,
-    sections: &[""],
+    check: each("topology.bindings", &reject(END).when(&[END_EXISTS.not()])),
+    sections: &["source", "destination"],
     examples: &[
         accepted(
             r#"{"topology":{"queues":[{"name":"a"}],
@@ -257,26 +212,17 @@ topology.bindings[{{ $index }}].{{ $field }}|{{ $name }}
     ],
 };
 
-pub(super) const USERNAMES_ARE_NOT_RESERVED: Rule<Values> = Rule {
+pub(super) const USERNAMES_ARE_NOT_RESERVED: Spec = Spec {
     id: "usernames-are-not-reserved",
     allowed: "a name that neither the internal user midships nor the administrator already has",
     hint: "choose another name",
-    check: |subject| {
-        let admin = subject.values.authentication.username.as_str();
-        entries(subject.values, &["users"])
-            .filter(|entry| [HOOK_USER, admin].contains(&entry.text("name")))
-            .map(|entry| entry.violation("name"))
-            .chain(one_if(admin == HOOK_USER, "authentication.username", admin))
-            .collect()
-    },
-    template: r#"{{- if eq .Values.authentication.username "midships" }}
-authentication.username|midships
-{{- end }}
-{{- range $index, $_ := .Values.topology.users }}
-{{- if eq .name "midships" $.Values.authentication.username }}
-topology.users[{{ $index }}].name|{{ .name }}
-{{- end }}
-{{- end }}"#,
+    check: group(&[
+        each(
+            "topology.users",
+            &reject(ITEM_NAME).when(&[any(&[ITEM_NAME.is(HOOK_USER), ITEM_NAME.equals(&ADMIN)])]),
+        ),
+        reject(ADMIN).when(&[ADMIN.is(HOOK_USER)]),
+    ]),
     sections: &[""],
     examples: &[
         accepted(r#"{"authentication":{"username":"root"}}"#),
@@ -291,23 +237,17 @@ topology.users[{{ $index }}].name|{{ .name }}
     ],
 };
 
-pub(super) const NAMES_ARE_NOT_RESERVED: Rule<Values> = Rule {
+pub(super) const NAMES_ARE_NOT_RESERVED: Spec = Spec {
     id: "names-are-not-reserved",
     allowed: "a name of at most 255 bytes that does not begin with amq.",
     hint: "choose another name; built-in exchanges can be bound without declaring them",
-    check: |subject| {
-        entries(subject.values, &["exchanges", "queues"])
-            .filter(|entry| {
-                entry.text("name").starts_with("amq.") || entry.text("name").len() > 255
-            })
-            .map(|entry| entry.violation("name"))
-            .collect()
-    },
-    template: r#"{{- range $index, $_ := .Values.topology.<< section >> }}
-{{- if or (hasPrefix "amq." .name) (gt (len .name) 255) }}
-topology.<< section >>[{{ $index }}].name|{{ .name }}
-{{- end }}
-{{- end }}"#,
+    check: each(
+        "topology.{section}",
+        &reject(ITEM_NAME).when(&[any(&[
+            ITEM_NAME.starts_with(&["amq."]),
+            ITEM_NAME.length().above(&number(255)),
+        ])]),
+    ),
     sections: &["exchanges", "queues"],
     examples: &[
         accepted(r#"{"topology":{"queues":[{"name":"amqp"}]}}"#),
@@ -360,26 +300,20 @@ topology.<< section >>[{{ $index }}].{{ $field }}.{{ $key }}|{{ $text }}
     ],
 };
 
-pub(super) const QUEUE_TYPE_IS_CONSISTENT: Rule<Values> = Rule {
+const ARGUMENTS: Json = json("{item}.arguments");
+const TYPE_ARGUMENT: Text = ARGUMENTS.get(&literal("x-queue-type")).encoded();
+
+pub(super) const QUEUE_TYPE_IS_CONSISTENT: Spec = Spec {
     id: "queue-type-is-consistent",
     allowed: "the same value as the queue's type field, which defaults to quorum",
     hint: "remove the argument and set type instead",
-    check: |subject| {
-        entries(subject.values, &["queues"])
-            .filter_map(|entry| {
-                let kind = entry.fields["arguments"].get("x-queue-type")?;
-                let path = format!("{}.arguments.x-queue-type", entry.path());
-                (*kind != entry.fields["type"]).then(|| Violation::new(path, kind))
-            })
-            .collect()
-    },
-    template: r#"{{- range $index, $_ := .Values.topology.queues }}
-{{- $type := default "quorum" .type }}
-{{- $argument := dig "x-queue-type" $type (default (dict) .arguments) }}
-{{- if ne (toString $argument) $type }}
-topology.queues[{{ $index }}].arguments.x-queue-type|{{ toRawJson $argument }}
-{{- end }}
-{{- end }}"#,
+    check: each(
+        "topology.queues",
+        &report("{item}.arguments.x-queue-type", TYPE_ARGUMENT).when(&[
+            ARGUMENTS.has_key(&literal("x-queue-type")),
+            TYPE_ARGUMENT.equals(&message!("\"{}\"", QUEUE_TYPE)).not(),
+        ]),
+    ),
     sections: &[""],
     examples: &[
         accepted(r#"{"topology":{"queues":[{"name":"a","arguments":{"x-queue-type":"quorum"}}]}}"#),
@@ -390,34 +324,26 @@ topology.queues[{{ $index }}].arguments.x-queue-type|{{ toRawJson $argument }}
     ],
 };
 
-pub(super) const POLICY_KEYS_ARE_VALID: Rule<Values> = Rule {
+pub(super) const POLICY_KEYS_ARE_VALID: Spec = Spec {
     id: "policy-keys-are-valid",
     allowed: "at least one key, none with the prefix x-, and mirroring keys (ha-*) only on \
         version 3.13",
     hint: "write message-ttl instead of x-message-ttl, and replace mirrored queues with \
         quorum queues",
-    check: |subject| {
-        let can_mirror = subject.values.version == Version::V3_13;
-        let mut violations = Vec::new();
-        for (index, policy) in subject.values.topology.policies.iter().enumerate() {
-            let path = format!("topology.policies[{index}].definition");
-            violations.extend(one_if(policy.definition.is_empty(), &path, "no keys"));
-            for key in policy.definition.keys() {
-                let wrong = key.starts_with("x-") || (key.starts_with("ha-") && !can_mirror);
-                violations.extend(one_if(wrong, &format!("{path}.{key}"), key));
-            }
-        }
-        violations
-    },
-    template: r#"{{- range $index, $_ := .Values.topology.policies }}
-{{- range $key, $_ := .definition }}
-{{- if or (hasPrefix "x-" $key) (and (hasPrefix "ha-" $key) (ne $.Values.version "3.13")) }}
-topology.policies[{{ $index }}].definition.{{ $key }}|{{ $key }}
-{{- end }}
-{{- else }}
-topology.policies[{{ $index }}].definition|no keys
-{{- end }}
-{{- end }}"#,
+    check: each(
+        "topology.policies",
+        &group(&[
+            report("{item}.definition", literal("no keys"))
+                .when(&[is_set("{item}.definition").not()]),
+            each_entry(
+                "{item}.definition",
+                &reject(KEY).when(&[any(&[
+                    KEY.starts_with(&["x-"]),
+                    all(&[KEY.starts_with(&["ha-"]), IS_VERSION_3.not()]),
+                ])]),
+            ),
+        ]),
+    ),
     sections: &[""],
     examples: &[
         accepted(
@@ -436,31 +362,26 @@ topology.policies[{{ $index }}].definition|no keys
     ],
 };
 
-pub(super) const UPSTREAMS_ARE_DECLARED: Rule<Values> = Rule {
+const DEFINITION: Json = json("{item}.definition");
+/// Compared as JSON, so that a number does not match a name.
+const UPSTREAM: Text = DEFINITION.get(&literal("federation-upstream")).encoded();
+const UPSTREAMS: Index = Index {
+    name: "upstreams",
+    list: "topology.federationUpstreams",
+    key: in_vhost!(json("{item}.name").encoded()),
+};
+
+pub(super) const UPSTREAMS_ARE_DECLARED: Spec = Spec {
     id: "upstreams-are-declared",
     allowed: "the name of an upstream in the policy's virtual host",
     hint: "correct the name, or add the upstream to topology.federationUpstreams",
-    check: |subject| {
-        let upstreams = &subject.values.topology.federation_upstreams;
-        entries(subject.values, &["policies"])
-            .filter_map(|entry| {
-                let name = entry.fields["definition"].get("federation-upstream")?;
-                let is_declared = upstreams.iter().any(|upstream| {
-                    *name == upstream.name && upstream.vhost == entry.text("vhost")
-                });
-                let path = format!("{}.definition.federation-upstream", entry.path());
-                (!is_declared).then(|| Violation::new(path, name))
-            })
-            .collect()
-    },
-    template: r#"{{- $declared := list }}
-{{- range .Values.topology.federationUpstreams }}{{ $declared = append $declared (list (default "/" .vhost) .name) }}{{ end }}
-{{- range $index, $_ := .Values.topology.policies }}
-{{- $name := get .definition "federation-upstream" }}
-{{- if and (hasKey .definition "federation-upstream") (not (has (list (default "/" .vhost) $name) $declared)) }}
-topology.policies[{{ $index }}].definition.federation-upstream|{{ toRawJson $name }}
-{{- end }}
-{{- end }}"#,
+    check: each(
+        "topology.policies",
+        &report("{item}.definition.federation-upstream", UPSTREAM).when(&[
+            DEFINITION.has_key(&literal("federation-upstream")),
+            UPSTREAMS.contains(&in_vhost!(UPSTREAM)).not(),
+        ]),
+    ),
     sections: &[""],
     examples: &[
         accepted(

@@ -1,0 +1,63 @@
+//! Checks and examples that the rule tables of the Redis charts share.
+
+use serde::Serialize;
+
+use crate::rules::prelude::*;
+use crate::rules::{shared, text};
+
+pub(crate) const HAPROXY_HAS_NODE_PORTS: Bool = all(&[
+    is_set("haproxy.enabled"),
+    text("haproxy.service.type").is("NodePort"),
+]);
+pub(crate) const HAPROXY_PORT: Int = int("haproxy.service.nodePort");
+pub(crate) const HAPROXY_TLS_PORT: Int = int("haproxy.service.tlsNodePort");
+
+/// Rejects `EmptyDir` for the section's volume.
+pub(crate) const VOLUME_PERSISTS: Check =
+    reject(text("{section}.storage.mode")).when(&[text("{section}.storage.mode").is("EmptyDir")]);
+
+/// Rejects a port that is set and equals one of the others.
+macro_rules! port_differs {
+    ($port:expr $(, $other:expr)+) => {
+        reject($port).when(&[$port.is_set(), any(&[$($port.equals(&$other)),+])])
+    };
+}
+
+/// Rejects hard anti-affinity if the node selector matches a single node.
+macro_rules! anti_affinity_has_nodes {
+    ($field:literal, $selector:literal) => {{
+        const LABEL: Text = literal("kubernetes.io/hostname");
+        const NODE: Json = json($selector).get(&LABEL);
+        report($field, message!("Hard with all pods on node {}", NODE))
+            .when(&[text($field).is("Hard"), json($selector).has_key(&LABEL)])
+            .because(&[$selector])
+    }};
+}
+
+pub(crate) use {anti_affinity_has_nodes, port_differs};
+
+pub(crate) const fn release_name_makes_services<V>() -> Rule<V> {
+    shared::release_name_makes_services(
+        const {
+            &[
+                named("orders-1", "{}", &[]),
+                named("1-orders", "{}", &["Release.Name"]),
+                named("shop.orders", "{}", &["Release.Name"]),
+            ]
+        },
+    )
+}
+
+pub(crate) const fn text_is_printable<V: Serialize>() -> Rule<V> {
+    text::text_is_printable(
+        const {
+            &[
+                accepted(r#"{"commonAnnotations":{"a":"订单\n\tb\\u0085"}}"#),
+                refused(
+                    r#"{"commonAnnotations":{"a":"x\n\u2028b: c"},"tuning":{"configuration":{"hz":"10\u0085    port 1"}}}"#,
+                    &["commonAnnotations.a", "tuning.configuration.hz"],
+                ),
+            ]
+        },
+    )
+}

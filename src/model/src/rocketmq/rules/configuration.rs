@@ -1,0 +1,194 @@
+//! Rules for the properties of brokers and proxies that the chart manages.
+
+use crate::rules::common;
+use crate::rules::prelude::*;
+
+/// Keys of the broker's configuration file that the chart sets itself, beside those that begin with `storePath`.
+pub const OWNED_CONFIGURATION: [&str; 31] = [
+    "allAckInSyncStateSet",
+    "bindAddress",
+    "brokerClusterName",
+    "brokerId",
+    "brokerIP1",
+    "brokerIP2",
+    "brokerName",
+    "brokerPermission",
+    "brokerRole",
+    "controllerAddr",
+    "enableControllerMode",
+    "enableDLegerCommitLog",
+    "enableShutdownGracefully",
+    "fastListenPort",
+    "fetchNamesrvAddrByAddressServer",
+    "fetchNameSrvAddrByDnsLookup",
+    "flushDiskType",
+    "haListenPort",
+    "haMasterAddress",
+    "listenPort",
+    "mappedFileSizeCommitLog",
+    "mappedFileSizeTimerLog",
+    "maxHashSlotNum",
+    "maxIndexNum",
+    "namesrvAddr",
+    "registerNameServerPeriod",
+    "rocketmqHome",
+    "shutdownWaitTimeSeconds",
+    "timerWheelEnable",
+    "updateNameServerAddrPeriod",
+    "useTLS",
+];
+
+/// Keys of the configuration files of brokers and proxies that are about access control, which has fields of its own, and that of
+/// versions before 5.3.0, with which replicas and the hook program could no longer talk to a master.
+pub const ACCESS_CONFIGURATION: [&str; 12] = [
+    "aclEnable",
+    "authConfigPath",
+    "authenticationEnabled",
+    "authenticationMetadataProvider",
+    "authenticationProvider",
+    "authorizationEnabled",
+    "authorizationMetadataProvider",
+    "authorizationProvider",
+    "enableACL",
+    "initAuthenticationUser",
+    "innerClientAuthenticationCredentials",
+    "migrateAuthFromV1Enabled",
+];
+
+/// Keys of the proxy's configuration file that the chart sets itself.
+pub const OWNED_PROXY_CONFIGURATION: [&str; 20] = [
+    "brokerConfigPath",
+    "enableAclRpcHookForClusterMode",
+    "grpcServerPort",
+    "grpcShutdownTimeSeconds",
+    "heartbeatSyncerTopicClusterName",
+    "localServeAddr",
+    "namesrvAddr",
+    "namesrvDomain",
+    "namesrvDomainSubgroup",
+    "proxyClusterName",
+    "proxyMode",
+    "proxyName",
+    "remotingAccessAddr",
+    "remotingListenPort",
+    "rocketMQClusterName",
+    "rocketmqHome",
+    "tlsCertPath",
+    "tlsKeyPath",
+    "tlsTestModeEnable",
+    "useEndpointPortFromRequest",
+];
+
+/// Keys of the configuration files of brokers and proxies that the chart sets itself where metrics are enabled.
+pub const METRICS_CONFIGURATION: [&str; 3] = [
+    "metricsExporterType",
+    "metricsPromExporterHost",
+    "metricsPromExporterPort",
+];
+
+pub(super) const METRICS_ARE_SET_ONCE: Spec = Spec {
+    id: "metrics-are-set-once",
+    allowed: "no metrics exporter keys while metrics.enabled is true",
+    hint: "remove the key, or set metrics.enabled to false to configure a different exporter",
+    check: each_entry(
+        "{section}.configuration",
+        &reject(KEY).when(&[is_set("metrics.enabled"), KEY.is_in(&METRICS_CONFIGURATION)]),
+    )
+    .because(&["metrics.enabled"]),
+    sections: &["brokers", "proxy"],
+    examples: &[
+        accepted(r#"{"brokers":{"configuration":{"metricsExporterType":"OTLP_GRPC"}}}"#),
+        refused(
+            r#"{"metrics":{"enabled":true},"brokers":{"configuration":{"metricsExporterType":"LOG"}}}"#,
+            &["brokers.configuration.metricsExporterType"],
+        ),
+    ],
+};
+
+pub(super) const CONFIGURATION_IS_NOT_OWNED: Spec = Spec {
+    id: "configuration-is-not-owned",
+    allowed: "keys that the chart does not manage",
+    hint: "remove the key; the chart does not support overriding it",
+    check: each_entry(
+        "brokers.configuration",
+        &reject(KEY).when(&[any(&[
+            KEY.is_in(&OWNED_CONFIGURATION),
+            KEY.starts_with(&["storePath"]),
+        ])]),
+    ),
+    sections: &[""],
+    examples: &[
+        accepted(
+            r#"{"brokers":{"configuration":{"autoCreateTopicEnable":true,"fileReservedTime":48}}}"#,
+        ),
+        refused(
+            r#"{"brokers":{"configuration":{"namesrvAddr":"a:9876","brokerId":1,"fileReservedTime":48}}}"#,
+            &[
+                "brokers.configuration.brokerId",
+                "brokers.configuration.namesrvAddr",
+            ],
+        ),
+    ],
+};
+
+pub(super) const PROXY_CONFIGURATION_IS_NOT_OWNED: Spec = Spec {
+    id: "proxy-configuration-is-not-owned",
+    allowed: "keys that the chart does not manage",
+    hint: "remove the key; the chart does not support overriding it",
+    check: each_entry(
+        "proxy.configuration",
+        &reject(KEY).when(&[KEY.is_in(&OWNED_PROXY_CONFIGURATION)]),
+    ),
+    sections: &[""],
+    examples: &[
+        accepted(r#"{"proxy":{"enabled":true,"configuration":{"maxMessageSize":8388608}}}"#),
+        refused(
+            r#"{"proxy":{"enabled":true,"configuration":{"grpcServerPort":80,"maxMessageSize":1,"namesrvAddr":"a:1"}}}"#,
+            &[
+                "proxy.configuration.grpcServerPort",
+                "proxy.configuration.namesrvAddr",
+            ],
+        ),
+    ],
+};
+
+pub(super) const ACCESS_CONTROL_HAS_CREDENTIALS: Spec = Spec {
+    id: "access-control-has-credentials",
+    allowed: "a Secret with administrator credentials while accessControl.enforced is true",
+    hint: "set accessControl.secretName, or set accessControl.enforced to false",
+    check: common::ENFORCED_WITHOUT_SECRET,
+    sections: &["accessControl"],
+    examples: &[
+        accepted(r#"{"accessControl":{"secretName":"administrator","enforced":true}}"#),
+        accepted(r#"{"accessControl":{"secretName":"administrator"}}"#),
+        refused(
+            r#"{"accessControl":{"enforced":true}}"#,
+            &["accessControl.secretName"],
+        ),
+    ],
+};
+
+pub(super) const ACCESS_CONTROL_IS_SET_ONCE: Spec = Spec {
+    id: "access-control-is-set-once",
+    allowed: "keys other than ACL settings",
+    hint: "remove the key; set accessControl.secretName and accessControl.enforced instead",
+    check: each_entry(
+        "{section}.configuration",
+        &reject(KEY).when(&[KEY.is_in(&ACCESS_CONFIGURATION)]),
+    ),
+    sections: &["brokers", "proxy"],
+    examples: &[
+        accepted(r#"{"brokers":{"configuration":{"traceTopicEnable":true}}}"#),
+        refused(
+            r#"{"brokers":{"configuration":{"aclEnable":true,"authenticationEnabled":true}}}"#,
+            &[
+                "brokers.configuration.aclEnable",
+                "brokers.configuration.authenticationEnabled",
+            ],
+        ),
+        refused(
+            r#"{"proxy":{"enabled":true,"configuration":{"innerClientAuthenticationCredentials":"{}"}}}"#,
+            &["proxy.configuration.innerClientAuthenticationCredentials"],
+        ),
+    ],
+};

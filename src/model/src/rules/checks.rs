@@ -1,0 +1,84 @@
+//! The statements of a rule: conditions, loops and the violations that they report.
+
+use super::expression::{Bool, Expression, Node, Text};
+
+/// An action, and the conditions under which it runs.
+#[derive(Clone, Copy)]
+pub(crate) struct Check {
+    pub(super) action: Action,
+    pub(super) conditions: &'static [Bool],
+    pub(super) related: &'static [&'static str],
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Action {
+    Report(&'static str, Node),
+    Group(&'static [Check]),
+    FirstOf(&'static [Check]),
+    Each(&'static str, Option<Text>, &'static Check),
+    EachEntry(&'static str, &'static Check),
+}
+
+impl Check {
+    const fn new(action: Action) -> Self {
+        Self {
+            action,
+            conditions: &[],
+            related: &[],
+        }
+    }
+
+    /// Runs the check only if all conditions hold. Evaluation stops at the first that does not.
+    pub(crate) const fn when(self, conditions: &'static [Bool]) -> Self {
+        assert!(self.conditions.is_empty(), "wrap the check in a group");
+        Self { conditions, ..self }
+    }
+
+    /// Adds related fields to each violation, except for the violation's own field.
+    pub(crate) const fn because(self, related: &'static [&'static str]) -> Self {
+        assert!(self.related.is_empty(), "wrap the check in a group");
+        Self { related, ..self }
+    }
+}
+
+/// Reports a field with its value.
+pub(crate) const fn reject<T>(field: Expression<T>) -> Check {
+    let path = match field.0 {
+        Node::Field(_, path) => path,
+        Node::Key => "{entry}",
+        Node::ReleaseName => "Release.Name",
+        _ => "",
+    };
+    assert!(!path.is_empty(), "use report for a computed value");
+    Check::new(Action::Report(path, field.0))
+}
+
+/// Reports a path with a description of what was found.
+pub(crate) const fn report(path: &'static str, found: Text) -> Check {
+    Check::new(Action::Report(path, found.0))
+}
+
+/// Runs all checks.
+pub(crate) const fn group(checks: &'static [Check]) -> Check {
+    Check::new(Action::Group(checks))
+}
+
+/// Runs only the first check whose conditions hold.
+pub(crate) const fn first_of(checks: &'static [Check]) -> Check {
+    Check::new(Action::FirstOf(checks))
+}
+
+/// Runs a check for each `{item}` of a list.
+pub(crate) const fn each(list: &'static str, check: &'static Check) -> Check {
+    Check::new(Action::Each(list, None, check))
+}
+
+/// Like [`each`], and sets `IS_REPEATED`. The related field `{first}` is the first item with the same key.
+pub(crate) const fn each_keyed(list: &'static str, key: Text, check: &'static Check) -> Check {
+    Check::new(Action::Each(list, Some(key), check))
+}
+
+/// Runs a check for each entry of a map, with `KEY`, `ENTRY_VALUE` and the reported path `{entry}`.
+pub(crate) const fn each_entry(map: &'static str, check: &'static Check) -> Check {
+    Check::new(Action::EachEntry(map, check))
+}

@@ -1,0 +1,217 @@
+//! Runs a check in Rust.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use super::checks::{Action, Check};
+use super::expression::{Bool, Index, Kind, Node};
+use super::{Release, Violation};
+use crate::condition::at;
+use crate::model::full_name;
+
+/// The data that a check reads.
+pub(crate) struct Input<'a> {
+    pub release: Option<&'a Release>,
+    /// The value at a path; null if absent.
+    pub field: &'a dyn Fn(&str) -> Value,
+    /// The Rust equivalent of a named template.
+    pub helper: &'a dyn Fn(&str) -> Option<u64>,
+}
+
+impl Input<'_> {
+    /// The violations of a check in all sections.
+    pub(crate) fn violations(&self, check: &Check, sections: &[&str]) -> Vec<Violation> {
+        let in_section = |section| {
+            let scope = Scope {
+                input: self,
+                indexes: &RefCell::default(),
+                section,
+                item: &Value::Null,
+                item_path: "",
+                first_path: "",
+                map_path: "",
+                entry: ("", &Value::Null),
+            };
+            scope.run(check).unwrap_or_default()
+        };
+        sections.iter().copied().flat_map(in_section).collect()
+    }
+}
+
+/// The input and the variables of the enclosing loops.
+struct Scope<'a> {
+    input: &'a Input<'a>,
+    indexes: &'a RefCell<BTreeMap<&'static str, BTreeSet<String>>>,
+    section: &'a str,
+    item: &'a Value,
+    item_path: &'a str,
+    /// The path of the first item with the same key as the current one.
+    first_path: &'a str,
+    map_path: &'a str,
+    entry: (&'a str, &'a Value),
+}
+
+impl Scope<'_> {
+    /// Returns `None` if the check's conditions do not hold.
+    fn run(&self, check: &Check) -> Option<Vec<Violation>> {
+        if self.has_result(check.conditions, false)? {
+            return None;
+        }
+        let mut violations = self.act(&check.action).unwrap_or_default();
+        for violation in &mut violations {
+            let related = check.related.iter().map(|path| self.path(path));
+            let others = related.filter(|path| *path != violation.path);
+            violation.because.extend(others);
+        }
+        Some(violations)
+    }
+
+    fn act(&self, action: &Action) -> Option<Vec<Violation>> {
+        let mut results = Vec::new();
+        match action {
+            Action::Report(path, found) => {
+                let found = self.text(found).unwrap_or_default();
+                results.push(vec![Violation::new(self.path(path), found)]);
+            }
+            Action::Group(checks) => results.extend(checks.iter().filter_map(|one| self.run(one))),
+            Action::FirstOf(checks) => results.extend(checks.iter().find_map(|one| self.run(one))),
+            Action::Each(list, key, check) => {
+                let mut seen = BTreeMap::new();
+                for (index, item) in self.field(list).as_array()?.iter().enumerate() {
+                    let item_path = &format!("{}[{index}]", self.path(list));
+                    let mut scope = Scope {
+                        item,
+                        item_path,
+                        ..*self
+                    };
+                    let key = key.and_then(|key| scope.text(&key.0));
+                    scope.first_path = seen.entry(key).or_insert_with(|| item_path.clone());
+                    results.extend(scope.run(check));
+                }
+            }
+            Action::EachEntry(map, check) => {
+                let map_path = &self.path(map);
+                for (key, value) in self.field(map).as_object()? {
+                    let scope = Scope {
+                        map_path,
+                        entry: (key, value),
+                        ..*self
+                    };
+                    results.extend(scope.run(check));
+                }
+            }
+        }
+        Some(results.concat())
+    }
+
+    /// Returns `None` if the value is undefined, as for an unknown release or a malformed quantity.
+    fn value(&self, node: &Node) -> Option<Value> {
+        Some(match *node {
+            Node::Number(number) => number.into(),
+            Node::Literal(text) => text.into(),
+            Node::Field(Kind::Bool, path) => is_truthy(&self.field(path)).into(),
+            Node::Field(Kind::Int, path) => self.field(path).as_i64().unwrap_or_default().into(),
+            Node::Field(Kind::Text, path) => display(&self.field(path)).into(),
+            Node::Field(Kind::Json, path) => self.field(path),
+            Node::Helper(name) => (self.input.helper)(&self.path(name))?.into(),
+            Node::FullName(chart) => full_name(chart, &self.input.release?.name).into(),
+            Node::ReleaseName => self.input.release?.name.as_str().into(),
+            Node::ReleaseNamespace => self.input.release?.namespace.as_str().into(),
+            Node::Section => self.section.into(),
+            Node::Key => self.entry.0.into(),
+            Node::EntryValue => display(self.entry.1).into(),
+            Node::IsRepeated => (self.first_path != self.item_path).into(),
+            Node::All(conditions) => (!self.has_result(conditions, false)?).into(),
+            Node::Any(conditions) => self.has_result(conditions, true)?.into(),
+            Node::Format(pattern, arguments) => {
+                let mut parts = pattern.split("{}");
+                let mut text = parts.next()?.to_owned();
+                for (argument, part) in arguments.iter().zip(parts) {
+                    text.extend([&self.text(argument)?, part]);
+                }
+                text.into()
+            }
+            Node::Call(operator, operands) => {
+                let operands = operands.iter().flatten().map(|one| self.value(one));
+                (operator.evaluate)(&operands.collect::<Option<Vec<_>>>()?)?
+            }
+            Node::Is(text, value) => (self.text(text)? == value).into(),
+            Node::IsIn(text, values) => values.contains(&self.text(text)?.as_str()).into(),
+            Node::MatchesAny(operator, text, values) => {
+                let text = self.value(text)?;
+                let apply = |value: &&str| (operator.evaluate)(&[text.clone(), (*value).into()]);
+                let mut results = values.iter().filter_map(apply);
+                results.any(|result| result == true).into()
+            }
+            Node::Lookup(index, key) => {
+                let key = self.text(key)?;
+                let mut indexes = self.indexes.borrow_mut();
+                let keys = indexes.entry(index.name);
+                let keys = keys.or_insert_with(|| self.keys(index));
+                keys.contains(&key).into()
+            }
+        })
+    }
+
+    fn keys(&self, index: &Index) -> BTreeSet<String> {
+        let list = self.field(index.list);
+        let items = list.as_array().into_iter().flatten();
+        let key = |item| Scope { item, ..*self }.text(&index.key.0);
+        items.filter_map(key).collect()
+    }
+
+    /// Whether any condition has the result. Like Go's `and` and `or`, it stops at the first one.
+    fn has_result(&self, conditions: &[Bool], result: bool) -> Option<bool> {
+        for condition in conditions {
+            if self.value(&condition.0)? == result {
+                return Some(true);
+            }
+        }
+        Some(false)
+    }
+
+    fn text(&self, node: &Node) -> Option<String> {
+        self.value(node).as_ref().map(display)
+    }
+
+    fn field(&self, path: &str) -> Value {
+        match path.strip_prefix("{item}.") {
+            Some(rest) => at(self.item, &self.path(rest)).cloned().unwrap_or_default(),
+            None if path == "{item}" => self.item.clone(),
+            None => (self.input.field)(&self.path(path)),
+        }
+    }
+
+    fn path(&self, path: &str) -> String {
+        match path {
+            "{entry}" => format!("{}.{}", self.map_path, self.entry.0),
+            "{first}" => self.first_path.to_owned(),
+            _ if !path.contains('{') => path.to_owned(),
+            _ => path
+                .replace("{section}", self.section)
+                .replace("{item}", self.item_path),
+        }
+    }
+}
+
+fn display(value: &Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => text.clone(),
+        other => other.to_string(),
+    }
+}
+
+/// Truth as in a Go template.
+fn is_truthy(value: &Value) -> bool {
+    match value {
+        Value::Null => false,
+        Value::Bool(value) => *value,
+        Value::Number(number) => number.as_f64() != Some(0.0),
+        Value::String(text) => !text.is_empty(),
+        Value::Array(items) => !items.is_empty(),
+        Value::Object(entries) => !entries.is_empty(),
+    }
+}

@@ -1,0 +1,32 @@
+//! Constructors for the examples of a rule.
+
+use super::Example;
+
+/// The release of an example, unless it names one.
+pub const RELEASE: &str = "orders";
+
+/// An example that every rule accepts.
+#[must_use]
+pub const fn accepted(values: &'static str) -> Example {
+    named(RELEASE, values, &[])
+}
+
+/// An example that a rule refuses, at these paths.
+#[must_use]
+pub const fn refused(values: &'static str, paths: &'static [&'static str]) -> Example {
+    named(RELEASE, values, paths)
+}
+
+/// An example of a release that has a name of its own.
+#[must_use]
+pub const fn named(
+    release: &'static str,
+    values: &'static str,
+    paths: &'static [&'static str],
+) -> Example {
+    Example {
+        release,
+        values,
+        paths,
+    }
+}

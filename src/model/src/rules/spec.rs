@@ -1,0 +1,78 @@
+//! A rule that is written once, and its conversion to a [`Rule`].
+
+use super::checks::Check;
+use super::{Example, Rule, Subject, Violation};
+
+/// The fields of a [`Rule`], with one check in place of the function and the template. Any chart that has its paths can use it.
+#[derive(Clone, Copy)]
+pub(crate) struct Spec {
+    pub id: &'static str,
+    pub allowed: &'static str,
+    pub hint: &'static str,
+    pub check: Check,
+    pub sections: &'static [&'static str],
+    pub examples: &'static [Example],
+}
+
+impl Spec {
+    pub(super) const fn with(
+        mut self,
+        sections: &'static [&'static str],
+        examples: &'static [Example],
+    ) -> Self {
+        self.sections = sections;
+        self.with_examples(examples)
+    }
+
+    pub(super) const fn with_examples(self, examples: &'static [Example]) -> Self {
+        Self { examples, ..self }
+    }
+
+    pub(crate) const fn into_rule<V>(
+        self,
+        template: &'static str,
+        check: fn(&Subject<V>) -> Vec<Violation>,
+    ) -> Rule<V> {
+        Rule {
+            id: self.id,
+            allowed: self.allowed,
+            hint: self.hint,
+            check,
+            template,
+            sections: self.sections,
+            examples: self.examples,
+        }
+    }
+}
+
+/// The Go template of a constant [`Spec`].
+macro_rules! template {
+    ($spec:expr) => {
+        $crate::rules::buffer::static_str!($crate::rules::emit::template(&$spec.check))
+            .trim_ascii_start()
+    };
+}
+
+/// Converts a constant [`Spec`] to a [`Rule`]. The optional arguments are a `fn(&V, &str) -> Option<u64>` that resolves `helper`
+/// expressions, and a `fn(&V, &str) -> Value` that reads fields if `V` is not `Serialize`.
+macro_rules! rule {
+    ($spec:expr) => {
+        $crate::rules::spec::rule!($spec, |_, _| None)
+    };
+    ($spec:expr, $helper:expr) => {
+        $crate::rules::spec::rule!($spec, $helper, $crate::rules::select::select)
+    };
+    ($spec:expr, $helper:expr, $field:expr) => {{
+        const SPEC: $crate::rules::spec::Spec = $spec;
+        SPEC.into_rule($crate::rules::spec::template!(SPEC), |subject| {
+            let input = $crate::rules::evaluate::Input {
+                release: subject.release,
+                field: &|path| $field(subject.values, path),
+                helper: &|name| $helper(subject.values, name),
+            };
+            input.violations(&SPEC.check, SPEC.sections)
+        })
+    }};
+}
+
+pub(crate) use {rule, template};
