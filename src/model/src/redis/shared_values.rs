@@ -1,0 +1,202 @@
+//! The fields, defaults and trait implementations that the three Redis charts share.
+
+use schemars::Schema;
+
+/// Declares a Redis chart's `Values`, with `Default`, `Servers` and `ChartValues`.
+///
+/// The chart's own fields are written `name: Type = default`, in blocks that place them between the shared fields, because forms and
+/// `values.yaml` follow the field order. `topology` must contain `server`.
+macro_rules! redis_values {
+    (
+        $(#[$meta:meta])*
+        pub struct Values {
+            domain { $($(#[$domain_meta:meta])* $domain:ident: $domain_type:ty = $domain_default:expr,)* }
+            topology { $($(#[$topology_meta:meta])* $topology:ident: $topology_type:ty = $topology_default:expr,)* }
+            access { $($(#[$access_meta:meta])* $access:ident: $access_type:ty = $access_default:expr,)* }
+            sites { $($(#[$sites_meta:meta])* $sites:ident: $sites_type:ty = $sites_default:expr,)* }
+        }
+        chart: $chart:expr,
+        rules: $rules:expr,
+        risks: $risks:path,
+        backup: $backup:ty,
+        tuning: $tuning:expr,
+        impl Servers { $($method:item)* }
+    ) => {
+        #[derive(Clone, Debug, serde::Deserialize, Eq, schemars::JsonSchema, PartialEq, serde::Serialize)]
+        #[serde(deny_unknown_fields, rename_all = "camelCase")]
+        $(#[$meta])*
+        pub struct Values {
+            /// Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused.
+            #[schemars(title = "Version")]
+            #[schemars(extend("x-title-zh" = "版本", "x-help-zh" = "Redis 或 Valkey 的版本。不能改为无法读取当前 RDB 和 AOF 格式的版本。", "x-level" = "basic", "x-mutability" = "restart"))]
+            pub version: $crate::redis::version::Version,
+            /// Registry prepended to each image repository. Leave empty for Docker Hub.
+            #[schemars(
+                title = "Image registry",
+                regex(pattern = $crate::fields::IMAGE_REGISTRY_PATTERN),
+                length(max = 255)
+            )]
+            #[schemars(extend("x-title-zh" = "镜像仓库地址", "x-help-zh" = "添加在每个镜像仓库名之前的 Registry 地址。留空则使用 Docker Hub。", "x-level" = "basic", "x-mutability" = "restart"))]
+            pub image_registry: String,
+            /// Names of the Secrets used to pull images (`imagePullSecrets`).
+            #[schemars(title = "Image pull Secrets", inner(regex(pattern = $crate::fields::NAME_PATTERN), length(max = 253)), extend("uniqueItems" = true))]
+            #[schemars(extend("x-widget" = "secret", "x-title-zh" = "镜像拉取 Secret", "x-help-zh" = "拉取镜像所用 Secret 的名称（imagePullSecrets）。", "x-level" = "advanced", "x-mutability" = "restart"))]
+            pub image_pull_secrets: Vec<String>,
+            $($(#[$domain_meta])* pub $domain: $domain_type,)*
+            /// Additional labels for all objects except pods and PVCs.
+            #[schemars(title = "Common labels", schema_with = "crate::fields::labels_schema")]
+            #[schemars(extend("x-title-zh" = "通用标签", "x-help-zh" = "所有对象（不含 Pod 与卷）的附加标签。", "x-level" = "advanced", "x-mutability" = "online"))]
+            pub common_labels: std::collections::BTreeMap<String, String>,
+            /// Annotations for all objects except pods and PVCs.
+            #[schemars(title = "Common annotations", schema_with = "crate::fields::annotations_schema")]
+            #[schemars(extend("x-title-zh" = "通用注解", "x-help-zh" = "所有对象（不含 Pod 与卷）的注解。", "x-level" = "advanced", "x-mutability" = "online"))]
+            pub common_annotations: std::collections::BTreeMap<String, String>,
+            $($(#[$topology_meta])* pub $topology: $topology_type,)*
+            /// Memory available for data, and the eviction policy.
+            #[schemars(title = "Memory", extend("x-title-zh" = "内存", "x-help-zh" = "数据可用的内存及淘汰策略。"))]
+            pub memory: $crate::redis::server::Memory,
+            /// RDB snapshots, AOF and data volumes.
+            #[schemars(title = "Persistence", extend("x-title-zh" = "持久化", "x-help-zh" = "RDB 快照、AOF 和数据卷。"))]
+            pub persistence: $crate::redis::persistence::Persistence,
+            /// Common `redis.conf` settings.
+            #[schemars(title = "Tuning", extend("x-title-zh" = "调优", "x-help-zh" = "常用的 redis.conf 配置项。"))]
+            pub tuning: $crate::redis::tuning::Tuning,
+            /// Password authentication for clients.
+            #[schemars(title = "Authentication", extend("x-title-zh" = "身份验证", "x-help-zh" = "客户端的密码认证。"))]
+            pub authentication: $crate::redis::authentication::Authentication,
+            /// Encryption in transit. Requires version 6.0 or later.
+            #[schemars(title = "TLS", extend("x-title-zh" = "TLS", "x-help-zh" = "传输加密。需要 6.0 或更高版本。"))]
+            pub tls: $crate::redis::tls::Tls,
+            /// Restrict which pods can connect.
+            #[schemars(title = "Network policy", extend("x-title-zh" = "网络策略", "x-help-zh" = "限制可以连接的 Pod。"))]
+            pub network_policy: $crate::fields::network::NetworkPolicy,
+            $($(#[$access_meta])* pub $access: $access_type,)*
+            /// Prometheus metrics.
+            #[schemars(title = "Metrics", extend("x-title-zh" = "指标", "x-help-zh" = "向 Prometheus 提供的服务器指标。"))]
+            pub metrics: $crate::redis::metrics::Metrics,
+            /// Prometheus alert rules and their delivery.
+            #[serde(default)]
+            #[schemars(title = "Alerts", extend("x-title-zh" = "告警", "x-help-zh" = "Prometheus 告警规则及其发送方式。"))]
+            pub alerts: $crate::monitoring::redis::RedisAlerts,
+            /// Dashboard for Grafana.
+            #[serde(default)]
+            #[schemars(title = "Grafana dashboard", extend("x-title-zh" = "Grafana 仪表盘", "x-help-zh" = "供 Grafana 使用的仪表盘。"))]
+            pub grafana_dashboard: $crate::monitoring::values::GrafanaDashboard,
+            $($(#[$sites_meta])* pub $sites: $sites_type,)*
+            /// Scheduled repairs that need no Helm command.
+            #[serde(default)]
+            #[schemars(title = "Self-healing", extend("x-title-zh" = "自愈", "x-help-zh" = "无需执行 Helm 命令的定时修复。"))]
+            pub self_healing: $crate::fields::self_healing::SelfHealing,
+            /// Backups to S3-compatible storage or a PVC.
+            #[serde(default)]
+            #[schemars(title = "Backup", extend("x-title-zh" = "备份", "x-help-zh" = "备份到兼容 S3 的存储或 PVC。"))]
+            pub backup: $backup,
+            /// Fill a new, empty release from a backup or from RDB files.
+            #[serde(default)]
+            #[schemars(title = "Restore", extend("x-title-zh" = "恢复", "x-help-zh" = "用备份或 RDB 文件填充新的空 Release。"))]
+            pub restore: $crate::backup::Restore,
+            /// Helm hook Jobs that run operations before and after an upgrade.
+            #[schemars(title = "Hook Jobs", extend("x-title-zh" = "Hook Job", "x-help-zh" = "在升级前后执行操作的 Helm Hook Job。"))]
+            #[schemars(transform = $crate::fields::restarts::nothing)]
+            pub hook: $crate::fields::hook::Hook,
+        }
+
+        impl Default for Values {
+            fn default() -> Self {
+                Self {
+                    version: $crate::redis::version::Version::Redis7_0,
+                    image_registry: String::new(),
+                    image_pull_secrets: Vec::new(),
+                    $($domain: $domain_default,)*
+                    common_labels: std::collections::BTreeMap::new(),
+                    common_annotations: std::collections::BTreeMap::new(),
+                    $($topology: $topology_default,)*
+                    memory: $crate::redis::server::Memory::default(),
+                    persistence: $crate::redis::persistence::Persistence::default(),
+                    tuning: $tuning,
+                    authentication: $crate::redis::authentication::Authentication::default(),
+                    tls: $crate::redis::tls::Tls::default(),
+                    network_policy: $crate::fields::network::NetworkPolicy {
+                        enabled: true,
+                        clients: Vec::new(),
+                    },
+                    $($access: $access_default,)*
+                    metrics: $crate::redis::metrics::Metrics::default(),
+                    alerts: $crate::monitoring::redis::RedisAlerts::default(),
+                    grafana_dashboard: $crate::monitoring::values::GrafanaDashboard::default(),
+                    $($sites: $sites_default,)*
+                    self_healing: $crate::fields::self_healing::SelfHealing::default(),
+                    backup: <$backup>::default(),
+                    restore: $crate::backup::Restore::default(),
+                    hook: $crate::redis::hook(),
+                }
+            }
+        }
+
+        impl $crate::redis::servers::Servers for Values {
+            fn groups(&self) -> $crate::redis::servers::Groups<'_> {
+                $crate::redis::servers::Groups {
+                    version: self.version,
+                    common_labels: &self.common_labels,
+                    server: &self.server,
+                    memory: &self.memory,
+                    persistence: &self.persistence,
+                    tuning: &self.tuning,
+                    tls: &self.tls,
+                    network_policy: &self.network_policy,
+                    metrics: &self.metrics,
+                    hook: &self.hook,
+                }
+            }
+
+            $($method)*
+        }
+
+        impl $crate::model::ChartValues for Values {
+            const CHART: &'static str = $chart;
+            const RULES: &'static [$crate::rules::Rule<Self>] = $rules;
+            const ADVISORIES: &'static [$crate::rules::Rule<Self>] =
+                &[$crate::redis::image_rules::image_matches_version()];
+
+            fn managed_keys() -> Vec<(String, String)> {
+                $crate::redis::settings::managed_keys(Self::default().online_settings())
+            }
+
+            fn assess(&self, new: &Self, assessment: &mut $crate::risk::Assessment) {
+                $risks(self, new, assessment);
+            }
+
+            fn estimate(&self, _: &[String]) -> Option<u32> {
+                Some(self.estimate_seconds())
+            }
+        }
+    };
+}
+pub(crate) use redis_values;
+
+/// The path of a field, and the English and Chinese texts that replace its generic help.
+type Help = (&'static str, &'static str, &'static str);
+
+pub(crate) const MEMORY_LIMIT: Help = (
+    "server.resources.limits.memory",
+    "Maximum memory of the Redis container. `maxmemory` is derived from it and `memory.percent`.",
+    "Redis 容器的内存上限。maxmemory 由它和 memory.percent 得出。",
+);
+pub(crate) const HAPROXY_ANTI_AFFINITY: Help = (
+    "haproxy.pod.antiAffinity",
+    "How strictly HAProxy pods are scheduled on different nodes (`podAntiAffinity`).",
+    "HAProxy 的 Pod 分布到不同节点的严格程度。",
+);
+pub(crate) const HAPROXY_SPREAD: Help = (
+    "haproxy.pod.topologySpread",
+    "Spread HAProxy pods across zones or other topology domains (`topologySpreadConstraints`).",
+    "HAProxy 的 Pod 在可用区等拓扑域之间的均匀程度。",
+);
+
+/// Marks `tls.secretName` as create-only, for the charts whose servers connect to each other.
+pub(crate) fn make_tls_create_only(schema: &mut Schema) {
+    let secret = "/properties/tls/properties/secretName/x-mutability";
+    if let Some(mutability) = schema.pointer_mut(secret) {
+        *mutability = "create-only".into();
+    }
+}
