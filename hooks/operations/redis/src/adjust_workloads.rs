@@ -9,11 +9,12 @@ use midships_engine::step::{Limits, Operation, Planning, Unanswered, Verdict};
 use midships_operations_workloads::reset::Reset;
 
 use crate::desired::Desired;
-use crate::steps::{Observation, RedisStep, told};
+use crate::query::Observation;
+use crate::steps::RedisStep;
+use crate::steps::workloads::Adjustment;
 use crate::survey::{Run, absent, nothing};
-use crate::view::{View, ask_stateful_sets};
+use crate::view::{View, ask_stateful_sets, told};
 use crate::vocabulary::Query;
-use crate::workloads::Adjustment;
 
 /// Which of the three operations it is.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

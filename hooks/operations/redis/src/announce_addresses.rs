@@ -7,12 +7,14 @@
 
 use midships_engine::step::{Limits, Operation, Phase, Planning, Problem, Unanswered};
 
-use crate::announcement::{self, Announced, Announcement};
+use crate::announcement::Announcement;
 use crate::desired::{Desired, Server, Shard};
-use crate::restart::is_outdated;
-use crate::steps::{Observation, RedisStep, told};
-use crate::survey::absent;
-use crate::view::{View, ask_nodes, ask_pods, ask_stateful_sets};
+use crate::query::Observation;
+use crate::steps::RedisStep;
+use crate::steps::addresses::{self, Announced};
+use crate::steps::restart::is_outdated;
+use crate::survey::{absent, nothing, patient_limits};
+use crate::view::{View, ask_nodes, ask_pods, ask_stateful_sets, told};
 use crate::vocabulary::Query;
 
 /// The operation, for one release.
@@ -157,10 +159,7 @@ impl Operation for AnnounceAddresses {
     }
 
     fn limits(&self) -> Limits {
-        Limits {
-            seconds: self.desired.patience_seconds,
-            ..Limits::default()
-        }
+        patient_limits(&self.desired)
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
@@ -176,7 +175,7 @@ impl Operation for AnnounceAddresses {
             return Vec::new();
         };
         let servers = shards.iter().flat_map(|shard| &shard.servers);
-        wanted.extend(servers.map(announcement::ask));
+        wanted.extend(servers.map(addresses::ask));
         wanted.extend(ask_nodes(&shards));
         seen.unasked(wanted)
     }
@@ -197,9 +196,7 @@ impl Operation for AnnounceAddresses {
             return self.leaving(&shards, view);
         }
         if !self.desired.version.has_hostnames() {
-            return Planning::Nothing {
-                why: "this version reads its announced address only at startup".to_owned(),
-            };
+            return nothing("this version reads its announced address only at startup");
         }
         self.applied(view)
             .unwrap_or_else(|unanswered| absent(&told(&[unanswered])))

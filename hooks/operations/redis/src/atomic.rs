@@ -6,10 +6,11 @@
 use midships_client_redis::migration::Task;
 use midships_client_redis::{self as redis, NodeId, Request, SlotMigration, Stage};
 use midships_engine::step::{Memory, Problem, Unanswered, Verdict};
+use midships_operations_workloads::verdict::wait_with;
 
 use crate::desired::Shard;
 use crate::imports::{Imports, batch_size};
-use crate::steps::Observation;
+use crate::query::Observation;
 use crate::view::{Landscape, Standing, View};
 use crate::vocabulary::{Answer, Command, Query};
 
@@ -157,11 +158,8 @@ impl<'a> Migrations<'a> {
             return imports.assess(&[], why);
         }
         let pace = Pace::of(self, seen);
-        Verdict::Wait {
-            why: format!("{why}{}", pace.as_ref().map(Pace::told).unwrap_or_default()),
-            progress: None,
-            memory: pace.map(Pace::remembered).unwrap_or_default(),
-        }
+        let why = format!("{why}{}", pace.as_ref().map(Pace::told).unwrap_or_default());
+        wait_with(why, pace.map(Pace::remembered).unwrap_or_default())
     }
 }
 

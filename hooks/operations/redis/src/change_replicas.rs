@@ -9,10 +9,12 @@ use midships_engine::step::{Limits, Operation, Phase, Planning, Verdict};
 
 use crate::departure::{self, Departure};
 use crate::desired::{Desired, Server, Shard, Watch};
-use crate::leaving::{LEAST, Leaving};
-use crate::steps::{Observation, RedisStep, told};
-use crate::survey::{absent, waiting};
-use crate::view::{View, ask_keyspace, ask_stateful_sets};
+use crate::query::Observation;
+use crate::steps::RedisStep;
+use crate::steps::condition::Condition;
+use crate::steps::leaving::{LEAST, Leaving};
+use crate::survey::{absent, nothing, waiting};
+use crate::view::{View, ask_keyspace, ask_stateful_sets, told};
 use crate::vocabulary::Query;
 
 const UNTOLD: &str = "cannot list StatefulSets from the Kubernetes API";
@@ -89,12 +91,9 @@ impl ChangeReplicas {
         if view.stateful_sets(&self.desired.full_name).is_err() {
             return absent(UNTOLD);
         }
-        let nothing = |why: &str| Planning::Nothing {
-            why: why.to_owned(),
-        };
         match self.leaving(watch, view).map(|set| set.without_down(view)) {
             None => nothing("no servers to remove"),
-            Some(set) if matches!(set.assess(seen), Verdict::Done) => {
+            Some(set) if matches!(set.assess(seen), Ok(Verdict::Done)) => {
                 nothing("the master is not among the servers to remove")
             }
             Some(set) if set.has_nothing_to_hand_over(view) => {
@@ -141,7 +140,7 @@ impl Operation for ChangeReplicas {
         let view = View::new(seen);
         if let Some(watch) = self.desired.watch() {
             let set = self.leaving(watch, view);
-            wanted.extend(set.iter().flat_map(Leaving::queries));
+            wanted.extend(set.iter().flat_map(|set| set.queries(seen)));
             if let Some(set) = set {
                 wanted.push(Query::Inventory(set.cluster.clone()));
                 wanted.extend(set.leaving.iter().map(ask_keyspace));
@@ -158,9 +157,6 @@ impl Operation for ChangeReplicas {
     }
 
     fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
-        let nothing = |why: &str| Planning::Nothing {
-            why: why.to_owned(),
-        };
         if self.phase == Phase::After {
             return nothing("replicas are removed in the pre-upgrade hook");
         }

@@ -3,192 +3,164 @@
 //! The pre-upgrade Job only validates. Roles change after Helm has applied the release, when a recreated pod starts in the new role too.
 
 use midships_client_kubernetes::growth;
-use midships_engine::step::{Limits, Operation, Planning, Problem, Verdict};
+use midships_engine::step::{Planning, Problem, Verdict};
 
-use crate::desired::Desired;
+use crate::planner::{Job, Planner};
+use crate::query::Observation;
 use crate::standby::{self, Site};
-use crate::steps::{Observation, RedisStep, told};
+use crate::steps::RedisStep;
 use crate::survey::{Run, absent, nothing};
-use crate::view::{View, ask_config_map};
+use crate::view::{View, ask_config_map, told};
 use crate::vocabulary::Query;
 
-/// The operation, for one release.
-#[derive(Clone, Debug)]
-pub(crate) struct ChangeRole {
-    desired: Desired,
-    run: Run,
+pub(crate) const CHANGE_ROLE: Planner = Planner {
+    name: "change_role",
+    waits_for_servers: true,
+    observe,
+    plan,
+};
+
+fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
+    let site = site(job, View::new(seen));
+    let mut queries = if site.is_involved(seen) {
+        site.queries(seen)
+    } else {
+        site.local_queries()
+    };
+    if job.run == Run::Before {
+        queries.push(ask_config_map(&job.desired.after_config_map()));
+    }
+    seen.unasked(queries)
 }
 
-impl ChangeRole {
-    pub(crate) fn new(desired: Desired, run: Run) -> Self {
-        Self { desired, run }
+fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
+    let site = site(job, View::new(seen));
+    if let Some(problem) = check_last_copy(job, &site, seen) {
+        return Planning::Refused(problem);
     }
-
-    fn site(&self, view: View<'_>) -> Site {
-        let mut site = Site::of(&self.desired);
-        let applied = view
-            .config_map(&self.desired.after_config_map())
-            .ok()
-            .flatten();
-        // A confirmation was given for one upgrade, not for a later rollback to it.
-        if self.run == Run::Scheduled || growth::is_rollback(self.desired.revision, applied) {
-            site.replication.force_promotion = false;
-            site.replication.discard_local_data = false;
-        }
-        site
+    if job.run == Run::Before {
+        return validate(job, &site, seen);
     }
-
-    fn validate(&self, site: &Site, seen: &Observation) -> Planning<RedisStep> {
-        let (view, name) = (View::new(seen), self.desired.after_config_map());
-        if let Err(unanswered) = view.config_map(&name) {
-            return absent(&told(&[unanswered]));
-        }
-        let applied = view.applied(&name, "/replication/role");
-        let changes = (applied.as_deref() == Some("Standby")) != site.is_standby();
-        if changes && let Some(problem) = self.obstacle(site, applied.as_deref(), seen) {
-            return Planning::Refused(problem);
-        }
-        match site.is_involved(seen).then(|| standby::assess(site, seen)) {
-            Some(Verdict::Fail(problem)) => Planning::Refused(problem),
-            // Writes are never stopped, and a pod is never restarted as a master, while the state of a server is unknown.
-            Some(Verdict::Wait { why, memory, .. })
-                if changes
-                    && memory.is_empty()
-                    && site.has_response(seen)
-                    && site.is_standby() == site.has_master(seen) =>
-            {
-                absent(&why)
-            }
-            _ => nothing("replication.role can be applied"),
-        }
+    // Self-healing only attaches servers that missed a promotion.
+    let is_allowed = job.run == Run::After || (!site.is_standby() && site.has_master(seen));
+    match (is_allowed && site.is_involved(seen)).then(|| standby::assess(&site, seen)) {
+        None | Some(Verdict::Done) => nothing("no server has to change its replication role"),
+        Some(Verdict::Fail(problem)) => Planning::Refused(problem),
+        Some(Verdict::Wait { why, memory, .. }) if memory.is_empty() => absent(&why),
+        Some(_) => Planning::Steps(vec![RedisStep::RoleChanged { site }]),
     }
+}
 
-    /// Refuses an upgrade of a standby that would destroy what may be the last copy of the data.
-    fn check_last_copy(&self, site: &Site, seen: &Observation) -> Option<Problem> {
-        let (view, required) = (View::new(seen), &self.desired.requirements);
-        let server = site
-            .stranded(seen)
-            .filter(|_| site.is_standby() && self.run != Run::Scheduled)?;
-        let is_used = site.agent(view).is_confirmation_used;
-        if required.replication.discard_local_data && !is_used {
-            // The agent cannot tell a rollback from a new confirmation.
-            return (!site.replication.discard_local_data).then(|| {
-                Problem::new(
-                    "replication.discardLocalData",
-                    format!(
-                        "this rollback would set it again while pod {} is not replicating",
-                        server.pod
-                    ),
-                    "use helm upgrade instead",
-                )
-            });
-        }
-        let sets = view
-            .stateful_sets(&self.desired.full_name)
-            .unwrap_or_default();
-        let set = sets.iter().find(|set| set.name == server.stateful_set())?;
-        let is_changed = set.template.as_ref() != required.templates.get("server");
-        // If both differ, the upgrade may return to the template that the pod has.
-        (required.is_ephemeral && is_changed != site.is_outdated(server, view)).then(|| Problem::new(
-            "persistence",
-            format!("pod {} is not replicating and does not persist its data, so restarting it could lose the last copy", server.pod),
-            "keep the pod's settings until replication resumes, or set replication.discardLocalData to true",
-        ))
+fn site(job: &Job, view: View<'_>) -> Site {
+    let mut site = Site::of(&job.desired);
+    let applied = view
+        .config_map(&job.desired.after_config_map())
+        .ok()
+        .flatten();
+    // A confirmation was given for one upgrade, not for a later rollback to it.
+    if job.run == Run::Scheduled || growth::is_rollback(job.desired.revision, applied) {
+        site.replication.force_promotion = false;
+        site.replication.discard_local_data = false;
     }
+    site
+}
 
-    /// What prevents a role change in this upgrade, whatever the state of the other site.
-    fn obstacle(&self, site: &Site, applied: Option<&str>, seen: &Observation) -> Option<Problem> {
-        let desired = &self.desired;
-        let sets = View::new(seen)
-            .stateful_sets(&desired.full_name)
-            .unwrap_or_default();
-        let is_scaled = desired
-            .standing(sets)
-            .iter()
-            .any(|shard| !desired.shards.contains(shard));
-        let (why, remedy) = if !site.has_response(seen) {
-            // The start script keeps a new standby from overwriting data.
-            if site.is_standby() || site.replication.force_promotion {
-                return None;
-            }
-            (
-                "no server responds, so the promotion cannot be verified",
-                "keep the role Standby until the servers run, or set replication.forcePromotion",
-            )
-        } else if is_scaled {
-            (
-                "the role cannot change together with servers.replicas",
-                "use two upgrades",
-            )
-        } else if desired.watch().is_some()
-            && site.has_master(seen)
-            && matches!(applied, None | Some("None"))
+fn validate(job: &Job, site: &Site, seen: &Observation) -> Planning<RedisStep> {
+    let (view, name) = (View::new(seen), job.desired.after_config_map());
+    if let Err(unanswered) = view.config_map(&name) {
+        return absent(&told(&[unanswered]));
+    }
+    let applied = view.applied(&name, "/replication/role");
+    let changes = (applied.as_deref() == Some("Standby")) != site.is_standby();
+    if changes && let Some(problem) = obstacle(job, site, applied.as_deref(), seen) {
+        return Planning::Refused(problem);
+    }
+    match site.is_involved(seen).then(|| standby::assess(site, seen)) {
+        Some(Verdict::Fail(problem)) => Planning::Refused(problem),
+        // Writes are never stopped, and a pod is never restarted as a master, while the state of a server is unknown.
+        Some(Verdict::Wait { why, memory, .. })
+            if changes
+                && memory.is_empty()
+                && site.has_response(seen)
+                && site.is_standby() == site.has_master(seen) =>
         {
-            (
-                "the running Sentinels and HAProxy are not prepared for a standby",
-                "upgrade with replication.role set to Primary first",
-            )
-        } else {
-            return None;
-        };
-        Some(Problem {
-            object: "replication.role".to_owned(),
-            why: why.to_owned(),
-            remedy: remedy.to_owned(),
-        })
+            absent(&why)
+        }
+        _ => nothing("replication.role can be applied"),
     }
 }
 
-impl Operation for ChangeRole {
-    type Step = RedisStep;
-
-    fn name(&self) -> &'static str {
-        "change_role"
+/// Refuses an upgrade of a standby that would destroy what may be the last copy of the data.
+fn check_last_copy(job: &Job, site: &Site, seen: &Observation) -> Option<Problem> {
+    let (view, required) = (View::new(seen), &job.desired.requirements);
+    let server = site
+        .stranded(seen)
+        .filter(|_| site.is_standby() && job.run != Run::Scheduled)?;
+    let is_used = site.agent(view).is_confirmation_used;
+    if required.replication.discard_local_data && !is_used {
+        // The agent cannot tell a rollback from a new confirmation.
+        return (!site.replication.discard_local_data).then(|| {
+            Problem::new(
+                "replication.discardLocalData",
+                format!(
+                    "this rollback would set it again while pod {} is not replicating",
+                    server.pod
+                ),
+                "use helm upgrade instead",
+            )
+        });
     }
+    let sets = view
+        .stateful_sets(&job.desired.full_name)
+        .unwrap_or_default();
+    let set = sets.iter().find(|set| set.name == server.stateful_set())?;
+    let is_changed = set.template.as_ref() != required.templates.get("server");
+    // If both differ, the upgrade may return to the template that the pod has.
+    (required.is_ephemeral && is_changed != site.is_outdated(server, view)).then(|| Problem::new(
+        "persistence",
+        format!("pod {} is not replicating and does not persist its data, so restarting it could lose the last copy", server.pod),
+        "keep the pod's settings until replication resumes, or set replication.discardLocalData to true",
+    ))
+}
 
-    fn phase(&self) -> &'static str {
-        self.run.phase().as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits {
-            seconds: self.desired.patience_seconds,
-            ..Limits::default()
+/// What prevents a role change in this upgrade, whatever the state of the other site.
+fn obstacle(job: &Job, site: &Site, applied: Option<&str>, seen: &Observation) -> Option<Problem> {
+    let desired = &job.desired;
+    let sets = View::new(seen)
+        .stateful_sets(&desired.full_name)
+        .unwrap_or_default();
+    let is_scaled = desired
+        .standing(sets)
+        .iter()
+        .any(|shard| !desired.shards.contains(shard));
+    let (why, remedy) = if !site.has_response(seen) {
+        // The start script keeps a new standby from overwriting data.
+        if site.is_standby() || site.replication.force_promotion {
+            return None;
         }
-    }
-
-    fn observe(&self, seen: &Observation) -> Vec<Query> {
-        let site = self.site(View::new(seen));
-        let mut queries = if site.is_involved(seen) {
-            site.queries(seen)
-        } else {
-            site.local_queries()
-        };
-        if self.run == Run::Before {
-            queries.push(ask_config_map(&self.desired.after_config_map()));
-        }
-        seen.unasked(queries)
-    }
-
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
-        let site = self.site(View::new(seen));
-        if let Some(problem) = self.check_last_copy(&site, seen) {
-            return Planning::Refused(problem);
-        }
-        if self.run == Run::Before {
-            return self.validate(&site, seen);
-        }
-        // Self-healing only attaches servers that missed a promotion.
-        let is_allowed = self.run == Run::After || (!site.is_standby() && site.has_master(seen));
-        match (is_allowed && site.is_involved(seen)).then(|| standby::assess(&site, seen)) {
-            None | Some(Verdict::Done) => nothing("no server has to change its replication role"),
-            Some(Verdict::Fail(problem)) => Planning::Refused(problem),
-            Some(Verdict::Wait { why, memory, .. }) if memory.is_empty() => absent(&why),
-            Some(_) => Planning::Steps(vec![RedisStep::RoleChanged { site }]),
-        }
-    }
+        (
+            "no server responds, so the promotion cannot be verified",
+            "keep the role Standby until the servers run, or set replication.forcePromotion",
+        )
+    } else if is_scaled {
+        (
+            "the role cannot change together with servers.replicas",
+            "use two upgrades",
+        )
+    } else if desired.watch().is_some()
+        && site.has_master(seen)
+        && matches!(applied, None | Some("None"))
+    {
+        (
+            "the running Sentinels and HAProxy are not prepared for a standby",
+            "upgrade with replication.role set to Primary first",
+        )
+    } else {
+        return None;
+    };
+    Some(Problem {
+        object: "replication.role".to_owned(),
+        why: why.to_owned(),
+        remedy: remedy.to_owned(),
+    })
 }

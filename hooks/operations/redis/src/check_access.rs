@@ -1,175 +1,155 @@
 //! `check_access`: refuses changes that a rolling restart cannot make, because old and new pods could not connect to each other.
 
 use midships_client_kubernetes::Pod;
-use midships_engine::step::{Limits, Operation, Planning, Problem};
+use midships_engine::step::{Planning, Problem};
 
 use crate::desired::{Desired, Server, Shown};
-use crate::steps::{Observation, RedisStep, told};
-use crate::survey::{Run, absent, nothing};
-use crate::view::{View, ask_config_map, ask_pods, ask_program};
+use crate::planner::{Job, Planner};
+use crate::query::Observation;
+use crate::steps::RedisStep;
+use crate::survey::{absent, nothing};
+use crate::view::{View, ask_config_map, ask_pods, ask_program, told};
 use crate::vocabulary::Query;
 
 /// What servers respond to a missing or wrong password.
 const REJECTIONS: [&str; 3] = ["NOAUTH", "WRONGPASS", "invalid password"];
 
-/// The operation, for one release.
-#[derive(Clone, Debug)]
-pub(crate) struct CheckAccess {
-    desired: Desired,
-    run: Run,
+pub(crate) const CHECK_ACCESS: Planner = Planner {
+    name: "check_access",
+    waits_for_servers: false,
+    observe,
+    plan,
+};
+
+fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
+    let cluster = &job.desired.full_name;
+    let ready = ready(job, View::new(seen).pods(cluster).unwrap_or_default());
+    let servers = ready.iter().map(|(server, _)| ask_program(server));
+    seen.unasked(servers.chain([
+        ask_pods(cluster),
+        ask_config_map(&job.desired.after_config_map()),
+    ]))
 }
 
-impl CheckAccess {
-    pub(crate) fn new(desired: Desired, run: Run) -> Self {
-        Self { desired, run }
+fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
+    let view = View::new(seen);
+    match view.pods(&job.desired.full_name) {
+        Ok(pods) => refusal(job, &ready(job, pods), view).map_or_else(
+            || nothing("authentication and TLS allow a rolling restart"),
+            Planning::Refused,
+        ),
+        Err(unanswered) => absent(&told(&[unanswered])),
     }
+}
 
-    /// The servers whose pods are ready. Others serve nobody, and are replaced whatever changes.
-    fn ready<'a>(&'a self, pods: &'a [Pod]) -> Vec<(&'a Server, &'a Pod)> {
-        self.desired
-            .servers()
-            .filter_map(|server| {
-                Some((
-                    server,
-                    pods.iter()
-                        .find(|pod| pod.name == server.pod && pod.ready)?,
-                ))
-            })
-            .collect()
-    }
+/// The servers whose pods are ready. Others serve nobody, and are replaced whatever changes.
+fn ready<'a>(job: &'a Job, pods: &'a [Pod]) -> Vec<(&'a Server, &'a Pod)> {
+    job.desired
+        .servers()
+        .filter_map(|server| {
+            Some((
+                server,
+                pods.iter()
+                    .find(|pod| pod.name == server.pod && pod.ready)?,
+            ))
+        })
+        .collect()
+}
 
-    fn refusal(&self, ready: &[(&Server, &Pod)], view: View<'_>) -> Option<Problem> {
-        let desired = &self.desired;
-        let (_, first) = ready.first()?;
-        let applied = |pointer| view.applied(&desired.after_config_map(), pointer);
-        let errors: Option<Vec<_>> = ready
+fn refusal(job: &Job, ready: &[(&Server, &Pod)], view: View<'_>) -> Option<Problem> {
+    let desired = &job.desired;
+    let (_, first) = ready.first()?;
+    let applied = |pointer| view.applied(&desired.after_config_map(), pointer);
+    let errors: Option<Vec<_>> = ready
+        .iter()
+        .map(|(server, _)| view.program(server).err())
+        .collect();
+    if let Some(errors) = errors {
+        if errors
             .iter()
-            .map(|(server, _)| view.program(server).err())
-            .collect();
-        if let Some(errors) = errors {
-            if errors
-                .iter()
-                .any(|error| REJECTIONS.iter().any(|word| error.why.contains(word)))
-            {
-                return Some(if desired.shown == Shown::Nothing {
-                    self.problem(
-                        "authentication.source",
-                        "None cannot be rolled out, because the running servers require a password",
-                        "keep the current authentication values",
-                    )
-                } else {
-                    self.problem(
-                        "authentication",
-                        "the running servers reject the password in the Secret",
-                        "add the current password to the Secret, under the same key prefixed with \
-                         `previous-`",
-                    )
-                });
-            }
-            let (old, new) = (
-                applied("/tls/secretName")?,
-                &desired.requirements.tls_secret,
-            );
-            let why = format!(
-                "the change from {old:?} to {new:?} cannot be rolled out, because the running \
-                 servers are not reachable with it"
-            );
-            return (old != *new).then(|| {
-                self.problem(
-                    "tls.secretName",
-                    &why,
-                    "keep the current value, or put both CAs into ca.crt if only the CA changes",
+            .any(|error| REJECTIONS.iter().any(|word| error.why.contains(word)))
+        {
+            return Some(if desired.shown == Shown::Nothing {
+                problem(
+                    job,
+                    "authentication.source",
+                    "None cannot be rolled out, because the running servers require a password",
+                    "keep the current authentication values",
+                )
+            } else {
+                problem(
+                    job,
+                    "authentication",
+                    "the running servers reject the password in the Secret",
+                    "add the current password to the Secret, under the same key prefixed with \
+                     `previous-`",
                 )
             });
         }
-        let has_users = if desired.is_cluster() {
-            desired.version.has_users()
-        } else {
-            desired.version.has_sentinel_users()
-        };
-        let has_replicas = desired.shards.iter().any(|shard| shard.servers.len() > 1);
-        if !has_users
-            && has_replicas
-            && desired.shown != Shown::Nothing
-            && applied("/authentication/source").as_deref() == Some("None")
-        {
-            let why = format!(
-                "a password cannot be rolled out on {}, because replication would stop",
-                desired.version.name()
-            );
-            return Some(self.problem(
-                "authentication.source",
-                &why,
-                "upgrade to version 6.2 or later first",
-            ));
-        }
-        let name = |pod: &Pod| pod.environment.get("MIDSHIPS_MASTER_NAME").cloned();
-        let (old, new) = (name(first)?, &desired.watch()?.master_name);
-        let why = format!(
-            "the change from {old} to {new} cannot be rolled out, because the running Sentinels \
-             know only {old}"
+        let (old, new) = (
+            applied("/tls/secretName")?,
+            &desired.requirements.tls_secret,
         );
-        ready
-            .iter()
-            .all(|(_, pod)| name(pod).as_ref() != Some(new))
-            .then(|| self.problem("masterName", &why, "keep the current value"))
+        let why = format!(
+            "the change from {old:?} to {new:?} cannot be rolled out, because the running \
+             servers are not reachable with it"
+        );
+        return (old != *new).then(|| {
+            problem(
+                job,
+                "tls.secretName",
+                &why,
+                "keep the current value, or put both CAs into ca.crt if only the CA changes",
+            )
+        });
     }
-
-    fn problem(&self, field: &str, why: &str, remedy: &str) -> Problem {
-        let Desired {
-            namespace,
-            full_name,
-            ..
-        } = &self.desired;
-        Problem {
-            object: field.to_owned(),
-            why: why.to_owned(),
-            remedy: format!(
-                "{remedy}. To make the change with downtime, run the same upgrade with \
-                 --no-hooks, then `kubectl delete pod -n {namespace} -l \
-                 midships/cluster={full_name}`; data that is not on a persistent volume is lost"
-            ),
-        }
+    let has_users = if desired.is_cluster() {
+        desired.version.has_users()
+    } else {
+        desired.version.has_sentinel_users()
+    };
+    let has_replicas = desired.shards.iter().any(|shard| shard.servers.len() > 1);
+    if !has_users
+        && has_replicas
+        && desired.shown != Shown::Nothing
+        && applied("/authentication/source").as_deref() == Some("None")
+    {
+        let why = format!(
+            "a password cannot be rolled out on {}, because replication would stop",
+            desired.version.name()
+        );
+        return Some(problem(
+            job,
+            "authentication.source",
+            &why,
+            "upgrade to version 6.2 or later first",
+        ));
     }
+    let name = |pod: &Pod| pod.environment.get("MIDSHIPS_MASTER_NAME").cloned();
+    let (old, new) = (name(first)?, &desired.watch()?.master_name);
+    let why = format!(
+        "the change from {old} to {new} cannot be rolled out, because the running Sentinels \
+         know only {old}"
+    );
+    ready
+        .iter()
+        .all(|(_, pod)| name(pod).as_ref() != Some(new))
+        .then(|| problem(job, "masterName", &why, "keep the current value"))
 }
 
-impl Operation for CheckAccess {
-    type Step = RedisStep;
-
-    fn name(&self) -> &'static str {
-        "check_access"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.run.phase().as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
-    }
-
-    fn observe(&self, seen: &Observation) -> Vec<Query> {
-        let cluster = &self.desired.full_name;
-        let ready = self.ready(View::new(seen).pods(cluster).unwrap_or_default());
-        let servers = ready.iter().map(|(server, _)| ask_program(server));
-        seen.unasked(servers.chain([
-            ask_pods(cluster),
-            ask_config_map(&self.desired.after_config_map()),
-        ]))
-    }
-
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
-        let view = View::new(seen);
-        match view.pods(&self.desired.full_name) {
-            Ok(pods) => self.refusal(&self.ready(pods), view).map_or_else(
-                || nothing("authentication and TLS allow a rolling restart"),
-                Planning::Refused,
-            ),
-            Err(unanswered) => absent(&told(&[unanswered])),
-        }
+fn problem(job: &Job, field: &str, why: &str, remedy: &str) -> Problem {
+    let Desired {
+        namespace,
+        full_name,
+        ..
+    } = &job.desired;
+    Problem {
+        object: field.to_owned(),
+        why: why.to_owned(),
+        remedy: format!(
+            "{remedy}. To make the change with downtime, run the same upgrade with \
+             --no-hooks, then `kubectl delete pod -n {namespace} -l \
+             midships/cluster={full_name}`; data that is not on a persistent volume is lost"
+        ),
     }
 }

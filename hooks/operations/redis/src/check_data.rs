@@ -3,192 +3,165 @@
 //! It runs before Helm applies anything, and again just before the rolling restart, because clients write and slots move in between.
 
 use midships_client_kubernetes::{DataVolume, growth};
-use midships_engine::step::{Limits, Operation, Planning, Problem};
+use midships_engine::step::{Planning, Problem};
 use midships_model::fields::StorageMode;
 
-use crate::desired::{Desired, Server, Shard};
+use crate::desired::{Server, Shard};
 use crate::fitting::{self, MEBIBYTE};
+use crate::planner::{Job, Planner};
+use crate::query::Observation;
 use crate::spelling;
-use crate::steps::{Observation, RedisStep, told};
+use crate::steps::RedisStep;
 use crate::survey::{Run, absent, nothing};
-use crate::view::{View, ask_config_map, ask_keyspace, ask_memory, ask_stateful_sets};
+use crate::view::{View, ask_config_map, ask_keyspace, ask_memory, ask_stateful_sets, told};
 use crate::vocabulary::Query;
 
 /// The memory that a container needs besides `used_memory`: the program, the probes and the allocator's overhead.
 const OVERHEAD: u64 = 8 * MEBIBYTE;
 
-/// The operation, for one release.
-#[derive(Clone, Debug)]
-pub(crate) struct CheckData {
-    desired: Desired,
-    run: Run,
+pub(crate) const CHECK_DATA: Planner = Planner {
+    name: "check_data",
+    waits_for_servers: false,
+    observe,
+    plan,
+};
+
+fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
+    let cluster = &job.desired.full_name;
+    let mut queries = vec![ask_stateful_sets(cluster)];
+    if job.run == Run::Before {
+        queries.push(ask_config_map(&job.desired.after_config_map()));
+    }
+    for shard in job
+        .desired
+        .standing(View::new(seen).stateful_sets(cluster).unwrap_or_default())
+    {
+        queries.extend(
+            shard
+                .servers
+                .iter()
+                .flat_map(|server| [ask_keyspace(server), ask_memory(server)]),
+        );
+    }
+    seen.unasked(queries)
 }
 
-impl CheckData {
-    pub(crate) fn new(desired: Desired, run: Run) -> Self {
-        Self { desired, run }
-    }
+fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
+    let view = View::new(seen);
+    let standing = match view.stateful_sets(&job.desired.full_name) {
+        Ok(sets) => job.desired.standing(sets),
+        Err(unanswered) => return absent(&told(&[unanswered])),
+    };
+    // A server that is down is not waited for: the new values may be what it needs.
+    let problem = standing.iter().find_map(|shard| {
+        let reloads = shard.servers.len() > 1 || !job.desired.requirements.is_ephemeral;
+        let mut servers = shard.servers.iter().filter(|_| reloads);
+        directory(job, shard, view).or_else(|| {
+            servers.find_map(|server| {
+                databases(job, server, view).or_else(|| memory(job, server, standing.len(), view))
+            })
+        })
+    });
+    problem.map_or_else(
+        || nothing("the data fits the new values"),
+        Planning::Refused,
+    )
+}
 
-    fn databases(&self, server: &Server, view: View<'_>) -> Option<Problem> {
-        let databases = self.desired.requirements.databases?;
-        let (highest, keys) = view.keyspace(server).ok()?.pop_last()?;
-        (highest >= databases).then(|| Problem {
-            object: "tuning.databases".to_owned(),
+fn databases(job: &Job, server: &Server, view: View<'_>) -> Option<Problem> {
+    let databases = job.desired.requirements.databases?;
+    let (highest, keys) = view.keyspace(server).ok()?.pop_last()?;
+    (highest >= databases).then(|| Problem {
+        object: "tuning.databases".to_owned(),
+        why: format!(
+            "{databases} would remove database {highest}, which has {keys} keys on pod {}",
+            server.pod
+        ),
+        remedy: format!(
+            "set tuning.databases to at least {}, or first move or delete the keys of \
+             databases {databases} and higher",
+            highest + 1
+        ),
+    })
+}
+
+/// `shards` is the current number of shards: with more of them, each server will hold less.
+fn memory(job: &Job, server: &Server, shards: usize, view: View<'_>) -> Option<Problem> {
+    let desired = &job.desired;
+    let memory = view.memory(server).ok()?;
+    let wanted = u64::try_from(desired.shards.len()).ok()?;
+    let used = fitting::used(memory)
+        .saturating_mul(u64::try_from(shards).ok()?.min(wanted))
+        .checked_div(wanted)?;
+    let holds = format!(
+        "pod {} needs {} MiB for its data",
+        server.pod,
+        used.div_ceil(MEBIBYTE)
+    );
+    let maxmemory = u64::try_from(spelling::bytes(desired.settings.get("maxmemory")?)?).ok()?;
+    let is_lowered = maxmemory < fitting::number(memory, "maxmemory");
+    let limit = desired.requirements.memory_mebibytes?;
+    // A server that already runs under this limit is never refused. Eviction does not help: nothing is evicted during loading.
+    let needed = used.saturating_add(if is_lowered { OVERHEAD } else { 0 });
+    if needed > limit.saturating_mul(MEBIBYTE) {
+        return Some(Problem {
+            object: "server.resources.limits.memory".to_owned(),
+            why: format!("{limit}Mi is too low: {holds} and would be OOM-killed while loading it"),
+            remedy: "keep a higher limit, or first shrink the data: delete keys, or lower \
+                     memory.percent under an eviction policy"
+                .to_owned(),
+        });
+    }
+    let evicts = desired
+        .settings
+        .get("maxmemory-policy")
+        .is_some_and(|policy| policy != "noeviction");
+    let is_rollback = growth::is_rollback(
+        desired.revision,
+        view.config_map(&desired.after_config_map()).ok().flatten(),
+    );
+    (job.run == Run::Before && !is_rollback && !evicts && is_lowered && used > maxmemory).then(
+        || Problem {
+            object: "memory.percent".to_owned(),
             why: format!(
-                "{databases} would remove database {highest}, which has {keys} keys on pod {}",
+                "maxmemory would be {} MiB, but {holds} and would reject every write",
+                maxmemory / MEBIBYTE
+            ),
+            remedy: "raise server.resources.limits.memory or memory.percent, delete keys, or \
+                     choose a memory.policy that evicts"
+                .to_owned(),
+        },
+    )
+}
+
+/// Kubernetes rejects changes of a PVC template, but would restart a server on another, empty directory.
+fn directory(job: &Job, shard: &Shard, view: View<'_>) -> Option<Problem> {
+    let [server] = shard.servers.as_slice() else {
+        return None;
+    };
+    let name = job.desired.stateful_set(shard.number);
+    let set = view
+        .stateful_sets(&job.desired.full_name)
+        .ok()?
+        .iter()
+        .find(|set| set.name == name)?;
+    let DataVolume::HostPath { path } = &set.data else {
+        return None;
+    };
+    let storage = job.desired.requirements.storage.as_ref()?;
+    let keys: u64 = view.keyspace(server).ok()?.values().sum();
+    (keys > 0 && (storage.mode != StorageMode::HostPath || storage.host_path != *path)).then(|| {
+        Problem {
+            object: "persistence.storage".to_owned(),
+            why: format!(
+                "pod {} stores {keys} keys under {path} and has no replica, so it would \
+                 restart empty",
                 server.pod
             ),
             remedy: format!(
-                "set tuning.databases to at least {}, or first move or delete the keys of \
-                 databases {databases} and higher",
-                highest + 1
+                "keep mode HostPath and hostPath {path}; to change the storage, install \
+                 another release and copy the data"
             ),
-        })
-    }
-
-    /// `shards` is the current number of shards: with more of them, each server will hold less.
-    fn memory(&self, server: &Server, shards: usize, view: View<'_>) -> Option<Problem> {
-        let desired = &self.desired;
-        let memory = view.memory(server).ok()?;
-        let wanted = u64::try_from(desired.shards.len()).ok()?;
-        let used = fitting::used(memory)
-            .saturating_mul(u64::try_from(shards).ok()?.min(wanted))
-            .checked_div(wanted)?;
-        let holds = format!(
-            "pod {} needs {} MiB for its data",
-            server.pod,
-            used.div_ceil(MEBIBYTE)
-        );
-        let maxmemory = u64::try_from(spelling::bytes(desired.settings.get("maxmemory")?)?).ok()?;
-        let is_lowered = maxmemory < fitting::number(memory, "maxmemory");
-        let limit = desired.requirements.memory_mebibytes?;
-        // A server that already runs under this limit is never refused. Eviction does not help: nothing is evicted during loading.
-        let needed = used.saturating_add(if is_lowered { OVERHEAD } else { 0 });
-        if needed > limit.saturating_mul(MEBIBYTE) {
-            return Some(Problem {
-                object: "server.resources.limits.memory".to_owned(),
-                why: format!(
-                    "{limit}Mi is too low: {holds} and would be OOM-killed while loading it"
-                ),
-                remedy: "keep a higher limit, or first shrink the data: delete keys, or lower \
-                         memory.percent under an eviction policy"
-                    .to_owned(),
-            });
         }
-        let evicts = desired
-            .settings
-            .get("maxmemory-policy")
-            .is_some_and(|policy| policy != "noeviction");
-        let is_rollback = growth::is_rollback(
-            desired.revision,
-            view.config_map(&desired.after_config_map()).ok().flatten(),
-        );
-        (self.run == Run::Before && !is_rollback && !evicts && is_lowered && used > maxmemory).then(
-            || Problem {
-                object: "memory.percent".to_owned(),
-                why: format!(
-                    "maxmemory would be {} MiB, but {holds} and would reject every write",
-                    maxmemory / MEBIBYTE
-                ),
-                remedy: "raise server.resources.limits.memory or memory.percent, delete keys, or \
-                         choose a memory.policy that evicts"
-                    .to_owned(),
-            },
-        )
-    }
-
-    /// Kubernetes rejects changes of a PVC template, but would restart a server on another, empty directory.
-    fn directory(&self, shard: &Shard, view: View<'_>) -> Option<Problem> {
-        let [server] = shard.servers.as_slice() else {
-            return None;
-        };
-        let name = self.desired.stateful_set(shard.number);
-        let set = view
-            .stateful_sets(&self.desired.full_name)
-            .ok()?
-            .iter()
-            .find(|set| set.name == name)?;
-        let DataVolume::HostPath { path } = &set.data else {
-            return None;
-        };
-        let storage = self.desired.requirements.storage.as_ref()?;
-        let keys: u64 = view.keyspace(server).ok()?.values().sum();
-        (keys > 0 && (storage.mode != StorageMode::HostPath || storage.host_path != *path)).then(
-            || Problem {
-                object: "persistence.storage".to_owned(),
-                why: format!(
-                    "pod {} stores {keys} keys under {path} and has no replica, so it would \
-                     restart empty",
-                    server.pod
-                ),
-                remedy: format!(
-                    "keep mode HostPath and hostPath {path}; to change the storage, install \
-                     another release and copy the data"
-                ),
-            },
-        )
-    }
-}
-
-impl Operation for CheckData {
-    type Step = RedisStep;
-
-    fn name(&self) -> &'static str {
-        "check_data"
-    }
-
-    fn phase(&self) -> &'static str {
-        self.run.phase().as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
-    }
-
-    fn observe(&self, seen: &Observation) -> Vec<Query> {
-        let cluster = &self.desired.full_name;
-        let mut queries = vec![ask_stateful_sets(cluster)];
-        if self.run == Run::Before {
-            queries.push(ask_config_map(&self.desired.after_config_map()));
-        }
-        for shard in self
-            .desired
-            .standing(View::new(seen).stateful_sets(cluster).unwrap_or_default())
-        {
-            queries.extend(
-                shard
-                    .servers
-                    .iter()
-                    .flat_map(|server| [ask_keyspace(server), ask_memory(server)]),
-            );
-        }
-        seen.unasked(queries)
-    }
-
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
-        let view = View::new(seen);
-        let standing = match view.stateful_sets(&self.desired.full_name) {
-            Ok(sets) => self.desired.standing(sets),
-            Err(unanswered) => return absent(&told(&[unanswered])),
-        };
-        // A server that is down is not waited for: the new values may be what it needs.
-        let problem = standing.iter().find_map(|shard| {
-            let reloads = shard.servers.len() > 1 || !self.desired.requirements.is_ephemeral;
-            let mut servers = shard.servers.iter().filter(|_| reloads);
-            self.directory(shard, view).or_else(|| {
-                servers.find_map(|server| {
-                    self.databases(server, view)
-                        .or_else(|| self.memory(server, standing.len(), view))
-                })
-            })
-        });
-        problem.map_or_else(
-            || nothing("the data fits the new values"),
-            Planning::Refused,
-        )
-    }
+    })
 }

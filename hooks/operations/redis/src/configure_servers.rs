@@ -11,11 +11,11 @@ use midships_model::redis::version::Version;
 
 use crate::desired::{Desired, Server};
 use crate::formats::Line;
-use crate::restart::is_outdated;
-use crate::settings;
-use crate::steps::{Observation, RedisStep, told};
-use crate::survey::absent;
-use crate::view::{View, ask_configuration, ask_pods, ask_program, ask_stateful_sets};
+use crate::query::Observation;
+use crate::steps::restart::is_outdated;
+use crate::steps::{RedisStep, settings};
+use crate::survey::{absent, nothing, patient_limits};
+use crate::view::{View, ask_configuration, ask_pods, ask_program, ask_stateful_sets, told};
 use crate::vocabulary::Query;
 
 /// The operation, for one release.
@@ -108,9 +108,6 @@ impl ConfigureServers {
 
     /// Refuses settings that a running server of the wanted version does not know.
     fn known(&self, view: View<'_>) -> Planning<RedisStep> {
-        let nothing = |why: &str| Planning::Nothing {
-            why: why.to_owned(),
-        };
         for server in self.asked(view) {
             let (Ok(program), Ok(known)) = (
                 view.program(&server),
@@ -173,10 +170,7 @@ impl Operation for ConfigureServers {
     }
 
     fn limits(&self) -> Limits {
-        Limits {
-            seconds: self.desired.patience_seconds,
-            ..Limits::default()
-        }
+        patient_limits(&self.desired)
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
@@ -205,9 +199,7 @@ impl Operation for ConfigureServers {
                 return Planning::Refused(problem);
             }
             return if self.desired.named.is_empty() {
-                Planning::Nothing {
-                    why: "tuning.configuration has no version-dependent keys".to_owned(),
-                }
+                nothing("tuning.configuration has no version-dependent keys")
             } else {
                 self.known(view)
             };
@@ -231,9 +223,7 @@ impl Operation for ConfigureServers {
             }
         }
         if others.is_empty() {
-            return Planning::Nothing {
-                why: "all servers have the configured settings".to_owned(),
-            };
+            return nothing("all servers have the configured settings");
         }
         Planning::Steps(vec![RedisStep::ServersConfigured {
             servers: others,

@@ -9,8 +9,11 @@ use midships_engine::step::{Limits, Operation, Phase, Planning, Problem};
 
 use crate::desired::Desired;
 use crate::layout;
-use crate::steps::{Observation, RedisStep, ShardSlots, told, without_master};
-use crate::view::{Landscape, View, ask_nodes};
+use crate::query::Observation;
+use crate::shard_slots::ShardSlots;
+use crate::steps::RedisStep;
+use crate::survey::{nothing, patient_limits};
+use crate::view::{Landscape, View, ask_nodes, told, without_master};
 use crate::vocabulary::Query;
 
 /// The operation, for one release; only after Helm has made its pods. Before, it only carries on a plan that is open.
@@ -85,10 +88,7 @@ impl Operation for CreateCluster {
     }
 
     fn limits(&self) -> Limits {
-        Limits {
-            seconds: self.desired.patience_seconds,
-            ..Limits::default()
-        }
+        patient_limits(&self.desired)
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
@@ -109,9 +109,7 @@ impl Operation for CreateCluster {
 
     fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
         if self.phase == Phase::Before {
-            return Planning::Nothing {
-                why: "servers join the cluster in the post-upgrade hook".to_owned(),
-            };
+            return nothing("servers join the cluster in the post-upgrade hook");
         }
         let view = View::new(seen);
         let landscape = match view.landscape(&self.desired.shards) {
@@ -156,10 +154,7 @@ impl Operation for CreateCluster {
             });
         }
         if steps.is_empty() {
-            return Planning::Nothing {
-                why: "all servers are members of the cluster, and all slots are assigned"
-                    .to_owned(),
-            };
+            return nothing("all servers are members of the cluster, and all slots are assigned");
         }
         steps.push(RedisStep::ClusterServing { shards });
         Planning::Steps(steps)

@@ -4,7 +4,7 @@ use midships_client_redis::{self as redis, Information, Request, Slot, Slots};
 use midships_engine::step::{Problem, Unanswered};
 
 use crate::desired::Server;
-use crate::steps::ShardSlots;
+use crate::shard_slots::ShardSlots;
 use crate::view::{Landscape, View, another, ask_memory};
 use crate::vocabulary::Query;
 

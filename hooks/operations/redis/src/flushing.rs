@@ -10,9 +10,10 @@ use midships_model::redis::persistence::Flush;
 use serde::{Deserialize, Serialize};
 
 use crate::desired::{Desired, Server, Shard};
-use crate::steps::{Observation, patient, told};
-use crate::view::{View, ask_configuration};
+use crate::query::Observation;
+use crate::view::{View, ask_configuration, members, told};
 use crate::vocabulary::{Command, Query};
+use crate::waits::patient;
 
 /// The setting that says when a server flushes its append-only file.
 pub const SETTING: &str = "appendfsync";
@@ -56,7 +57,7 @@ impl Flushing {
         if !begins && !matches!(verdict, Verdict::Done) {
             return verdict;
         }
-        let silent = servers(shards).find_map(|server| view.configuration(server, &names()).err());
+        let silent = members(shards).find_map(|server| view.configuration(server, &names()).err());
         if let Some(unanswered) = silent {
             return patient(told(&[unanswered]), seen);
         }
@@ -64,7 +65,7 @@ impl Flushing {
             // At each go, since one that has started anew has what its configuration says.
             let is_master =
                 |server: &&Server| view.nodes(server).is_ok_and(|all| all.myself.is_master());
-            let masters = servers(shards).filter(is_master);
+            let masters = members(shards).filter(is_master);
             let first = changed(masters, Flush::EverySecond, self.moving, view);
             let commands = [first, commands].concat();
             return Verdict::Act { commands, why };
@@ -88,21 +89,17 @@ impl Flushing {
             return Vec::new();
         }
         let view = View::new(seen);
-        changed(servers(shards), self.moving, self.otherwise, view)
+        changed(members(shards), self.moving, self.otherwise, view)
     }
 }
 
 /// The questions when servers flush.
 pub(crate) fn ask(shards: &[Shard]) -> impl Iterator<Item = Query> {
-    servers(shards).map(|server| ask_configuration(server, &names()))
+    members(shards).map(|server| ask_configuration(server, &names()))
 }
 
 fn names() -> [String; 1] {
     [SETTING.to_owned()]
-}
-
-fn servers(shards: &[Shard]) -> impl Iterator<Item = &Server> {
-    shards.iter().flat_map(|shard| &shard.servers)
 }
 
 fn moves_keys(command: &Command) -> bool {

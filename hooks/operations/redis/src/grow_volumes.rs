@@ -10,9 +10,10 @@ use midships_engine::step::{Limits, Operation, Phase, Planning};
 use midships_operations_workloads::volumes;
 
 use crate::desired::Desired;
-use crate::steps::{Observation, RedisStep, told};
-use crate::survey::absent;
-use crate::view::{View, ask_claims, ask_config_map, ask_stateful_sets};
+use crate::query::Observation;
+use crate::steps::RedisStep;
+use crate::survey::{absent, nothing};
+use crate::view::{View, ask_claims, ask_config_map, ask_stateful_sets, told};
 use crate::vocabulary::Query;
 
 /// The field that says how large the volumes of servers are.
@@ -89,9 +90,6 @@ impl Operation for GrowVolumes {
     }
 
     fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
-        let nothing = |why: &str| Planning::Nothing {
-            why: why.to_owned(),
-        };
         if self.phase == Phase::After {
             return nothing("volumes are expanded in the pre-upgrade hook");
         }

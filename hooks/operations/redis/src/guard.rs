@@ -7,8 +7,7 @@ use midships_client_kubernetes::Pod;
 use midships_client_redis::Information;
 
 use crate::desired::{Server, Shard, Watch};
-use crate::steps::told;
-use crate::view::{Landscape, View};
+use crate::view::{Landscape, View, told};
 
 /// By how many bytes a replica may be behind its master while clients write.
 const LAG: u64 = 1024 * 1024;

@@ -6,7 +6,8 @@
 use midships_client_redis::migration::Task;
 use midships_client_redis::slot_imports::SlotImports;
 use midships_client_redis::{self as redis, NodeId, Request, SlotMigration, Stage};
-use midships_engine::step::{Memory, Problem, Verdict};
+use midships_engine::step::{Problem, Verdict};
+use midships_operations_workloads::verdict::{act, wait};
 
 use crate::view::{Landscape, Standing, View};
 use crate::vocabulary::Command;
@@ -67,10 +68,8 @@ impl<'a> Imports<'a> {
             .filter(|task| !is_busy(&task.from.id) && !is_busy(&task.to.id));
         let free: Vec<Task> = free.map(|task| self.sized(task)).collect();
         if !free.is_empty() {
-            return Verdict::Act {
-                commands: vec![Command::Import(free)],
-                why: format!("{why} (CLUSTER MIGRATION)"),
-            };
+            let why = format!("{why} (CLUSTER MIGRATION)");
+            return act([Command::Import(free)], why);
         }
         // Redis hides the keys of importing slots, so there is no count of arrived keys.
         let targets = self
@@ -84,11 +83,7 @@ impl<'a> Imports<'a> {
                 one.slots.len()
             )
         }));
-        Verdict::Wait {
-            why: parts.join("; "),
-            progress: None,
-            memory: Memory::new(),
-        }
+        wait(parts.join("; "))
     }
 
     /// Cancels the imports that keep failing.

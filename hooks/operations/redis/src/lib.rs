@@ -12,36 +12,29 @@ mod check_data;
 pub mod configure_servers;
 mod copy_definitions;
 pub mod create_cluster;
-pub mod dead_pods;
-mod definitions;
 mod departure;
 pub mod desired;
 mod fitting;
 pub mod flushing;
-mod formation;
 mod formats;
 pub mod grow_volumes;
 pub mod guard;
-mod handing_over;
 mod imports;
 pub mod layout;
-pub mod leaving;
-mod master_zones;
-mod membership;
 mod moving;
 pub mod place_slots;
+mod planner;
+mod query;
 mod raise_memory;
 pub mod release;
-mod renewal;
 mod repair_members;
 pub mod repair_slots;
 mod replace_pods;
 pub mod requirements;
-mod restart;
 pub mod restart_nodes;
 pub mod restart_servers;
 pub mod rotate_passwords;
-mod settings;
+mod shard_slots;
 pub mod simulation;
 pub mod spelling;
 mod spread_masters;
@@ -50,9 +43,22 @@ pub mod steps;
 mod survey;
 pub mod view;
 pub mod vocabulary;
-mod volumes;
 mod waits;
-pub mod workloads;
 
 pub use desired::{Desired, Kind, Outside, Server, Shard, Shown, Watch};
 pub use vocabulary::{Answer, Command, Query};
+
+/// The stored input of the step `pods_replaced`.
+pub mod dead_pods {
+    pub use crate::steps::dead_pods::Fleet;
+}
+
+/// The stored input of the step `watched_master_stays`.
+pub mod leaving {
+    pub use crate::steps::leaving::Leaving;
+}
+
+/// The stored input of the step `workloads_adjusted`.
+pub mod workloads {
+    pub use crate::steps::workloads::Adjustment;
+}

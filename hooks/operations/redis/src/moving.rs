@@ -5,12 +5,15 @@ use std::collections::BTreeMap;
 use midships_client_redis::migration::{Party, Task};
 use midships_client_redis::{Migration, NodeId, Request, Slot, Slots};
 use midships_engine::step::{Problem, Unanswered, Verdict};
+use midships_operations_workloads::verdict::{act, wait_with};
 
 use crate::atomic::Migrations;
 use crate::fitting;
-use crate::steps::{Observation, ShardSlots, patient, told, without_master};
-use crate::view::{Landscape, Standing, View};
+use crate::query::Observation;
+use crate::shard_slots::ShardSlots;
+use crate::view::{Landscape, Standing, View, told, without_master};
 use crate::vocabulary::Command;
+use crate::waits::patient;
 
 /// What is remembered when keys were seen on a master that does not have their slots.
 const STRAYS: &str = "strays";
@@ -162,21 +165,16 @@ pub(crate) fn repair(
     }
     let orphans = orphans(landscape, &holders);
     if !orphans.is_empty() {
-        return Ok(Verdict::Act {
-            commands: orphans,
-            why: "assigning unassigned slots to the masters that have their keys".to_owned(),
-        });
+        let why = "assigning unassigned slots to the masters that have their keys";
+        return Ok(act(orphans, why));
     }
     let is_stray = |holder: &Holder<'_>| !holder.strays.is_empty();
     if holders.iter().any(is_stray) && !seen.memory.contains_key(STRAYS) {
         // One answer may be older than the others: what has just arrived would be sent back.
         let mut memory = seen.memory.clone();
         memory.insert(STRAYS.to_owned(), 1);
-        return Ok(Verdict::Wait {
-            why: "masters have keys in slots that they do not own".to_owned(),
-            progress: None,
-            memory,
-        });
+        let why = "masters have keys in slots that they do not own";
+        return Ok(wait_with(why, memory));
     }
     let number: u16 = under_way(landscape, &holders)
         .values()
@@ -220,10 +218,8 @@ fn moved(
     }
     let settle = leftovers(landscape);
     if !settle.is_empty() {
-        return Verdict::Act {
-            commands: settle,
-            why: "clearing the migration state of slots that have finished migrating".to_owned(),
-        };
+        let why = "clearing the migration state of slots that have finished migrating";
+        return act(settle, why);
     }
     let migrations = match Migrations::seen(landscape, view) {
         Ok(migrations) => migrations,
@@ -252,10 +248,8 @@ fn moved(
     if is_atomic {
         return migrations.assess(&tasks, why(left), seen);
     }
-    Verdict::Act {
-        commands: vec![Command::Move(one_way(tasks, holders, view))],
-        why: why(left),
-    }
+    let why = why(left);
+    act([Command::Move(one_way(tasks, holders, view))], why)
 }
 
 /// The tasks that can run together: no master is both a source and a target. `MIGRATE` blocks its source, so masters that send to each

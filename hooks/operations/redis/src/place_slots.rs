@@ -10,13 +10,14 @@ use midships_engine::step::{Limits, Operation, Phase, Planning, Problem};
 
 use crate::departure::{self, Departure};
 use crate::desired::{Desired, SHARD_LABEL, Shard};
-use crate::fitting;
 use crate::flushing::Flushing;
-use crate::layout;
-use crate::steps::{Observation, RedisStep, ShardSlots, told, without_master};
+use crate::query::Observation;
+use crate::shard_slots::ShardSlots;
+use crate::steps::RedisStep;
 use crate::survey::{nothing, waiting};
-use crate::view::{Landscape, View, ask_nodes, ask_pods, ask_stateful_sets};
+use crate::view::{Landscape, View, ask_nodes, ask_pods, ask_stateful_sets, told, without_master};
 use crate::vocabulary::Query;
+use crate::{fitting, layout};
 
 /// When slots are placed.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -299,12 +300,10 @@ impl Operation for PlaceSlots {
 
     fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
         if self.is_over() {
-            return Planning::Nothing {
-                why: format!(
-                    "this operation does not run {} Helm applies the release",
-                    self.phase.as_str()
-                ),
-            };
+            return nothing(format!(
+                "this operation does not run {} Helm applies the release",
+                self.phase.as_str()
+            ));
         }
         let view = View::new(seen);
         let Placement {
@@ -348,9 +347,7 @@ impl Operation for PlaceSlots {
             steps.push(RedisStep::NodesForgotten { staying, leaving });
         }
         if steps.is_empty() {
-            return Planning::Nothing {
-                why: "slots are balanced across the shards".to_owned(),
-            };
+            return nothing("slots are balanced across the shards");
         }
         Planning::Steps(steps)
     }

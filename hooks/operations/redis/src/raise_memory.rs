@@ -4,14 +4,16 @@
 
 use std::collections::BTreeMap;
 
-use midships_engine::step::{Limits, Operation, Planning};
+use midships_engine::step::Planning;
 use midships_model::fields::Bytes;
 
-use crate::desired::{Desired, Server, Shard};
+use crate::desired::{Server, Shard};
 use crate::fitting::{self, MEBIBYTE};
+use crate::planner::{Job, Planner};
+use crate::query::Observation;
 use crate::spelling;
-use crate::steps::{Observation, RedisStep};
-use crate::survey::{Run, nothing};
+use crate::steps::RedisStep;
+use crate::survey::nothing;
 use crate::view::{View, ask_config_map, ask_memory, ask_nodes, ask_stateful_sets};
 use crate::vocabulary::Query;
 
@@ -19,94 +21,67 @@ const MAXMEMORY: &str = "maxmemory";
 /// The highest share of the current memory limit that data may take until the restart.
 const HIGHEST_PERCENT: u64 = 85;
 
-/// The operation, for one release.
-#[derive(Clone, Debug)]
-pub(crate) struct RaiseMemory {
-    desired: Desired,
-    run: Run,
+pub(crate) const RAISE_MEMORY: Planner = Planner {
+    name: "raise_memory",
+    waits_for_servers: false,
+    observe,
+    plan,
+};
+
+fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
+    let view = View::new(seen);
+    let mut queries = vec![
+        ask_stateful_sets(&job.desired.full_name),
+        ask_config_map(&job.desired.after_config_map()),
+    ];
+    queries.extend(ask_nodes(&standing(job, view)));
+    queries.extend(importing(job, view).iter().map(ask_memory));
+    seen.unasked(queries)
 }
 
-impl RaiseMemory {
-    pub(crate) fn new(desired: Desired, run: Run) -> Self {
-        Self { desired, run }
+fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
+    let view = View::new(seen);
+    let bytes = bytes(job, view).unwrap_or(0);
+    let mut servers = importing(job, view);
+    servers.retain(|server| {
+        view.memory(server)
+            .is_ok_and(|memory| (1..bytes).contains(&fitting::number(memory, MAXMEMORY)))
+    });
+    if servers.is_empty() {
+        return nothing("no open slot is waiting for a higher maxmemory");
     }
-
-    fn standing(&self, view: View<'_>) -> Vec<Shard> {
-        self.desired.standing(
-            view.stateful_sets(&self.desired.full_name)
-                .unwrap_or_default(),
-        )
-    }
-
-    /// The servers that import slots.
-    fn importing(&self, view: View<'_>) -> Vec<Server> {
-        let servers = self
-            .standing(view)
-            .into_iter()
-            .flat_map(|shard| shard.servers);
-        servers
-            .filter(|server| {
-                view.nodes(server)
-                    .is_ok_and(|nodes| !nodes.myself.expected().is_empty())
-            })
-            .collect()
-    }
-
-    fn bytes(&self, view: View<'_>) -> Option<u64> {
-        let wanted = u64::try_from(spelling::bytes(self.desired.settings.get(MAXMEMORY)?)?).ok()?;
-        let limit = Bytes(view.applied(
-            &self.desired.after_config_map(),
-            "/server/resources/limits/memory",
-        )?)
-        .mebibytes()?;
-        Some(wanted.min(limit.saturating_mul(MEBIBYTE) / 100 * HIGHEST_PERCENT))
-    }
+    Planning::Steps(vec![RedisStep::ServersConfigured {
+        servers,
+        settings: BTreeMap::from([(MAXMEMORY.to_owned(), bytes.to_string())]),
+    }])
 }
 
-impl Operation for RaiseMemory {
-    type Step = RedisStep;
+fn standing(job: &Job, view: View<'_>) -> Vec<Shard> {
+    job.desired.standing(
+        view.stateful_sets(&job.desired.full_name)
+            .unwrap_or_default(),
+    )
+}
 
-    fn name(&self) -> &'static str {
-        "raise_memory"
-    }
+/// The servers that import slots.
+fn importing(job: &Job, view: View<'_>) -> Vec<Server> {
+    let servers = standing(job, view)
+        .into_iter()
+        .flat_map(|shard| shard.servers);
+    servers
+        .filter(|server| {
+            view.nodes(server)
+                .is_ok_and(|nodes| !nodes.myself.expected().is_empty())
+        })
+        .collect()
+}
 
-    fn phase(&self) -> &'static str {
-        self.run.phase().as_str()
-    }
-
-    fn fingerprint(&self) -> String {
-        self.desired.digest.clone()
-    }
-
-    fn limits(&self) -> Limits {
-        Limits::default()
-    }
-
-    fn observe(&self, seen: &Observation) -> Vec<Query> {
-        let view = View::new(seen);
-        let mut queries = vec![
-            ask_stateful_sets(&self.desired.full_name),
-            ask_config_map(&self.desired.after_config_map()),
-        ];
-        queries.extend(ask_nodes(&self.standing(view)));
-        queries.extend(self.importing(view).iter().map(ask_memory));
-        seen.unasked(queries)
-    }
-
-    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
-        let view = View::new(seen);
-        let bytes = self.bytes(view).unwrap_or(0);
-        let mut servers = self.importing(view);
-        servers.retain(|server| {
-            view.memory(server)
-                .is_ok_and(|memory| (1..bytes).contains(&fitting::number(memory, MAXMEMORY)))
-        });
-        if servers.is_empty() {
-            return nothing("no open slot is waiting for a higher maxmemory");
-        }
-        Planning::Steps(vec![RedisStep::ServersConfigured {
-            servers,
-            settings: BTreeMap::from([(MAXMEMORY.to_owned(), bytes.to_string())]),
-        }])
-    }
+fn bytes(job: &Job, view: View<'_>) -> Option<u64> {
+    let wanted = u64::try_from(spelling::bytes(job.desired.settings.get(MAXMEMORY)?)?).ok()?;
+    let limit = Bytes(view.applied(
+        &job.desired.after_config_map(),
+        "/server/resources/limits/memory",
+    )?)
+    .mebibytes()?;
+    Some(wanted.min(limit.saturating_mul(MEBIBYTE) / 100 * HIGHEST_PERCENT))
 }

@@ -5,25 +5,25 @@ use midships_engine::step::{Operation, Phase};
 
 use crate::adjust_workloads::{AdjustWorkloads, Task};
 use crate::announce_addresses::AnnounceAddresses;
-use crate::await_pods::AwaitPods;
+use crate::await_pods::AWAIT_PODS;
 use crate::change_replicas::ChangeReplicas;
-use crate::change_role::ChangeRole;
-use crate::check_access::CheckAccess;
-use crate::check_data::CheckData;
+use crate::change_role::CHANGE_ROLE;
+use crate::check_access::CHECK_ACCESS;
+use crate::check_data::CHECK_DATA;
 use crate::configure_servers::ConfigureServers;
-use crate::copy_definitions::CopyDefinitions;
+use crate::copy_definitions::COPY_DEFINITIONS;
 use crate::create_cluster::CreateCluster;
 use crate::desired::{Desired, Kind};
 use crate::grow_volumes::GrowVolumes;
 use crate::place_slots::{PlaceSlots, Placing};
-use crate::raise_memory::RaiseMemory;
-use crate::repair_members::RepairMembers;
+use crate::raise_memory::RAISE_MEMORY;
+use crate::repair_members::REPAIR_MEMBERS;
 use crate::repair_slots::RepairSlots;
-use crate::replace_pods::ReplacePods;
+use crate::replace_pods::REPLACE_PODS;
 use crate::restart_nodes::RestartNodes;
 use crate::restart_servers::RestartServers;
 use crate::rotate_passwords::RotatePasswords;
-use crate::spread_masters::SpreadMasters;
+use crate::spread_masters::SPREAD_MASTERS;
 use crate::steps::RedisStep;
 use crate::survey::Run;
 
@@ -47,31 +47,31 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
     [
         when(
             is_before && desired.kind != Kind::Single,
-            CheckAccess::new(own(), run),
+            CHECK_ACCESS.bind(own(), run),
         ),
-        when(is_before, CheckData::new(own(), run)),
+        when(is_before, CHECK_DATA.bind(own(), run)),
         when(is_pinned, adjust(Task::Pin)),
         when(is_after && is_cluster, adjust(Task::RemoveLeftovers)),
-        when(is_after, ReplacePods::new(own(), run)),
+        when(is_after, REPLACE_PODS.bind(own(), run)),
         // Others show servers the password, and have them show it to each other.
         when(true, RotatePasswords::new(own(), phase)),
-        when(!is_cluster, ChangeRole::new(own(), run)),
-        when(is_before && is_cluster, RaiseMemory::new(own(), run)),
-        when(is_after && is_cluster, RepairMembers::new(own(), run)),
+        when(!is_cluster, CHANGE_ROLE.bind(own(), run)),
+        when(is_before && is_cluster, RAISE_MEMORY.bind(own(), run)),
+        when(is_after && is_cluster, REPAIR_MEMBERS.bind(own(), run)),
         // Servers are one cluster before slots are repaired, and no slot is open when others move or a master restarts.
         when(is_cluster, CreateCluster::new(own(), phase)),
-        when(is_after && is_cluster, CopyDefinitions::new(own(), run)),
+        when(is_after && is_cluster, COPY_DEFINITIONS.bind(own(), run)),
         when(is_cluster, RepairSlots::new(own(), phase)),
         // Servers that leave are to hear of it as well, as long as anybody talks to them.
         when(is_cluster, AnnounceAddresses::new(own(), phase)),
         when(is_cluster, place(Placing::DrainShards)),
         when(!desired.is_standby(), ChangeReplicas::new(own(), phase)),
         when(is_cluster, place(Placing::RebalanceSlots).deferring()),
-        when(is_after, CheckData::new(own(), run)),
+        when(is_after, CHECK_DATA.bind(own(), run)),
         when(true, ConfigureServers::new(own(), phase)),
         when(
             is_after && desired.watch().is_some(),
-            CopyDefinitions::new(own(), run),
+            COPY_DEFINITIONS.bind(own(), run),
         ),
         when(is_cluster, RestartNodes::new(own(), phase)),
         when(!is_cluster, RestartServers::new(own(), phase)),
@@ -79,10 +79,10 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
         // These two come last before Helm: others look at the StatefulSets that they delete.
         when(true, GrowVolumes::new(own(), phase)),
         when(is_before, adjust(Task::Recreate)),
-        when(is_after, AwaitPods::new(own(), run)),
+        when(is_after, AWAIT_PODS.bind(own(), run)),
         when(
             is_after && desired.requirements.zones.enabled,
-            SpreadMasters::new(own(), run),
+            SPREAD_MASTERS.bind(own(), run),
         ),
         when(is_after && is_pinned, adjust(Task::Pin)),
     ]
@@ -100,17 +100,17 @@ pub fn repairs(desired: &Desired) -> Vec<OnRelease> {
             desired.requirements.host_path().is_some(),
             AdjustWorkloads::new(own(), Task::Pin, run),
         ),
-        when(true, ReplacePods::new(own(), run)),
-        when(desired.is_cluster(), RepairMembers::new(own(), run)),
+        when(true, REPLACE_PODS.bind(own(), run)),
+        when(desired.is_cluster(), REPAIR_MEMBERS.bind(own(), run)),
         when(
             desired.kind != Kind::Single,
-            CopyDefinitions::new(own(), run),
+            COPY_DEFINITIONS.bind(own(), run),
         ),
         when(desired.is_cluster(), RepairSlots::scheduled(own())),
-        when(desired.watch().is_some(), ChangeRole::new(own(), run)),
+        when(desired.watch().is_some(), CHANGE_ROLE.bind(own(), run)),
         when(
             desired.requirements.zones.enabled,
-            SpreadMasters::new(own(), run),
+            SPREAD_MASTERS.bind(own(), run),
         ),
     ]
     .into_iter()

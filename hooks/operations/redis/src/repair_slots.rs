@@ -11,10 +11,11 @@ use crate::departure::{self, Departure};
 use crate::desired::{Desired, Shard};
 use crate::flushing::Flushing;
 use crate::moving;
-use crate::steps::{Observation, RedisStep, told};
-use crate::survey::absent;
+use crate::query::Observation;
+use crate::steps::RedisStep;
+use crate::survey::{absent, nothing};
 use crate::view::{
-    View, ask_cluster, ask_filled, ask_nodes, ask_slot_migrations, ask_stateful_sets,
+    View, ask_cluster, ask_filled, ask_nodes, ask_slot_migrations, ask_stateful_sets, told,
 };
 use crate::vocabulary::Query;
 
@@ -130,9 +131,7 @@ impl Operation for RepairSlots {
             return absent("cannot list StatefulSets from the Kubernetes API");
         };
         if shards.is_empty() {
-            return Planning::Nothing {
-                why: "no shards to drain".to_owned(),
-            };
+            return nothing("no shards to drain");
         }
         let landscape = match view.landscape(&shards) {
             Ok(landscape) => landscape,
@@ -145,9 +144,7 @@ impl Operation for RepairSlots {
             Err(unanswered) => return absent(&told(&[unanswered])),
         };
         match verdict {
-            Verdict::Done => Planning::Nothing {
-                why: "no open slots and no misplaced keys".to_owned(),
-            },
+            Verdict::Done => nothing("no open slots and no misplaced keys"),
             // What is waited for is for the step to see.
             Verdict::Act { .. } | Verdict::Wait { .. } => {
                 let flushing = Flushing::of(&self.desired, &shards);

@@ -7,10 +7,11 @@
 use midships_engine::step::{Limits, Operation, Phase, Planning, Unanswered};
 
 use crate::desired::Desired;
-use crate::restart::{Renewal, is_outdated};
-use crate::steps::{Observation, RedisStep, told};
-use crate::survey::absent;
-use crate::view::{View, ask_nodes, ask_pods, ask_stateful_sets};
+use crate::query::Observation;
+use crate::steps::RedisStep;
+use crate::steps::restart::{Renewal, is_outdated};
+use crate::survey::{absent, nothing, patient_limits};
+use crate::view::{View, ask_nodes, ask_pods, ask_stateful_sets, told};
 use crate::vocabulary::Query;
 
 /// The operation, for one release.
@@ -69,10 +70,7 @@ impl Operation for RestartNodes {
     }
 
     fn limits(&self) -> Limits {
-        Limits {
-            seconds: self.desired.patience_seconds,
-            ..Limits::default()
-        }
+        patient_limits(&self.desired)
     }
 
     fn observe(&self, seen: &Observation) -> Vec<Query> {
@@ -88,9 +86,6 @@ impl Operation for RestartNodes {
     }
 
     fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
-        let nothing = |why: &str| Planning::Nothing {
-            why: why.to_owned(),
-        };
         if self.phase == Phase::Before {
             return nothing("the rolling restart runs in the post-upgrade hook");
         }

@@ -6,24 +6,20 @@
 //! phases, and *before* it is wanted by operations that move slots, since servers show each other a password for that. The kubelet may
 //! bring a Secret into pods a minute and a half late. Servers and Sentinels do not wait for that; HAProxy has to.
 
-use midships_client_redis::{Holder, Password, Passwords, Request};
-use midships_engine::step::{
-    Limits, Memory, Operation, Phase, Planning, Problem, Unanswered, Verdict,
-};
-use serde::{Deserialize, Serialize};
+use midships_client_redis::Holder;
+use midships_engine::step::{Limits, Operation, Phase, Planning, Problem, Unanswered, Verdict};
 
-use crate::desired::{Desired, Kind, Server, Shown, Watch};
-use crate::steps::{Observation, RedisStep, told, waiting};
-use crate::survey::absent;
-use crate::view::{View, ask_passwords, ask_pods, ask_stateful_sets};
-use crate::vocabulary::{Command, Query};
+use crate::desired::{Desired, Kind, Server, Shown};
+use crate::query::Observation;
+use crate::steps::RedisStep;
+use crate::steps::passwords::TAKEN;
+pub use crate::steps::passwords::Told;
+use crate::survey::{absent, nothing};
+use crate::view::{View, ask_passwords, ask_pods, ask_stateful_sets, told};
+use crate::vocabulary::Query;
 
 /// The field that names where passwords come from.
 const FIELD: &str = "authentication";
-/// Within how many milliseconds HAProxy has read a Secret that has changed: the kubelet brings it within a minute and a half.
-const READ: i64 = 100_000;
-/// What is remembered of the moment from which on all take the password.
-const TAKEN: &str = "taken";
 
 /// The operation, for one release.
 #[derive(Clone, Debug)]
@@ -174,9 +170,6 @@ impl Operation for RotatePasswords {
     }
 
     fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
-        let nothing = |why: &str| Planning::Nothing {
-            why: why.to_owned(),
-        };
         if let Some(problem) = self.refusal() {
             return Planning::Refused(problem);
         }
@@ -205,109 +198,5 @@ impl Operation for RotatePasswords {
             Verdict::Wait { why, .. } => absent(&why),
             _ => Planning::Steps(vec![step(everybody)]),
         }
-    }
-}
-
-/// Those who are told of passwords.
-#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Told {
-    /// The servers.
-    pub servers: Vec<Server>,
-    /// The Sentinels, where there are some.
-    #[serde(default)]
-    pub watch: Option<Watch>,
-    /// Whether HAProxy shows servers a password too, which it reads from the Secret by itself.
-    #[serde(default)]
-    pub has_haproxy: bool,
-}
-
-impl Told {
-    /// Everybody with what they are.
-    fn holders(&self) -> impl Iterator<Item = (&Server, Holder)> {
-        let servers = self.servers.iter().map(|server| (server, Holder::Server));
-        let sentinels = self.watch.iter().flat_map(|watch| {
-            let of_master = || Holder::Sentinel(watch.master_name.clone());
-            watch
-                .sentinels
-                .iter()
-                .map(move |sentinel| (sentinel, of_master()))
-        });
-        servers.chain(sentinels)
-    }
-
-    /// The questions by which they are judged.
-    pub(crate) fn queries(&self) -> impl Iterator<Item = Query> {
-        self.holders()
-            .map(|(server, holder)| ask_passwords(server, holder))
-    }
-
-    /// Judges whether all take the passwords of the Secret, and no others.
-    pub(crate) fn assess(&self, shown: Shown, seen: &Observation) -> Verdict<Command> {
-        let view = View::new(seen);
-        let (mut found, mut silent) = (Vec::new(), Vec::new());
-        for (server, holder) in self.holders() {
-            match view.passwords(server, &holder) {
-                Ok(passwords) => found.push((server, holder, passwords)),
-                Err(unanswered) => silent.push(unanswered),
-            }
-        }
-        let keeps_previous = shown == Shown::WithPrevious;
-        let takes = |one: &Passwords, password| one.taken.contains(&password);
-        let lacks = |one: &Passwords| {
-            !takes(one, Password::Current) || (keeps_previous && !takes(one, Password::Previous))
-        };
-        let is_left = |one: &Passwords| takes(one, Password::Other);
-        let shows_another = |one: &Passwords| !one.shows;
-        let telling = |differs: &dyn Fn(&Passwords) -> bool,
-                       request: &dyn Fn(Holder) -> Request,
-                       why| {
-            let others = found.iter().filter(|(_, _, passwords)| differs(passwords));
-            let commands: Vec<Command> = others
-                .map(|(server, holder, _)| Command::redis(&server.address, request(holder.clone())))
-                .collect();
-            (!commands.is_empty()).then(|| Verdict::Act {
-                why: format!("{} servers {why}", commands.len()),
-                commands,
-            })
-        };
-        let take = |only| move |holder| Request::TakePasswords { holder, only };
-        if let Some(act) = telling(&lacks, &take(false), "do not accept the new password yet") {
-            return act;
-        }
-        // What follows may turn somebody away who has not heard of it.
-        if !silent.is_empty() {
-            return waiting(told(&silent), None);
-        }
-        // That all servers show the password says that HAProxy has read it, too: the previous one may go then.
-        let mut servers = found.iter().filter(|(_, one, _)| *one == Holder::Server);
-        if servers.any(|(_, _, passwords)| shows_another(passwords))
-            && let Some(wait) = self.unread(seen)
-        {
-            return wait;
-        }
-        if let Some(act) = telling(
-            &shows_another,
-            &Request::ShowPassword,
-            "still authenticate to their peers with the old password",
-        ) {
-            return act;
-        }
-        telling(
-            &is_left,
-            &take(true),
-            "still accept a password that is no longer in the Secret",
-        )
-        .unwrap_or(Verdict::Done)
-    }
-
-    /// The wait until HAProxy has read the Secret, if it may not have yet.
-    fn unread(&self, seen: &Observation) -> Option<Verdict<Command>> {
-        let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
-        let since = seen.memory.get(TAKEN).copied().unwrap_or(now);
-        (self.has_haproxy && now - since < READ).then(|| Verdict::Wait {
-            why: "HAProxy may not have loaded the new password yet".to_owned(),
-            progress: None,
-            memory: Memory::from([(TAKEN.to_owned(), since)]),
-        })
     }
 }

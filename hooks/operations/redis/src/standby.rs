@@ -13,8 +13,8 @@ mod status;
 use midships_engine::step::Verdict;
 
 pub use self::site::Site;
+use crate::query::Observation;
 use crate::vocabulary::Command;
-use crate::waits::Observation;
 
 /// Evaluates whether a release has its desired role.
 pub(crate) fn assess(site: &Site, seen: &Observation) -> Verdict<Command> {

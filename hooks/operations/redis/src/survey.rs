@@ -1,7 +1,8 @@
 //! What the surveys of several operations conclude.
 
-use midships_engine::step::{Phase, Planning, Problem};
+use midships_engine::step::{Limits, Phase, Planning, Problem};
 
+use crate::desired::Desired;
 use crate::steps::RedisStep;
 
 /// What started an operation.
@@ -25,10 +26,8 @@ impl Run {
 }
 
 /// The result of planning when there is nothing to do.
-pub(crate) fn nothing(why: &str) -> Planning<RedisStep> {
-    Planning::Nothing {
-        why: why.to_owned(),
-    }
+pub(crate) fn nothing(why: impl Into<String>) -> Planning<RedisStep> {
+    Planning::Nothing { why: why.into() }
 }
 
 /// A wait for something that cannot be told yet, and the refusal when that outlasts its limit.
@@ -50,4 +49,12 @@ pub(crate) fn absent(why: &str) -> Planning<RedisStep> {
         "check the listed objects with `kubectl describe`, then run helm upgrade with working values, or helm \
      rollback",
     )
+}
+
+/// Limits under which planning waits as long as servers may take to start.
+pub(crate) fn patient_limits(desired: &Desired) -> Limits {
+    Limits {
+        seconds: desired.patience_seconds,
+        ..Limits::default()
+    }
 }

@@ -7,10 +7,10 @@ use midships_client_redis::{
     self as redis, Holder, Information, Node, NodeId, Nodes, Passwords, Request, SlotMigration,
     Slots,
 };
-use midships_engine::step::{Seen, Unanswered};
+use midships_engine::step::{Problem, Seen, Unanswered};
 
 use crate::desired::{Server, Shard, Watch};
-use crate::vocabulary::{Answer, Query};
+use crate::query::{Answer, Query};
 
 /// The section of what a server tells of itself that is about masters and replicas.
 const REPLICATION: &str = "replication";
@@ -129,10 +129,7 @@ impl<'a> View<'a> {
     /// # Errors
     /// When it did not answer.
     pub fn replication(self, server: &Server) -> Result<&'a Information, Unanswered> {
-        match self.answer(server, Request::Information(REPLICATION))? {
-            redis::Answer::Information(information) => Ok(information),
-            _ => Err(another(server)),
-        }
+        self.section(server, REPLICATION)
     }
 
     /// What a server tells of its program.
@@ -140,10 +137,7 @@ impl<'a> View<'a> {
     /// # Errors
     /// When it did not answer.
     pub fn program(self, server: &Server) -> Result<&'a Information, Unanswered> {
-        match self.answer(server, Request::Information(SERVER))? {
-            redis::Answer::Information(information) => Ok(information),
-            _ => Err(another(server)),
-        }
+        self.section(server, SERVER)
     }
 
     /// What a server tells of its memory.
@@ -151,10 +145,7 @@ impl<'a> View<'a> {
     /// # Errors
     /// When it did not answer.
     pub fn memory(self, server: &Server) -> Result<&'a Information, Unanswered> {
-        match self.answer(server, Request::Information(MEMORY))? {
-            redis::Answer::Information(information) => Ok(information),
-            _ => Err(another(server)),
-        }
+        self.section(server, MEMORY)
     }
 
     /// The objects of the release with their history.
@@ -376,8 +367,7 @@ pub fn ask_config_map(name: &str) -> Query {
 
 /// The question which nodes each of some servers knows.
 pub fn ask_nodes(shards: &[Shard]) -> impl Iterator<Item = Query> {
-    let servers = shards.iter().flat_map(|shard| &shard.servers);
-    servers.map(|server| Query::redis(&server.address, Request::Nodes))
+    members(shards).map(|server| Query::redis(&server.address, Request::Nodes))
 }
 
 /// The question what each of some servers tells of its master or its replicas.
@@ -405,14 +395,12 @@ pub fn ask_passwords(server: &Server, holder: Holder) -> Query {
 
 /// The question how each of some servers sees the whole cluster.
 pub fn ask_cluster(shards: &[Shard]) -> impl Iterator<Item = Query> {
-    let servers = shards.iter().flat_map(|shard| &shard.servers);
-    servers.map(|server| Query::redis(&server.address, Request::Cluster))
+    members(shards).map(|server| Query::redis(&server.address, Request::Cluster))
 }
 
 /// The question which slots each of some servers moves by itself.
 pub fn ask_slot_migrations(shards: &[Shard]) -> impl Iterator<Item = Query> {
-    let servers = shards.iter().flat_map(|shard| &shard.servers);
-    servers.map(|server| Query::redis(&server.address, Request::SlotMigrations))
+    members(shards).map(|server| Query::redis(&server.address, Request::SlotMigrations))
 }
 
 /// The question what a server tells of its program.
@@ -604,5 +592,39 @@ impl<'a> Landscape<'a> {
                 .filter(unknown)
                 .map(move |node| (standing.server, node))
         })
+    }
+}
+
+/// Who did not answer and why, on a line.
+pub(crate) fn told(silent: &[Unanswered]) -> String {
+    let told = silent
+        .iter()
+        .map(|one| format!("{}: {}", one.object, one.why));
+    told.collect::<Vec<_>>().join("; ")
+}
+
+/// The servers of some shards.
+pub(crate) fn members(shards: &[Shard]) -> impl Iterator<Item = &Server> {
+    shards.iter().flat_map(|shard| &shard.servers)
+}
+
+/// The queries for the cluster state and the replication state of every server.
+pub(crate) fn ask_health(shards: &[Shard]) -> impl Iterator<Item = Query> {
+    ask_cluster(shards).chain(ask_replication(members(shards)))
+}
+
+/// A shard in which nobody can be told to be the master.
+pub(crate) fn without_master(shard: &Shard) -> Problem {
+    let pods: Vec<&str> = shard
+        .servers
+        .iter()
+        .map(|server| server.pod.as_str())
+        .collect();
+    Problem {
+        object: format!("shard {}", shard.number),
+        why: format!("it has no master: {} all replicate from a node outside the shard", pods.join(", ")),
+        remedy: "restore the shard's master, or run CLUSTER FAILOVER FORCE on one of these pods; then run the upgrade \
+         again"
+            .to_owned(),
     }
 }

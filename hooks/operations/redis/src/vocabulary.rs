@@ -1,43 +1,12 @@
 //! What the operations ask and command.
 
-use midships_client_kubernetes as kubernetes;
 use midships_client_kubernetes::growth::{ClaimGrowth, Room};
-use midships_client_kubernetes::inventory::{Change, Inventory};
+use midships_client_kubernetes::inventory::Change;
 use midships_client_redis as redis;
 use midships_client_redis::migration::Task;
 
 use crate::guard::Clearance;
-
-/// What can be asked.
-#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum Query {
-    /// Of the Kubernetes API.
-    Kubernetes(kubernetes::Query),
-    /// The StatefulSets, pods and PVCs of the release with this full name.
-    Inventory(String),
-    /// The zone of each pod of the release with this full name.
-    Zones(String),
-    /// Of a server.
-    Redis {
-        /// Its address, `host:port`.
-        address: String,
-        /// The request, one that reads.
-        request: redis::Request,
-    },
-}
-
-/// What is answered.
-#[derive(Clone, Debug)]
-pub enum Answer {
-    /// By the Kubernetes API.
-    Kubernetes(kubernetes::Answer),
-    /// To [`Query::Inventory`].
-    Inventory(Inventory),
-    /// To [`Query::Zones`].
-    Zones(kubernetes::inventory::zones::PodZones),
-    /// By a server.
-    Redis(redis::Answer),
-}
+pub use crate::query::{Answer, Query};
 
 /// What can be commanded. Each is harmless when repeated or late.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -63,18 +32,12 @@ pub enum Command {
     Import(Vec<Task>),
 }
 
-impl Query {
-    /// A question to a server.
-    #[must_use]
-    pub fn redis(address: &str, request: redis::Request) -> Self {
-        Self::Redis {
-            address: address.to_owned(),
-            request,
-        }
-    }
-}
-
 impl Command {
+    /// Promotes a replica, in agreement with its master.
+    pub(crate) fn switchover(replica: &str) -> Self {
+        Self::redis(replica, redis::Request::Failover(redis::Failover::Agreed))
+    }
+
     /// Something that a server is told.
     #[must_use]
     pub fn redis(address: &str, request: redis::Request) -> Self {

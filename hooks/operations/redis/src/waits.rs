@@ -1,24 +1,15 @@
 //! The verdicts with which steps wait.
 
-use midships_engine::step::{Memory, Problem, Progress, Seen, Unanswered, Verdict};
+use midships_engine::step::{Problem, Verdict};
+use midships_operations_workloads::verdict::wait_with;
 
-use crate::vocabulary::{Answer, Command, Query};
+use crate::query::Observation;
+use crate::vocabulary::Command;
 
 /// How long a plan that moves slots waits while none does, in milliseconds.
 const STANDSTILL: i64 = 120_000;
 /// The key under which a step remembers since when it waits.
 pub(crate) const SINCE: &str = "since";
-
-/// What a step sees.
-pub type Observation = Seen<Query, Answer>;
-
-/// Who did not answer and why, on a line.
-pub(crate) fn told(silent: &[Unanswered]) -> String {
-    let told = silent
-        .iter()
-        .map(|one| format!("{}: {}", one.object, one.why));
-    told.collect::<Vec<_>>().join("; ")
-}
 
 /// Waits while nothing moves, but not for long: all of the moving may take much longer.
 pub(crate) fn patient(why: String, seen: &Observation) -> Verdict<Command> {
@@ -34,17 +25,5 @@ pub(crate) fn patient(why: String, seen: &Observation) -> Verdict<Command> {
     }
     let mut memory = seen.memory.clone();
     memory.insert(SINCE.to_owned(), since);
-    Verdict::Wait {
-        why,
-        progress: None,
-        memory,
-    }
-}
-
-pub(crate) fn waiting(why: String, progress: Option<Progress>) -> Verdict<Command> {
-    Verdict::Wait {
-        why,
-        progress,
-        memory: Memory::new(),
-    }
+    wait_with(why, memory)
 }

@@ -1,7 +1,8 @@
-//! Volume expansion, StatefulSet resets and pod restarts, shared by all families.
+//! Volume expansion, StatefulSet resets, pod restarts and step dispatch, shared by the families.
 //!
 //! Each family keeps its own serialized steps, because journals store them, and delegates the decisions to these functions.
 
+mod dispatch;
 pub mod reset;
 pub mod restart;
 pub mod verdict;

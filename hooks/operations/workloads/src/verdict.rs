@@ -5,10 +5,22 @@ use midships_engine::step::{Memory, Verdict};
 /// Waits without remembering anything.
 #[must_use]
 pub fn wait<C>(why: impl Into<String>) -> Verdict<C> {
+    wait_with(why, Memory::new())
+}
+
+/// Waits and remembers one value for the next observation.
+#[must_use]
+pub fn remembering<C>(why: impl Into<String>, key: &str, value: i64) -> Verdict<C> {
+    wait_with(why, Memory::from([(key.to_owned(), value)]))
+}
+
+/// Waits and passes a memory to the next observation.
+#[must_use]
+pub fn wait_with<C>(why: impl Into<String>, memory: Memory) -> Verdict<C> {
     Verdict::Wait {
         why: why.into(),
         progress: None,
-        memory: Memory::new(),
+        memory,
     }
 }
 

@@ -9,9 +9,10 @@ use midships_model::redis::version::Version;
 use crate::configure_servers::ConfigureServers;
 use crate::desired::Desired;
 use crate::place_slots::{PlaceSlots, Placing};
+use crate::query::Observation;
 use crate::restart_nodes::RestartNodes;
 use crate::simulation::{Cluster, desired};
-use crate::steps::{Observation, RedisStep};
+use crate::steps::RedisStep;
 use crate::view::{View, ask_nodes};
 use crate::vocabulary::{Command, Query};
 

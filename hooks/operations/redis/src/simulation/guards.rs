@@ -1,18 +1,20 @@
 //! Guards that depend on details which the simulator does not model. Each test edits the simulator's responses.
 
-use midships_client_kubernetes::{DataVolume, Pod, StatefulSet};
-use midships_engine::simulation::BEGINNING;
-use midships_engine::step::{Memory, Operation, Planning, Verdict};
+use midships_client_kubernetes::{self as kubernetes, DataVolume, Pod, StatefulSet};
+use midships_client_redis::Request;
+use midships_engine::simulation::{BEGINNING, Simulation};
+use midships_engine::step::{Memory, Operation, Planning, Unanswered, Verdict};
 use midships_model::fields::StorageMode;
 
 use super::platform::{Mode, Platform, Values};
-use super::*;
-use crate::check_access::CheckAccess;
-use crate::check_data::CheckData;
-use crate::dead_pods::Fleet;
-use crate::steps::{Observation, RedisStep};
+use crate::check_access::CHECK_ACCESS;
+use crate::check_data::CHECK_DATA;
+use crate::query::Observation;
+use crate::steps::RedisStep;
+use crate::steps::condition::Condition;
+use crate::steps::dead_pods::Fleet;
 use crate::survey::Run;
-use crate::view::View;
+use crate::vocabulary::{Answer, Query};
 
 type Response = Result<Answer, Unanswered>;
 
@@ -59,7 +61,7 @@ fn sets(response: &mut Response) -> &mut [StatefulSet] {
 
 #[test]
 fn a_new_master_name_is_refused() {
-    let operation = CheckAccess::new(Values::of(Mode::Sentinel).desired(), Run::Before);
+    let operation = CHECK_ACCESS.bind(Values::of(Mode::Sentinel).desired(), Run::Before);
     let field = refused_field(Mode::Sentinel, &operation, |_, response| {
         for pod in pods(response) {
             pod.environment
@@ -71,7 +73,7 @@ fn a_new_master_name_is_refused() {
 
 #[test]
 fn a_tls_change_that_cuts_off_the_running_servers_is_refused() {
-    let operation = CheckAccess::new(Values::of(Mode::Cluster).desired(), Run::Before);
+    let operation = CHECK_ACCESS.bind(Values::of(Mode::Cluster).desired(), Run::Before);
     for (applied, expected) in [("certificates", Some("tls.secretName")), ("", None)] {
         let field = refused_field(Mode::Cluster, &operation, |query, response| match query {
             Query::Redis { address, .. } => {
@@ -97,7 +99,7 @@ fn the_only_copy_keeps_its_host_path() {
         let mut desired = Values::of(Mode::Standalone).desired();
         let storage = desired.requirements.storage.as_mut().unwrap();
         (storage.mode, storage.host_path) = (StorageMode::HostPath, path.to_owned());
-        let operation = CheckData::new(desired, Run::Before);
+        let operation = CHECK_DATA.bind(desired, Run::Before);
         let field = refused_field(Mode::Standalone, &operation, |_, response| {
             for set in sets(response) {
                 set.data = DataVolume::HostPath {
@@ -135,12 +137,8 @@ fn a_server_that_loads_from_an_empty_dir_is_not_evicted() {
                 )));
             }
         };
-        let seen = observe(
-            Platform::running(values),
-            |seen| fleet.queries(View::new(seen)),
-            edit,
-        );
-        let verdict = fleet.assess(View::new(&seen)).unwrap();
+        let seen = observe(Platform::running(values), |seen| fleet.queries(seen), edit);
+        let verdict = fleet.assess(&seen).unwrap();
         assert_eq!(
             matches!(verdict, Verdict::Act { .. }),
             !is_empty_dir,

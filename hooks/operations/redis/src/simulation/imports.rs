@@ -2,16 +2,18 @@
 
 use std::sync::{Arc, Mutex};
 
-use midships_client_redis::Stage;
 use midships_client_redis::migration::Task;
 use midships_client_redis::slot_imports::SlotImports;
+use midships_client_redis::{Request, Stage};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{Ground, SimulatedWorld, locked};
-use midships_engine::step::Phase;
+use midships_engine::simulation::{Ground, SimulatedWorld, Simulation, locked};
+use midships_engine::step::{Phase, Unanswered};
+use midships_engine::world::CommandFault;
 
 use super::*;
 use crate::place_slots::{PlaceSlots, Placing};
+use crate::vocabulary::{Answer, Command, Query};
 
 /// A cluster in which a failed migration stays active until it is canceled.
 #[derive(Clone)]

@@ -1,13 +1,17 @@
 //! Adds Helm and Kubernetes to the simulated servers: pods that never start, unbound and lost volumes, full servers and ACL users.
 
-use midships_client_kubernetes::inventory::{Change, Member, Volume, Workload};
-use midships_client_kubernetes::{Claim, DataVolume, Pod, StatefulSet};
+use midships_client_kubernetes::inventory::{Change, Inventory, Member, Volume, Workload};
+use midships_client_kubernetes::{self as kubernetes, Claim, DataVolume, Pod, StatefulSet};
 use midships_client_redis::migration::Task;
-use midships_client_redis::{Failover, Information, Link};
-use midships_engine::simulation::BEGINNING;
+use midships_client_redis::{Failover, Information, Link, Request};
+use midships_engine::journal::hash;
+use midships_engine::simulation::{BEGINNING, Simulation};
+use midships_engine::step::Unanswered;
+use midships_engine::world::CommandFault;
 use midships_model::fields::Bytes;
 
 use super::*;
+use crate::vocabulary::{Answer, Command, Query};
 
 const NEVER: Moment = Moment::MAX / 2;
 const STARTING: Moment = 2 * SECOND;

@@ -4,6 +4,7 @@
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use midships_client_redis::SLOTS;
 use midships_engine::report::Outcome;
 use midships_engine::runner::{self, Surveys};
 use midships_engine::simulation::{Fault, Ground, Shared, SimulatedWorld, locked};

@@ -12,9 +12,9 @@ use super::{
     BYTES_OF_A_KEY, COPYING, Cluster, FORGETTING, HEARD, Known, MEETING, PORT, SETTLING,
     SimulatedServer, Taken,
 };
-use crate::announcement::{ADDRESS, NAME};
 use crate::desired::Shown;
-use crate::leaving::PRIORITY;
+use crate::steps::addresses::{ADDRESS, NAME};
+use crate::steps::leaving::PRIORITY;
 
 impl Cluster {
     pub(super) fn up(&self, address: &str) -> Result<&SimulatedServer, Unanswered> {

@@ -2,17 +2,21 @@
 
 use std::sync::{Arc, Mutex};
 
-use midships_client_redis::Information;
+use midships_client_kubernetes::{self as kubernetes, ConfigMap};
 use midships_client_redis::role::{ANNOUNCED_IP, MIN_REPLICAS};
+use midships_client_redis::{Information, Request};
 use midships_engine::harness::{Scenario, exercise_sampled};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
-use midships_engine::simulation::{BEGINNING, Ground, SimulatedWorld, locked};
+use midships_engine::simulation::{BEGINNING, Ground, SimulatedWorld, Simulation, locked};
+use midships_engine::step::Unanswered;
+use midships_engine::world::CommandFault;
 use midships_model::redis::replication::Role::{self, Primary, Standby};
 
 use super::*;
-use crate::change_role::ChangeRole;
+use crate::change_role::CHANGE_ROLE;
 use crate::survey::Run;
+use crate::vocabulary::{Answer, Command, Query};
 
 const REMOTE: &str = "remote:6379";
 
@@ -92,7 +96,7 @@ impl Sites {
     fn run(self, desired: Desired, run: Run) -> (Outcome, Self) {
         let ground = Arc::new(Mutex::new(Ground::new(self)));
         let mut world = SimulatedWorld::new(&ground, "job");
-        let outcome = runner::run(&mut world, &ChangeRole::new(desired, run), "job").unwrap();
+        let outcome = runner::run(&mut world, &CHANGE_ROLE.bind(desired, run), "job").unwrap();
         (outcome, locked(&ground).simulation.clone())
     }
 
@@ -264,7 +268,7 @@ fn both_halves_of_a_switchover_survive_crashes_without_loss() {
             (Outcome::Done { changed: true }, writable)
         );
         assert_eq!(end.monitoring.is_empty(), role == Standby);
-        let operation = &ChangeRole::new(wanted(role, false), Run::After);
+        let operation = &CHANGE_ROLE.bind(wanted(role, false), Run::After);
         let scenario = Scenario {
             name,
             start,

@@ -12,10 +12,10 @@ use super::{
     COPYING, Cluster, RESTARTING, SimulatedSentinel, SimulatedServer, Taken, USUAL_PRIORITY, host,
     named,
 };
-use crate::announcement::{Announced, OF_NODE, OF_POD};
 use crate::desired::{Desired, SHARD_LABEL, Server, Shard};
 use crate::guard::Clearance;
-use crate::leaving::PRIORITY;
+use crate::steps::addresses::{Announced, OF_NODE, OF_POD};
+use crate::steps::leaving::PRIORITY;
 
 impl Cluster {
     pub(super) fn add(&mut self, desired: &Desired) {

@@ -1,14 +1,16 @@
 //! Makes a release a standby: stops writes, waits until the other site has them all, and then replicates from it.
 
 use midships_engine::step::{Memory, Problem, Verdict};
+use midships_operations_workloads::verdict::{act, wait, wait_with};
 
 use super::site::{Member, Site, fence, is_monitoring};
 use super::status::Status;
 use crate::fitting::{self, MEBIBYTE};
 use crate::formats::Line;
+use crate::query::Observation;
 use crate::view::View;
 use crate::vocabulary::Command;
-use crate::waits::{Observation, SINCE, waiting};
+use crate::waits::SINCE;
 
 const HOST: &str = "replication.primaryHost";
 /// How long writes may be stopped before the switchover is given up, in milliseconds.
@@ -36,13 +38,10 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
 
     let Some(&(_, last)) = changing.last() else {
         if let Some(why) = unknown {
-            return Ok(waiting(why, None));
+            return Ok(wait(why));
         }
         if !stop_monitoring.is_empty() {
-            return Ok(Verdict::Act {
-                commands: stop_monitoring,
-                why: "stopping Sentinel monitoring".to_owned(),
-            });
+            return Ok(act(stop_monitoring, "stopping Sentinel monitoring"));
         }
         return synced(site, &members, seen);
     };
@@ -65,7 +64,7 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
             return wait_fenced(why, target, seen);
         }
     } else if let Some(why) = unknown {
-        return Ok(waiting(why, None));
+        return Ok(wait(why));
     } else if last.is_master() {
         if is_switchover && !peer.is_linked() {
             let why = format!("the standby at {primary} is not connected to this release");
@@ -116,11 +115,7 @@ fn wait_fenced(why: String, offset: i64, seen: &Observation) -> Result<Verdict<C
         ));
     }
     let memory = Memory::from([(SINCE.to_owned(), since), (FINAL_OFFSET.to_owned(), offset)]);
-    Ok(Verdict::Wait {
-        why,
-        progress: None,
-        memory,
-    })
+    Ok(wait_with(why, memory))
 }
 
 /// Waits for the sync with a live primary. A standby that has data can still be upgraded while its primary is down or demoted.
@@ -135,9 +130,8 @@ fn synced(
         site.replication.discard_local_data,
     );
     if agent.is_confirmation_used && !discards {
-        return Ok(waiting(
-            "the standby's agent has not started with the new values".to_owned(),
-            None,
+        return Ok(wait(
+            "the standby's agent has not started with the new values",
         ));
     }
     if agent.holds(discards) {
@@ -158,13 +152,10 @@ fn synced(
         return Ok(Verdict::Done);
     }
     let received = fitting::number(status.0, "master_sync_read_bytes") / MEBIBYTE;
-    Ok(waiting(
-        format!(
-            "pod {} is syncing from {primary} ({received} MiB received)",
-            server.pod
-        ),
-        None,
-    ))
+    Ok(wait(format!(
+        "pod {} is syncing from {primary} ({received} MiB received)",
+        server.pod
+    )))
 }
 
 /// Refuses a server that this release could not replicate from.

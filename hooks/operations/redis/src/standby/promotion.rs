@@ -1,12 +1,13 @@
 //! Promotes a standby, after verifying that its former primary accepts no writes and has none that the standby lacks.
 
 use midships_engine::step::{Problem, Verdict};
+use midships_operations_workloads::verdict::{act, wait};
 
 use super::site::{Site, is_monitoring};
 use super::status::Status;
+use crate::query::Observation;
 use crate::view::View;
 use crate::vocabulary::Command;
-use crate::waits::{Observation, waiting};
 
 pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>, Problem> {
     let (view, members) = (View::new(seen), site.members(seen));
@@ -38,7 +39,7 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
     if let Some(why) = site.unknown(seen, |server| {
         may_skip && view.is_unready(&site.cluster, server)
     }) {
-        return Ok(waiting(why, None));
+        return Ok(wait(why));
     }
     let mut commands = Vec::new();
     let leader = match master {
@@ -108,24 +109,21 @@ fn finish(site: &Site, has_master: bool, seen: &Observation) -> Verdict<Command>
     let view = View::new(seen);
     let commands = site.unfence(seen);
     if !commands.is_empty() {
-        return Verdict::Act {
-            commands,
-            why: "accepting writes again".to_owned(),
-        };
+        return act(commands, "accepting writes again");
     }
     if let Some(why) = site.unknown(seen, |server| {
         has_master && view.is_unready(&site.cluster, server)
     }) {
-        return waiting(why, None);
+        return wait(why);
     }
     match site
         .sentinels()
         .find(|one| is_monitoring(one, view) == Some(false))
     {
-        Some(idle) => waiting(
-            format!("Sentinel {} has not found the master yet", idle.pod),
-            None,
-        ),
+        Some(idle) => wait(format!(
+            "Sentinel {} has not found the master yet",
+            idle.pod
+        )),
         None => Verdict::Done,
     }
 }

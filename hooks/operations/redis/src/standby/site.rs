@@ -12,9 +12,9 @@ use serde::{Deserialize, Serialize};
 use super::agent;
 use super::status::{FENCE, NOWHERE, Status, address};
 use crate::desired::{Desired, Server, Watch};
+use crate::query::Observation;
 use crate::view::{View, ask_config_map, ask_pods, ask_stateful_sets};
 use crate::vocabulary::{Command, Query};
-use crate::waits::Observation;
 
 /// The `INFO` section that counts the masters that a Sentinel monitors.
 const SENTINEL: &str = "sentinel";

@@ -3,8 +3,8 @@
 use midships_client_redis::role::{ANNOUNCED_IP, MIN_REPLICAS};
 use midships_client_redis::{self as redis, Information, Request};
 
+use crate::query::Observation;
 use crate::vocabulary::{Answer, Query};
-use crate::waits::Observation;
 
 /// An address where nothing listens. A standby announces it, because Sentinels that can reach a replica of their master undo its
 /// promotion. The start scripts use it as the master of a server that must not sync yet.

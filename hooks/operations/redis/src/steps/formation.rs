@@ -1,55 +1,69 @@
 //! Evaluates the steps that form a cluster: assigning slots, `CLUSTER MEET`, attaching replicas and `CLUSTER FORGET`.
 
 use midships_client_redis::{Node, NodeId, Request, Role, Slots};
-use midships_engine::step::{Memory, Problem, Progress, Verdict};
-use serde::{Deserialize, Serialize};
+use midships_engine::step::{Limits, Memory, Problem, Progress, Verdict};
+use midships_operations_workloads::verdict::{act, wait};
 
+use super::condition::{Assessment, Condition, HANDING_OVER_SECONDS, limits};
 use crate::desired::{Server, Shard};
-use crate::view::{Landscape, View};
-use crate::vocabulary::Command;
-use crate::waits::{Observation, SINCE, told, waiting};
+use crate::query::Observation;
+use crate::shard_slots::ShardSlots;
+use crate::view::{Landscape, View, ask_health, ask_nodes, members, without_master};
+use crate::vocabulary::{Command, Query};
+use crate::waits::SINCE;
 
 /// How long servers may take to hear of each other before one of them is told again, in milliseconds.
 const GOSSIP: i64 = 15_000;
 
-/// Slots of a shard.
-#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct ShardSlots {
-    /// The shard's number.
-    pub shard: u32,
-    /// The slots.
-    pub slots: Slots,
+/// Assigns the unassigned slots.
+pub(crate) struct SlotsAssigned<'a> {
+    pub shards: &'a [Shard],
+    pub slots: &'a [ShardSlots],
 }
 
-pub(crate) fn assigned(landscape: &Landscape<'_>, slots: &[ShardSlots]) -> Verdict<Command> {
-    let owned = landscape.owned();
-    let mut commands = Vec::new();
-    let mut lacking = 0;
-    for shard in landscape.shards() {
-        let given = slots.iter().find(|given| given.shard == shard.number);
-        let (Some(master), Some(given)) = (landscape.master(shard), given) else {
-            continue;
-        };
-        let missing = given.slots.without(&owned);
-        if missing.is_empty() {
-            continue;
-        }
-        lacking += missing.len();
-        let address = &master.server.address;
-        if master.is_virgin() && master.myself().epoch == 0 {
-            // Each with another one: else they would find that out one by one when they meet.
-            let epoch = u64::from(shard.number) + 1;
-            commands.push(Command::redis(address, Request::SetEpoch(epoch)));
-        }
-        commands.push(Command::redis(address, Request::AddSlots(missing)));
+impl Condition for SlotsAssigned<'_> {
+    fn shards(&self) -> &[Shard] {
+        self.shards
     }
-    if commands.is_empty() {
-        Verdict::Done
-    } else {
-        Verdict::Act {
-            commands,
-            why: format!("assigning {lacking} unassigned slots"),
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let landscape = View::new(seen).landscape(self.shards)?;
+        let owned = landscape.owned();
+        let mut commands = Vec::new();
+        let mut lacking = 0;
+        for shard in landscape.shards() {
+            let given = self.slots.iter().find(|given| given.shard == shard.number);
+            let (Some(master), Some(given)) = (landscape.master(shard), given) else {
+                continue;
+            };
+            let missing = given.slots.without(&owned);
+            if missing.is_empty() {
+                continue;
+            }
+            lacking += missing.len();
+            let address = &master.server.address;
+            if master.is_virgin() && master.myself().epoch == 0 {
+                // Each with another one: else they would find that out one by one when they meet.
+                let epoch = u64::from(shard.number) + 1;
+                commands.push(Command::redis(address, Request::SetEpoch(epoch)));
+            }
+            commands.push(Command::redis(address, Request::AddSlots(missing)));
         }
+        let why = format!("assigning {lacking} unassigned slots");
+        Ok(act(commands, why))
+    }
+}
+
+/// Introduces the servers to each other.
+pub(crate) struct NodesMet<'a>(pub &'a [Shard]);
+
+impl Condition for NodesMet<'_> {
+    fn shards(&self) -> &[Shard] {
+        self.0
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        Ok(met(&View::new(seen).landscape(self.0)?, seen))
     }
 }
 
@@ -122,6 +136,23 @@ pub(crate) fn met(landscape: &Landscape<'_>, seen: &Observation) -> Verdict<Comm
     Verdict::Act { commands, why }
 }
 
+/// Attaches the replicas to their masters.
+pub(crate) struct ReplicasAttached<'a>(pub &'a [Shard]);
+
+impl Condition for ReplicasAttached<'_> {
+    fn shards(&self) -> &[Shard] {
+        self.0
+    }
+
+    fn limits(&self) -> Limits {
+        limits(HANDING_OVER_SECONDS)
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        Ok(attached(&View::new(seen).landscape(self.0)?, |_| false))
+    }
+}
+
 /// Judges whether each server that is no master copies that of its shard. `known` tells of masters that are none of these and known all
 /// the same: who copies one of them may be told otherwise.
 pub(crate) fn attached(
@@ -165,85 +196,79 @@ pub(crate) fn attached(
     } else if unknown.is_empty() {
         Verdict::Done
     } else {
-        waiting(
-            format!(
-                "{} have not discovered their master yet",
-                unknown.join(", ")
-            ),
-            None,
-        )
+        wait(format!(
+            "{} have not discovered their master yet",
+            unknown.join(", ")
+        ))
     }
 }
 
 /// Nobody knows those that leave. They go on to know the others, so that clients that still ask them are sent on until their pods go, and
 /// nobody listens to them.
-pub(crate) fn forgotten(
-    landscape: &Landscape<'_>,
-    leaving: &[Shard],
-    view: View<'_>,
-) -> Verdict<Command> {
-    let leaving = match view.landscape(leaving) {
-        Ok(leaving) => leaving,
-        Err(silent) => return waiting(told(&silent), None),
-    };
-    let leaves = |id: &NodeId| leaving.servers().any(|other| other.myself().id == *id);
-    // Servers that have not joined follow nobody, and join after the upgrade.
-    let follows_leaving = landscape
-        .servers()
-        .any(|one| one.followed().is_some_and(leaves));
-    let attached = attached(landscape, leaves);
-    if follows_leaving && !matches!(attached, Verdict::Done) {
-        return attached;
-    }
-    for one in leaving.servers() {
-        if landscape.is_last_copy(&one) && !one.followed().is_some_and(leaves) {
-            return waiting(
-                format!(
-                    "pod {} may have the last copy of its keys, because its master is down",
-                    one.server.pod
-                ),
-                None,
-            );
-        }
-        let keys = match view.keys(one.server) {
-            // Whoever copies a master has nothing of its own.
-            _ if !one.myself().is_master() => 0,
-            Ok(keys) => keys,
-            Err(unanswered) => return waiting(told(&[unanswered]), None),
-        };
-        if let Some(problem) = kept(one.server, &one.myself().slots, keys) {
-            return Verdict::Fail(problem);
-        }
+pub(crate) struct NodesForgotten<'a> {
+    pub staying: &'a [Shard],
+    pub leaving: &'a [Shard],
+}
+
+impl Condition for NodesForgotten<'_> {
+    fn shards(&self) -> &[Shard] {
+        self.staying
     }
 
-    let (mut commands, mut behind) = (Vec::new(), Vec::new());
-    for one in landscape.servers() {
-        for (id, node) in one.nodes.others.iter().filter(|(id, _)| leaves(id)) {
-            // To whoever has not heard where they are, slots of a node that it forgets are nobody's.
-            if node.slots.is_empty() {
-                let request = Request::Forget(id.clone());
-                commands.push(Command::redis(&one.server.address, request));
-            } else {
-                behind.push(one.server.pod.as_str());
+    fn queries(&self, _: &Observation) -> Vec<Query> {
+        let keys = members(self.leaving).map(|server| Query::redis(&server.address, Request::Keys));
+        ask_nodes(self.leaving).chain(keys).collect()
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let view = View::new(seen);
+        let landscape = &view.landscape(self.staying)?;
+        let leaving = view.landscape(self.leaving)?;
+        let leaves = |id: &NodeId| leaving.servers().any(|other| other.myself().id == *id);
+        // Servers that have not joined follow nobody, and join after the upgrade.
+        let follows_leaving = landscape
+            .servers()
+            .any(|one| one.followed().is_some_and(leaves));
+        let attached = attached(landscape, leaves);
+        if follows_leaving && !matches!(attached, Verdict::Done) {
+            return Ok(attached);
+        }
+        for one in leaving.servers() {
+            if landscape.is_last_copy(&one) && !one.followed().is_some_and(leaves) {
+                return Ok(wait(format!(
+                    "pod {} may have the last copy of its keys, because its master is down",
+                    one.server.pod
+                )));
+            }
+            // Whoever copies a master has nothing of its own.
+            let is_master = one.myself().is_master();
+            let keys = if is_master { view.keys(one.server)? } else { 0 };
+            if let Some(problem) = kept(one.server, &one.myself().slots, keys) {
+                return Ok(Verdict::Fail(problem));
             }
         }
-    }
-    if !behind.is_empty() {
-        let pods = behind.join(", ");
-        return waiting(
-            format!("{pods} still list slots on the servers to remove"),
-            None,
-        );
-    }
-    if commands.is_empty() {
-        return Verdict::Done;
-    }
-    Verdict::Act {
-        why: format!(
-            "removing servers from the cluster ({} CLUSTER FORGET commands)",
-            commands.len()
-        ),
-        commands,
+
+        let (mut commands, mut behind) = (Vec::new(), Vec::new());
+        for one in landscape.servers() {
+            for (id, node) in one.nodes.others.iter().filter(|(id, _)| leaves(id)) {
+                // To whoever has not heard where they are, slots of a node that it forgets are nobody's.
+                if node.slots.is_empty() {
+                    let request = Request::Forget(id.clone());
+                    commands.push(Command::redis(&one.server.address, request));
+                } else {
+                    behind.push(one.server.pod.as_str());
+                }
+            }
+        }
+        if !behind.is_empty() {
+            let pods = behind.join(", ");
+            return Ok(wait(format!(
+                "{pods} still list slots on the servers to remove"
+            )));
+        }
+        let count = commands.len();
+        let why = format!("removing servers from the cluster ({count} CLUSTER FORGET commands)");
+        Ok(act(commands, why))
     }
 }
 
@@ -268,19 +293,25 @@ fn copies(role: &Role, master: &NodeId) -> bool {
     matches!(role, Role::Replica { of: Some(id) } if id == master)
 }
 
-/// A shard in which nobody can be told to be the master.
-pub(crate) fn without_master(shard: &Shard) -> Problem {
-    let pods: Vec<&str> = shard
-        .servers
-        .iter()
-        .map(|server| server.pod.as_str())
-        .collect();
-    Problem {
-        object: format!("shard {}", shard.number),
-        why: format!("it has no master: {} all replicate from a node outside the shard", pods.join(", ")),
-        remedy: "restore the shard's master, or run CLUSTER FAILOVER FORCE on one of these pods; then run the upgrade \
-         again"
-            .to_owned(),
+/// Waits until the cluster is healthy.
+pub(crate) struct ClusterServing<'a>(pub &'a [Shard]);
+
+impl Condition for ClusterServing<'_> {
+    fn shards(&self) -> &[Shard] {
+        self.0
+    }
+
+    fn limits(&self) -> Limits {
+        limits(HANDING_OVER_SECONDS)
+    }
+
+    fn queries(&self, _: &Observation) -> Vec<Query> {
+        ask_health(self.0).collect()
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let view = View::new(seen);
+        Ok(serving(&view.landscape(self.0)?, view))
     }
 }
 
@@ -324,6 +355,6 @@ pub(crate) fn serving(landscape: &Landscape<'_>, view: View<'_>) -> Verdict<Comm
     if missing.is_empty() {
         Verdict::Done
     } else {
-        waiting(missing.join("; "), None)
+        wait(missing.join("; "))
     }
 }

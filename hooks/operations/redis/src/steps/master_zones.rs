@@ -2,30 +2,52 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use midships_client_redis::{Failover, Request};
-use midships_engine::step::{Problem, Verdict};
+use midships_engine::step::{Limits, Problem, Verdict};
 use midships_model::zones::{critical_zone, is_critical};
+use midships_operations_workloads::verdict::wait;
 
+use super::condition::{Assessment, Condition, switchover_limits};
+use super::formation::serving;
 use crate::desired::{Server, Shard};
-use crate::formation::serving;
-use crate::view::{View, ask_cluster, ask_nodes, ask_replication};
+use crate::query::Observation;
+use crate::view::{View, ask_health, ask_nodes, told};
 use crate::vocabulary::{Answer, Command, Query};
-use crate::waits::{Observation, told, waiting};
 
 /// A possible switchover: the zone of a master, and the zone of one of its replicas.
 type Switch<'a> = (&'a str, &'a str);
 
+/// Spreads the masters across zones.
+pub(crate) struct MastersSpread<'a> {
+    pub cluster: &'a str,
+    pub shards: &'a [Shard],
+}
+
+impl Condition for MastersSpread<'_> {
+    fn shards(&self) -> &[Shard] {
+        self.shards
+    }
+
+    fn limits(&self) -> Limits {
+        switchover_limits(self.shards)
+    }
+
+    fn queries(&self, _: &Observation) -> Vec<Query> {
+        queries(self.cluster, self.shards)
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        Ok(assess(self.cluster, self.shards, seen))
+    }
+}
+
 pub(crate) fn queries(cluster: &str, shards: &[Shard]) -> Vec<Query> {
-    let replication = ask_replication(shards.iter().flat_map(|shard| &shard.servers));
-    let servers = ask_nodes(shards)
-        .chain(ask_cluster(shards))
-        .chain(replication);
+    let servers = ask_nodes(shards).chain(ask_health(shards));
     servers.chain([Query::Zones(cluster.to_owned())]).collect()
 }
 
 /// Switches over one shard at a time, and only while the whole cluster is healthy.
 pub(crate) fn assess(cluster: &str, shards: &[Shard], seen: &Observation) -> Verdict<Command> {
-    evaluate(cluster, shards, seen).unwrap_or_else(|why| waiting(why, None))
+    evaluate(cluster, shards, seen).unwrap_or_else(wait)
 }
 
 fn evaluate(
@@ -63,10 +85,7 @@ fn evaluate(
     Ok(
         match next_switch(critical, &masters, &switches).and_then(|index| replicas.get(index)) {
             Some(replica) => Verdict::Act {
-                commands: vec![Command::redis(
-                    &replica.address,
-                    Request::Failover(Failover::Agreed),
-                )],
+                commands: vec![Command::switchover(&replica.address)],
                 why: format!("{why}; switching over to pod {}", replica.pod),
             },
             None => Verdict::Fail(Problem {

@@ -6,14 +6,16 @@
 use std::collections::BTreeMap;
 
 use midships_client_redis::{Information, Request};
-use midships_engine::step::{Memory, Verdict};
+use midships_engine::step::{Limits, Unanswered, Verdict};
+use midships_operations_workloads::verdict::{act, remembering, wait};
 use serde::{Deserialize, Serialize};
 
+use super::condition::{Assessment, Condition, HANDING_OVER_SECONDS, limits};
 use crate::departure;
 use crate::desired::{Server, Watch};
 use crate::guard::{self, Clearance};
-use crate::steps::{Observation, told, waiting};
-use crate::view::{View, ask_configuration, ask_pods, ask_replication, ask_sentinels};
+use crate::query::Observation;
+use crate::view::{View, ask_configuration, ask_pods, ask_replication, ask_sentinels, told};
 use crate::vocabulary::{Command, Query};
 
 /// The priority of servers that leave: Sentinels promote another one first, which has a lower number, and never one that has 0.
@@ -42,18 +44,6 @@ pub struct Leaving {
 }
 
 impl Leaving {
-    /// The questions by which it is judged.
-    pub(crate) fn queries(&self) -> Vec<Query> {
-        let mut wanted = vec![ask_pods(&self.cluster)];
-        wanted.extend(ask_replication(self.servers()));
-        wanted.extend(
-            self.servers()
-                .map(|server| ask_configuration(server, &names())),
-        );
-        wanted.extend(ask_sentinels(&self.watch));
-        wanted
-    }
-
     fn servers(&self) -> impl Iterator<Item = &Server> {
         self.staying.iter().chain(&self.leaving)
     }
@@ -90,54 +80,6 @@ impl Leaving {
         !self.has_master(view) && self.leaving.iter().all(is_empty)
     }
 
-    /// Judges whether the master stays.
-    pub(crate) fn assess(&self, seen: &Observation) -> Verdict<Command> {
-        let view = View::new(seen);
-        match self.telling(&self.staying, LEAST, |found| self.waits_for(found), view) {
-            Ok(commands) if commands.is_empty() => {}
-            Ok(commands) => {
-                return Verdict::Act {
-                    commands,
-                    why: "lowering min-replicas-to-write to servers.minReplicas".to_owned(),
-                };
-            }
-            Err(why) => return waiting(why, None),
-        }
-        // One that leaves may be away already.
-        let mut answering = self.staying.clone();
-        let answers = |server: &&Server| view.replication(server).is_ok();
-        answering.extend(self.leaving.iter().filter(answers).cloned());
-        let master = match guard::sole_master(&answering, view) {
-            Ok(master) if self.staying.contains(master) => return Verdict::Done,
-            Ok(master) => master,
-            Err(why) => return waiting(why, None),
-        };
-        match self.telling(&self.leaving, PRIORITY, as_last_choice, view) {
-            Ok(commands) if commands.is_empty() => {}
-            Ok(commands) => {
-                return Verdict::Act {
-                    commands,
-                    why: "setting replica-priority so that Sentinels prefer the remaining servers"
-                        .to_owned(),
-                };
-            }
-            Err(why) => return waiting(why, None),
-        }
-        match self.clear(master, view) {
-            // One look may be older than the last change.
-            Ok(_) if !seen.memory.contains_key(LEAVES) => Verdict::Wait {
-                why: leaves(master),
-                progress: None,
-                memory: Memory::from([(LEAVES.to_owned(), 1)]),
-            },
-            Ok(clearance) => Verdict::Act {
-                commands: vec![Command::Restart(clearance)],
-                why: leaves(master),
-            },
-            Err(why) => waiting(why, None),
-        }
-    }
-
     /// What some servers have to be told of a setting, by the number that each has. One that leaves need not answer.
     fn telling<'a>(
         &self,
@@ -145,13 +87,13 @@ impl Leaving {
         name: &str,
         wanted: impl Fn(u32) -> Option<u32>,
         view: View<'_>,
-    ) -> Result<Vec<Command>, String> {
+    ) -> Result<Vec<Command>, Unanswered> {
         let mut commands = Vec::new();
         for server in servers {
             let found = match view.configuration(server, &names()) {
                 Ok(found) => found,
                 Err(_) if self.leaving.contains(server) => continue,
-                Err(unanswered) => return Err(told(&[unanswered])),
+                Err(unanswered) => return Err(unanswered),
             };
             if let Some(value) = wanted(number(found, name)) {
                 let request = Request::Configure {
@@ -184,6 +126,52 @@ impl Leaving {
             }
         }
         guard::clear_leaving(master, pods, &self.staying, &self.watch, view)
+    }
+}
+
+impl Condition for Leaving {
+    fn limits(&self) -> Limits {
+        limits(HANDING_OVER_SECONDS)
+    }
+
+    fn queries(&self, _: &Observation) -> Vec<Query> {
+        let mut wanted = vec![ask_pods(&self.cluster)];
+        wanted.extend(ask_replication(self.servers()));
+        wanted.extend(
+            self.servers()
+                .map(|server| ask_configuration(server, &names())),
+        );
+        wanted.extend(ask_sentinels(&self.watch));
+        wanted
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let view = View::new(seen);
+        let commands = self.telling(&self.staying, LEAST, |found| self.waits_for(found), view)?;
+        if !commands.is_empty() {
+            let why = "lowering min-replicas-to-write to servers.minReplicas";
+            return Ok(act(commands, why));
+        }
+        // One that leaves may be away already.
+        let mut answering = self.staying.clone();
+        let answers = |server: &&Server| view.replication(server).is_ok();
+        answering.extend(self.leaving.iter().filter(answers).cloned());
+        let master = match guard::sole_master(&answering, view) {
+            Ok(master) if self.staying.contains(master) => return Ok(Verdict::Done),
+            Ok(master) => master,
+            Err(why) => return Ok(wait(why)),
+        };
+        let commands = self.telling(&self.leaving, PRIORITY, as_last_choice, view)?;
+        if !commands.is_empty() {
+            let why = "setting replica-priority so that Sentinels prefer the remaining servers";
+            return Ok(act(commands, why));
+        }
+        Ok(match self.clear(master, view) {
+            // One look may be older than the last change.
+            Ok(_) if !seen.memory.contains_key(LEAVES) => remembering(leaves(master), LEAVES, 1),
+            Ok(clearance) => act([Command::Restart(clearance)], leaves(master)),
+            Err(why) => wait(why),
+        })
     }
 }
 

@@ -1,17 +1,23 @@
 //! A server's pod is renewed, while every other server serves.
 
 use midships_client_kubernetes::{Pod, StatefulSet};
-use midships_client_redis::{Failover, Health, Request};
-use midships_engine::step::{Memory, Unanswered, Verdict};
+use midships_client_redis::{Health, Request};
+use midships_engine::step::{Limits, Unanswered, Verdict};
 use midships_operations_workloads::restart;
+use midships_operations_workloads::verdict::{act, remembering, wait};
 use serde::{Deserialize, Serialize};
 
-use crate::definitions;
+use super::condition::{Assessment, Condition, limits};
+use super::definitions;
+use super::formation::{attached, met};
 use crate::desired::{Server, Shard};
 use crate::guard::{self, Clearance};
-use crate::steps::{Observation, attached, met, told, waiting, without_master};
-use crate::view::{Landscape, Standing, View};
-use crate::vocabulary::Command;
+use crate::query::Observation;
+use crate::view::{
+    Landscape, Standing, View, ask_health, ask_pods, ask_stateful_sets, members, told,
+    without_master,
+};
+use crate::vocabulary::{Command, Query};
 
 /// What is remembered of a server that was seen to be out of date.
 const OUTDATED: &str = "outdated";
@@ -32,6 +38,17 @@ pub struct Renewal {
     pub seconds: u64,
 }
 
+impl Renewal {
+    pub(super) fn limits(&self) -> Limits {
+        limits(self.seconds.max(Limits::default().seconds))
+    }
+
+    /// The queries of [`stage`], together with a step's own.
+    pub(super) fn queries(&self, own: impl Iterator<Item = Query>) -> Vec<Query> {
+        let workloads = [ask_stateful_sets(&self.cluster), ask_pods(&self.cluster)];
+        own.chain(workloads).collect()
+    }
+}
 /// How far a renewal is, as far as pods tell.
 pub(crate) enum Stage<'a> {
     /// Its pod is on its way.
@@ -64,7 +81,7 @@ pub(crate) fn stage<'a>(renewal: &Renewal, seen: &'a Observation) -> Result<Stag
             restart::Stage::Outdated(_) => {
                 Stage::Waiting(once_more(format!("pod {name} is on an outdated revision")))
             }
-            restart::Stage::Replacing(why) => Stage::Waiting(waiting(why, None)),
+            restart::Stage::Replacing(why) => Stage::Waiting(wait(why)),
             restart::Stage::Ready => Stage::Newest,
         },
     )
@@ -92,41 +109,57 @@ pub(crate) fn is_outdated(
     set.is_newer_than(pod).map_err(unknown)
 }
 
-/// Judges a server that is renewed.
-pub(crate) fn assess(shards: &[Shard], renewal: &Renewal, seen: &Observation) -> Verdict<Command> {
-    let view = View::new(seen);
-    let landscape = view.landscape(shards);
-    match (stage(renewal, seen), landscape) {
-        (Err(unanswered), _) => waiting(told(&[unanswered]), None),
-        (Ok(Stage::Waiting(verdict)), _) => verdict,
-        (Ok(Stage::Outdated { pod, pods }), landscape) => {
-            let answers = view.nodes(&renewal.server).is_ok();
-            match (guard::clear_silent(pod, answers), landscape) {
-                (Some(clearance), _) => evicting(clearance, &pod.name),
-                (None, Ok(landscape)) => outdated(&landscape, renewal, pod, pods, view),
-                (None, Err(silent)) => once_more(told(&silent)),
+/// Restarts one server of a cluster.
+pub(crate) struct NodeRestarted<'a> {
+    pub shards: &'a [Shard],
+    pub renewal: &'a Renewal,
+}
+
+impl Condition for NodeRestarted<'_> {
+    fn shards(&self) -> &[Shard] {
+        self.shards
+    }
+
+    fn rejoins(&self) -> bool {
+        true
+    }
+
+    fn limits(&self) -> Limits {
+        self.renewal.limits()
+    }
+
+    fn queries(&self, _: &Observation) -> Vec<Query> {
+        let users = definitions::ask_users(members(self.shards));
+        self.renewal.queries(ask_health(self.shards).chain(users))
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let (renewal, view) = (self.renewal, View::new(seen));
+        let landscape = view.landscape(self.shards);
+        Ok(match stage(renewal, seen)? {
+            Stage::Waiting(verdict) => verdict,
+            Stage::Outdated { pod, pods } => {
+                let answers = view.nodes(&renewal.server).is_ok();
+                match (guard::clear_silent(pod, answers), landscape) {
+                    (Some(clearance), _) => evicting(clearance, &pod.name),
+                    (None, Ok(landscape)) => outdated(&landscape, renewal, pod, pods, view),
+                    (None, Err(silent)) => once_more(told(&silent)),
+                }
             }
-        }
-        (Ok(Stage::Newest), Ok(landscape)) => renewed(&landscape, renewal, view, seen),
-        (Ok(Stage::Newest), Err(silent)) => waiting(told(&silent), None),
+            Stage::Newest => renewed(&landscape?, renewal, view, seen),
+        })
     }
 }
 
 /// A wait of a server that was seen to be out of date, which the next look may believe: one look may be older than the last change.
 pub(crate) fn once_more(why: String) -> Verdict<Command> {
-    Verdict::Wait {
-        why,
-        progress: None,
-        memory: Memory::from([(OUTDATED.to_owned(), 1)]),
-    }
+    remembering(why, OUTDATED, 1)
 }
 
 /// What evicts a pod that is cleared for it.
 pub(crate) fn evicting(clearance: Clearance, pod: &str) -> Verdict<Command> {
-    Verdict::Act {
-        commands: vec![Command::Restart(clearance)],
-        why: format!("restarting pod {pod}, which is on an outdated revision"),
-    }
+    let why = format!("restarting pod {pod}, which is on an outdated revision");
+    act([Command::Restart(clearance)], why)
 }
 
 /// A server that still is as before: a master hands its shard over first.
@@ -143,7 +176,7 @@ fn outdated(
         .iter()
         .find(|shard| shard.number == renewal.shard)
     else {
-        return waiting(format!("shard {} is not in the plan", renewal.shard), None);
+        return wait(format!("shard {} is not in the plan", renewal.shard));
     };
     let Some(master) = landscape.master(shard) else {
         return Verdict::Fail(without_master(shard));
@@ -158,10 +191,7 @@ fn outdated(
     }
     match guard::heir(shard, server, landscape, view) {
         Ok(heir) => Verdict::Act {
-            commands: vec![Command::redis(
-                &heir.address,
-                Request::Failover(Failover::Agreed),
-            )],
+            commands: vec![Command::switchover(&heir.address)],
             why: format!("switching over to pod {} from pod {}", heir.pod, server.pod),
         },
         Err(why) => once_more(why),
@@ -183,25 +213,23 @@ fn renewed(
     }
     let gone = gone(landscape);
     if !gone.is_empty() {
-        return Verdict::Act {
-            why: "removing failed nodes that no longer exist (CLUSTER FORGET)".to_owned(),
-            commands: gone,
-        };
+        let why = "removing failed nodes that no longer exist (CLUSTER FORGET)";
+        return act(gone, why);
     }
     let name = &renewal.server.pod;
     let state = match view.cluster(&renewal.server) {
         Ok(state) => state.text("cluster_state"),
-        Err(unanswered) => return waiting(told(&[unanswered]), None),
+        Err(unanswered) => return wait(told(&[unanswered])),
     };
     if state != Some("ok") {
-        return waiting(format!("pod {name} reports cluster_state:fail"), None);
+        return wait(format!("pod {name} reports cluster_state:fail"));
     }
     let is_replica =
         |one: &Standing<'_>| one.server == &renewal.server && !one.myself().is_master();
     if landscape.servers().any(|one| is_replica(&one))
         && let Err(why) = guard::copied(&renewal.server, view)
     {
-        return waiting(why, None);
+        return wait(why);
     }
     definitions::restore_in_cluster(&renewal.server, landscape, view)
 }

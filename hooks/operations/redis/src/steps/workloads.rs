@@ -2,12 +2,14 @@
 
 use midships_client_kubernetes::inventory::Change;
 use midships_client_kubernetes::pinning::{self, Policy};
-use midships_engine::step::{Unanswered, Verdict};
+use midships_engine::step::{Limits, Unanswered, Verdict};
 use midships_operations_workloads::{reset, verdict};
 use serde::{Deserialize, Serialize};
 
+use super::condition::{Assessment, Condition, repair_limits};
 use crate::departure::{self, Departure};
 use crate::desired::{Server, Shard};
+use crate::query::Observation;
 use crate::view::View;
 use crate::vocabulary::{Command, Query};
 
@@ -81,5 +83,25 @@ impl Adjustment {
             }
         };
         Ok(verdict::map(verdict, Command::from))
+    }
+}
+
+/// Applies an adjustment to a release.
+pub(crate) struct WorkloadsAdjusted<'a> {
+    pub cluster: &'a str,
+    pub adjustment: &'a Adjustment,
+}
+
+impl Condition for WorkloadsAdjusted<'_> {
+    fn limits(&self) -> Limits {
+        repair_limits()
+    }
+
+    fn queries(&self, _: &Observation) -> Vec<Query> {
+        self.adjustment.queries(self.cluster)
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        Ok(self.adjustment.assess(self.cluster, View::new(seen))?)
     }
 }

@@ -7,11 +7,30 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_redis::{self as redis, Request};
-use midships_engine::step::{Memory, Unanswered, Verdict};
+use midships_engine::step::{Unanswered, Verdict};
+use midships_operations_workloads::verdict::{act, wait};
 
+use super::condition::{Assessment, Condition};
 use crate::desired::{Server, Shard};
-use crate::view::{Landscape, View, another, ask_nodes, ask_replication};
+use crate::query::Observation;
+use crate::view::{Landscape, View, another, ask_nodes, ask_replication, told};
 use crate::vocabulary::{Command, Query};
+
+/// Copies ACL users and functions to new servers.
+pub(crate) struct DefinitionsCopied<'a> {
+    pub shards: &'a [Shard],
+    pub is_cluster: bool,
+}
+
+impl Condition for DefinitionsCopied<'_> {
+    fn queries(&self, seen: &Observation) -> Vec<Query> {
+        queries(self.shards, self.is_cluster, View::new(seen))
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        Ok(assess(self.shards, self.is_cluster, View::new(seen)))
+    }
+}
 
 /// The queries for the ACL users of some servers.
 pub(crate) fn ask_users<'a>(
@@ -191,16 +210,6 @@ fn libraries<'a>(
 }
 
 fn verdict(commands: Result<Vec<Command>, Unanswered>) -> Verdict<Command> {
-    match commands {
-        Ok(commands) if commands.is_empty() => Verdict::Done,
-        Ok(commands) => Verdict::Act {
-            commands,
-            why: "copying ACL users and functions to servers that lack them".to_owned(),
-        },
-        Err(Unanswered { object, why }) => Verdict::Wait {
-            why: format!("{object}: {why}"),
-            progress: None,
-            memory: Memory::new(),
-        },
-    }
+    let why = "copying ACL users and functions to servers that lack them";
+    commands.map_or_else(|silent| wait(told(&[silent])), |all| act(all, why))
 }

@@ -2,11 +2,14 @@
 
 use midships_client_kubernetes::{DataVolume, Pod, StatefulSet};
 use midships_client_redis::Request;
-use midships_engine::step::{Memory, Unanswered, Verdict};
+use midships_engine::step::{Limits, Unanswered, Verdict};
+use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
+use super::condition::{Assessment, Condition, repair_limits};
 use crate::desired::{Desired, Server};
 use crate::guard;
+use crate::query::Observation;
 use crate::view::{Standing, View, ask_pods, ask_replication, ask_stateful_sets};
 use crate::vocabulary::{Command, Query};
 
@@ -42,72 +45,6 @@ impl Fleet {
             is_cluster: desired.is_cluster(),
             is_scheduled,
         }
-    }
-
-    pub(crate) fn queries(&self, view: View<'_>) -> Vec<Query> {
-        let mut queries = vec![ask_stateful_sets(&self.cluster), ask_pods(&self.cluster)];
-        for Outdated { server, pod, .. } in self.outdated(&self.servers, view).unwrap_or_default() {
-            if pod.ready {
-                continue;
-            }
-            queries.push(Query::redis(
-                &server.address,
-                Request::Information(PERSISTENCE),
-            ));
-            if self.is_cluster {
-                queries.push(Query::redis(&server.address, Request::Nodes));
-            } else {
-                queries.extend(ask_replication([server]));
-            }
-        }
-        queries
-    }
-
-    /// Evicts the dead pods. It does not wait for their successors, so that no plan stays open if they cannot start either.
-    pub(crate) fn assess(&self, view: View<'_>) -> Result<Verdict<Command>, Unanswered> {
-        let mut dead = self.outdated(&self.servers, view)?;
-        dead.retain(|one| !one.pod.ready && self.is_dead(one, view));
-        let (running, failing): (Vec<_>, Vec<_>) = self
-            .outdated(&self.sentinels, view)?
-            .into_iter()
-            .partition(|one| one.pod.ready);
-        dead.extend(failing);
-        // Servers cannot become ready while the Sentinels have, for example, the wrong certificate.
-        let is_unready = |server: &Server| view.is_unready(&self.cluster, server);
-        if dead.is_empty()
-            && !self.is_scheduled
-            && self.servers.iter().all(is_unready)
-            && let Some(next) = running.into_iter().next()
-        {
-            let pods = view.pods(&self.cluster)?;
-            let is_away = |one: &&Server| {
-                !pods
-                    .iter()
-                    .any(|pod| pod.name == one.pod && pod.ready && !pod.terminating)
-            };
-            if let Some(away) = self.sentinels.iter().find(is_away) {
-                return Ok(Verdict::Wait {
-                    why: format!("pod {} is not ready", away.pod),
-                    progress: None,
-                    memory: Memory::new(),
-                });
-            }
-            dead.push(next);
-        }
-        if dead.is_empty() {
-            return Ok(Verdict::Done);
-        }
-        let names: Vec<&str> = dead.iter().map(|one| one.pod.name.as_str()).collect();
-        Ok(Verdict::Act {
-            why: format!(
-                "replacing unhealthy pods on an outdated revision: {}",
-                names.join(", ")
-            ),
-            commands: dead
-                .iter()
-                .map(|one| Command::Restart(guard::clear_dead(one.pod)))
-                .collect(),
-        })
     }
 
     fn outdated<'a>(
@@ -171,5 +108,75 @@ impl Fleet {
                         .is_ok_and(|state| state.text("slave_priority") == Some("0"))
             }
         }
+    }
+}
+
+impl Condition for Fleet {
+    fn limits(&self) -> Limits {
+        repair_limits()
+    }
+
+    fn queries(&self, seen: &Observation) -> Vec<Query> {
+        let view = View::new(seen);
+        let mut queries = vec![ask_stateful_sets(&self.cluster), ask_pods(&self.cluster)];
+        for Outdated { server, pod, .. } in self.outdated(&self.servers, view).unwrap_or_default() {
+            if pod.ready {
+                continue;
+            }
+            queries.push(Query::redis(
+                &server.address,
+                Request::Information(PERSISTENCE),
+            ));
+            if self.is_cluster {
+                queries.push(Query::redis(&server.address, Request::Nodes));
+            } else {
+                queries.extend(ask_replication([server]));
+            }
+        }
+        queries
+    }
+
+    /// Evicts the dead pods. It does not wait for their successors, so that no plan stays open if they cannot start either.
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let view = View::new(seen);
+        let mut dead = self.outdated(&self.servers, view)?;
+        dead.retain(|one| !one.pod.ready && self.is_dead(one, view));
+        let (running, failing): (Vec<_>, Vec<_>) = self
+            .outdated(&self.sentinels, view)?
+            .into_iter()
+            .partition(|one| one.pod.ready);
+        dead.extend(failing);
+        // Servers cannot become ready while the Sentinels have, for example, the wrong certificate.
+        let is_unready = |server: &Server| view.is_unready(&self.cluster, server);
+        if dead.is_empty()
+            && !self.is_scheduled
+            && self.servers.iter().all(is_unready)
+            && let Some(next) = running.into_iter().next()
+        {
+            let pods = view.pods(&self.cluster)?;
+            let is_away = |one: &&Server| {
+                !pods
+                    .iter()
+                    .any(|pod| pod.name == one.pod && pod.ready && !pod.terminating)
+            };
+            if let Some(away) = self.sentinels.iter().find(is_away) {
+                return Ok(wait(format!("pod {} is not ready", away.pod)));
+            }
+            dead.push(next);
+        }
+        if dead.is_empty() {
+            return Ok(Verdict::Done);
+        }
+        let names: Vec<&str> = dead.iter().map(|one| one.pod.name.as_str()).collect();
+        Ok(Verdict::Act {
+            why: format!(
+                "replacing unhealthy pods on an outdated revision: {}",
+                names.join(", ")
+            ),
+            commands: dead
+                .iter()
+                .map(|one| Command::Restart(guard::clear_dead(one.pod)))
+                .collect(),
+        })
     }
 }

@@ -4,11 +4,39 @@
 //! attach the empty server, forget the old ID. The old ID goes last because it is the evidence that a repair is needed.
 
 use midships_client_redis::{Failover, Health, Link, Node, NodeId, Request, Slots};
-use midships_engine::step::{Memory, Problem, Verdict};
+use midships_engine::step::{Limits, Problem, Verdict};
+use midships_operations_workloads::verdict::wait;
 
+use super::condition::{Assessment, Condition, repair_limits};
 use crate::desired::Shard;
+use crate::query::Observation;
 use crate::view::{Landscape, Standing, View, ask_replication};
 use crate::vocabulary::{Command, Query};
+
+/// Repairs the membership of a cluster.
+pub(crate) struct MembersRepaired<'a> {
+    pub shards: &'a [Shard],
+    pub discards_lost_slots: bool,
+}
+
+impl Condition for MembersRepaired<'_> {
+    fn shards(&self) -> &[Shard] {
+        self.shards
+    }
+
+    fn limits(&self) -> Limits {
+        repair_limits()
+    }
+
+    fn queries(&self, seen: &Observation) -> Vec<Query> {
+        queries(self.shards, View::new(seen))
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let view = View::new(seen);
+        Ok(assess(self.shards, self.discards_lost_slots, view))
+    }
+}
 
 /// The queries that choose among replicas whose master is gone. They follow `CLUSTER NODES`.
 pub(crate) fn queries(shards: &[Shard], view: View<'_>) -> Vec<Query> {
@@ -278,13 +306,5 @@ fn act(one: &Standing<'_>, request: Request, why: String) -> Verdict<Command> {
     Verdict::Act {
         commands: vec![Command::redis(&one.server.address, request)],
         why,
-    }
-}
-
-fn wait(why: String) -> Verdict<Command> {
-    Verdict::Wait {
-        why,
-        progress: None,
-        memory: Memory::new(),
     }
 }

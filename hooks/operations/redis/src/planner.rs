@@ -1,0 +1,63 @@
+//! Turns two functions into an operation, so that each operation does not repeat its phase, fingerprint and limits.
+
+use midships_engine::step::{Limits, Operation, Planning};
+
+use crate::desired::Desired;
+use crate::query::Observation;
+use crate::steps::RedisStep;
+use crate::survey::{Run, patient_limits};
+use crate::vocabulary::Query;
+
+/// The input of an operation.
+pub(crate) struct Job {
+    pub desired: Desired,
+    pub run: Run,
+}
+
+/// An operation that is not yet bound to a release.
+pub(crate) struct Planner {
+    pub name: &'static str,
+    /// Whether planning waits as long as servers may take to start.
+    pub waits_for_servers: bool,
+    pub observe: fn(&Job, &Observation) -> Vec<Query>,
+    pub plan: fn(&Job, &Observation) -> Planning<RedisStep>,
+}
+
+impl Planner {
+    pub(crate) fn bind(self, desired: Desired, run: Run) -> impl Operation<Step = RedisStep> {
+        Bound(self, Job { desired, run })
+    }
+}
+
+struct Bound(Planner, Job);
+
+impl Operation for Bound {
+    type Step = RedisStep;
+
+    fn name(&self) -> &'static str {
+        self.0.name
+    }
+
+    fn phase(&self) -> &'static str {
+        self.1.run.phase().as_str()
+    }
+
+    fn fingerprint(&self) -> String {
+        self.1.desired.digest.clone()
+    }
+
+    fn limits(&self) -> Limits {
+        if self.0.waits_for_servers {
+            return patient_limits(&self.1.desired);
+        }
+        Limits::default()
+    }
+
+    fn observe(&self, seen: &Observation) -> Vec<Query> {
+        (self.0.observe)(&self.1, seen)
+    }
+
+    fn plan(&self, seen: &Observation) -> Planning<RedisStep> {
+        (self.0.plan)(&self.1, seen)
+    }
+}

@@ -1,0 +1,100 @@
+//! The trait that every step implements, and the limits that steps share.
+
+use midships_engine::step::{Limits, Unanswered, Verdict};
+
+use crate::desired::Shard;
+use crate::query::Observation;
+use crate::view::{View, told};
+use crate::vocabulary::{Command, Query};
+
+/// How long something may take that a kubelet brings about, such as the growth of volumes, in seconds.
+pub(super) const KUBELET_SECONDS: u64 = 900;
+/// How long masters may take to hand their shards over, and replicas to get what their masters have, in seconds.
+pub(super) const HANDING_OVER_SECONDS: u64 = 900;
+/// The limits of a step that repairs members or replaces pods.
+const REPAIR_SECONDS: u64 = 300;
+const REPAIR_ATTEMPTS: u32 = 200;
+
+/// Why a step has to wait before it can be evaluated.
+#[derive(Debug)]
+pub(crate) struct Pending(pub String);
+
+impl From<Unanswered> for Pending {
+    fn from(silent: Unanswered) -> Self {
+        Self(told(&[silent]))
+    }
+}
+
+impl From<Vec<Unanswered>> for Pending {
+    fn from(silent: Vec<Unanswered>) -> Self {
+        Self(told(&silent))
+    }
+}
+
+pub(crate) type Assessment = Result<Verdict<Command>, Pending>;
+
+/// A condition that a step establishes. The engine's `Step` trait documents the contract.
+pub(crate) trait Condition {
+    /// The shards whose servers are queried with `CLUSTER NODES`, in addition to `queries`.
+    fn shards(&self) -> &[Shard] {
+        &[]
+    }
+
+    /// Whether servers that lost their volume rejoin first, because the step would otherwise wait for them forever.
+    fn rejoins(&self) -> bool {
+        false
+    }
+
+    fn limits(&self) -> Limits {
+        limits(Limits::default().seconds)
+    }
+
+    fn queries(&self, _seen: &Observation) -> Vec<Query> {
+        Vec::new()
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment;
+
+    fn undoable(&self) -> bool {
+        false
+    }
+
+    /// The additional queries of `undo`.
+    fn undo_queries(&self) -> Vec<Query> {
+        Vec::new()
+    }
+
+    /// By default nothing is undone, and the next plan continues from the current state.
+    fn undo(&self, seen: &Observation) -> Assessment {
+        View::new(seen).landscape(self.shards())?;
+        Ok(Verdict::Done)
+    }
+
+    fn relief(&self, _seen: &Observation) -> Vec<Command> {
+        Vec::new()
+    }
+}
+
+/// The usual limits, with a time limit.
+pub(super) fn limits(seconds: u64) -> Limits {
+    Limits {
+        seconds,
+        attempts: 20,
+        ..Limits::default()
+    }
+}
+
+/// Each shard may need a switchover.
+pub(super) fn switchover_limits(shards: &[Shard]) -> Limits {
+    let mut limits = limits(HANDING_OVER_SECONDS);
+    limits.attempts += u32::try_from(shards.len()).unwrap_or(u32::MAX);
+    limits
+}
+
+/// Servers rejoin one at a time, and an election may be retried only after a minute.
+pub(super) fn repair_limits() -> Limits {
+    Limits {
+        attempts: REPAIR_ATTEMPTS,
+        ..limits(REPAIR_SECONDS)
+    }
+}

@@ -1,0 +1,83 @@
+//! Masters are among the servers that stay, and these have what they have.
+
+use midships_engine::step::{Limits, Verdict};
+use midships_operations_workloads::verdict::{act, remembering, wait};
+
+use super::condition::{Assessment, Condition, Pending, switchover_limits};
+use crate::desired::Shard;
+use crate::guard;
+use crate::query::Observation;
+use crate::view::{View, ask_health, without_master};
+use crate::vocabulary::{Command, Query};
+
+/// What is remembered of a master that was seen to leave.
+const LEAVES: &str = "leaves";
+
+/// Switches over from the masters that are being removed.
+pub(crate) struct MastersStay<'a> {
+    pub shards: &'a [Shard],
+    pub staying: &'a [Shard],
+}
+
+impl Condition for MastersStay<'_> {
+    fn shards(&self) -> &[Shard] {
+        self.shards
+    }
+
+    fn rejoins(&self) -> bool {
+        true
+    }
+
+    fn limits(&self) -> Limits {
+        switchover_limits(self.shards)
+    }
+
+    fn queries(&self, _: &Observation) -> Vec<Query> {
+        ask_health(self.shards).collect()
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let view = View::new(seen);
+        let landscape = &view.landscape(self.shards)?;
+        let mut lacking = Vec::new();
+        for shard in landscape.shards() {
+            let Some(stay) = self.staying.iter().find(|stay| stay.number == shard.number) else {
+                continue;
+            };
+            let Some(master) = landscape.master(shard) else {
+                return Ok(Verdict::Fail(without_master(shard)));
+            };
+            if !stay.servers.contains(master.server) {
+                let heir = guard::heir(stay, master.server, landscape, view).map_err(Pending)?;
+                let (from, to) = (&master.server.pod, &heir.pod);
+                // One look may be older than the last change. One at a time: each is agreed on by all masters.
+                if !seen.memory.contains_key(LEAVES) {
+                    let why = format!(
+                        "pod {from} is a master and needs a switchover before it is removed"
+                    );
+                    return Ok(remembering(why, LEAVES, 1));
+                }
+                let why =
+                    format!("switching over to pod {to} from pod {from}, which is being removed");
+                return Ok(act([Command::switchover(&heir.address)], why));
+            }
+            for one in landscape.of(stay) {
+                let state = view.cluster(one.server)?.text("cluster_state");
+                if state != Some("ok") {
+                    let pod = &one.server.pod;
+                    lacking.push(format!("pod {pod} reports cluster_state:fail"));
+                }
+                if one.server != master.server
+                    && let Err(why) = guard::in_step(one.server, master.server, view)
+                {
+                    lacking.push(why);
+                }
+            }
+        }
+        Ok(if lacking.is_empty() {
+            Verdict::Done
+        } else {
+            wait(lacking.join("; "))
+        })
+    }
+}

@@ -1,0 +1,129 @@
+//! The steps that migrate slots. They differ only in their goal.
+
+use midships_engine::step::{Limits, Verdict};
+use midships_operations_workloads::verdict::act;
+
+use super::condition::{Assessment, Condition};
+use crate::desired::Shard;
+use crate::flushing::{self, Flushing};
+use crate::imports::Imports;
+use crate::query::Observation;
+use crate::shard_slots::ShardSlots;
+use crate::view::{View, ask_cluster, ask_filled, ask_memory, ask_slot_migrations, members, told};
+use crate::vocabulary::{Command, Query};
+use crate::waits::patient;
+use crate::{atomic, moving};
+
+/// How long all slots may take to move, in seconds, and in how many goes.
+const MOVING_SECONDS: u64 = 24 * 3_600;
+const MOVES: u32 = 100_000;
+/// How many goes in a row may fail, and how long the pause is between two, in milliseconds.
+const FAILURES: u32 = 5;
+const PAUSE: u64 = 100;
+
+/// Where slots should be. The fields are their owners before and after the step.
+#[derive(Clone, Copy)]
+pub(crate) enum Goal<'a> {
+    Placed(&'a [ShardSlots], &'a [ShardSlots]),
+    Emptied(&'a [ShardSlots], &'a [ShardSlots]),
+    Repaired,
+}
+
+/// Migrates slots between shards.
+pub(crate) struct Migration<'a> {
+    pub shards: &'a [Shard],
+    pub flushing: Option<Flushing>,
+    pub goal: Goal<'a>,
+}
+
+impl Condition for Migration<'_> {
+    fn shards(&self) -> &[Shard] {
+        self.shards
+    }
+
+    fn rejoins(&self) -> bool {
+        true
+    }
+
+    fn limits(&self) -> Limits {
+        Limits {
+            seconds: MOVING_SECONDS,
+            attempts: MOVES,
+            failures: FAILURES,
+            poll_milliseconds: PAUSE,
+            ..Limits::default()
+        }
+    }
+
+    fn queries(&self, seen: &Observation) -> Vec<Query> {
+        let mut wanted: Vec<Query> = ask_cluster(self.shards).collect();
+        wanted.extend(ask_slot_migrations(self.shards));
+        wanted.extend(atomic::ask_keys(self.shards, seen));
+        if self.flushing.is_some() {
+            wanted.extend(flushing::ask(self.shards));
+        }
+        if matches!(self.goal, Goal::Repaired) {
+            wanted.extend(ask_filled(View::new(seen), self.shards));
+        }
+        wanted
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        Ok(self.evaluate(false, seen))
+    }
+
+    /// A master that gives back its last slot becomes a replica, which it was not before.
+    fn undoable(&self) -> bool {
+        let has_slots = |of: &ShardSlots| !of.slots.is_empty();
+        matches!(self.goal, Goal::Placed(before, _) if before.iter().all(has_slots))
+    }
+
+    fn undo_queries(&self) -> Vec<Query> {
+        match self.goal {
+            Goal::Placed(..) => members(self.shards).map(ask_memory).collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    fn undo(&self, seen: &Observation) -> Assessment {
+        Ok(self.evaluate(true, seen))
+    }
+
+    fn relief(&self, seen: &Observation) -> Vec<Command> {
+        let view = View::new(seen);
+        let restored = self.flushing.map(|one| one.taken_back(self.shards, seen));
+        let mut commands = restored.unwrap_or_default();
+        if let Some(imports) = Imports::seen(&view.answering(self.shards), view) {
+            commands.extend(imports.cancellations());
+        }
+        commands
+    }
+}
+
+impl Migration<'_> {
+    fn evaluate(&self, undoing: bool, seen: &Observation) -> Verdict<Command> {
+        let view = View::new(seen);
+        let commands = moving::reopened(&view.answering(self.shards));
+        if !commands.is_empty() {
+            let why = "restoring ASK redirects after a failover during slot migration";
+            return act(commands, why);
+        }
+        let landscape = match view.landscape(self.shards) {
+            Ok(landscape) => landscape,
+            Err(silent) => return patient(told(&silent), seen),
+        };
+        let verdict = match (self.goal, undoing) {
+            (Goal::Placed(from, to) | Goal::Emptied(from, to), false)
+            | (Goal::Placed(to, from), true) => moving::assess(&landscape, view, from, to, seen),
+            (Goal::Repaired, false) => match moving::repair(&landscape, view, seen) {
+                Ok(verdict) => verdict,
+                Err(unanswered) => return patient(told(&[unanswered]), seen),
+            },
+            (_, true) => return Verdict::Done,
+        };
+        match self.flushing {
+            Some(flushing) => flushing.around(verdict, self.shards, seen),
+            None => verdict,
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! A server that is in no cluster, or a Sentinel, is renewed, while every other one serves.
+//!
+//! Nobody is told to hand over here: before the pod of a master stops, its own script has a Sentinel promote another server, whoever
+//! evicts the pod.
+
+use midships_engine::step::{Limits, Verdict};
+use midships_operations_workloads::verdict::wait;
+
+use super::condition::{Assessment, Condition};
+use super::definitions;
+use super::restart::{Renewal, Stage, evicting, once_more, stage};
+use crate::desired::{Server, Watch};
+use crate::guard::{self, Clearance};
+use crate::query::Observation;
+use crate::view::{View, ask_replication, ask_sentinels};
+use crate::vocabulary::{Command, Query};
+
+/// Restarts one server that is not in a cluster.
+pub(crate) struct ServerRestarted<'a> {
+    pub servers: &'a [Server],
+    pub watch: Option<&'a Watch>,
+    pub renewal: &'a Renewal,
+}
+
+impl Condition for ServerRestarted<'_> {
+    fn limits(&self) -> Limits {
+        self.renewal.limits()
+    }
+
+    fn queries(&self, _: &Observation) -> Vec<Query> {
+        let servers = ask_replication(self.servers).chain(definitions::ask_users(self.servers));
+        let sentinels = self.watch.into_iter().flat_map(ask_sentinels);
+        self.renewal.queries(servers.chain(sentinels))
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let view = View::new(seen);
+        let server = &self.renewal.server;
+        Ok(match stage(self.renewal, seen)? {
+            Stage::Waiting(verdict) => verdict,
+            Stage::Outdated { pod, pods } => {
+                let answers = view.replication(server).is_ok();
+                let clearance = guard::clear_silent(pod, answers).map_or_else(
+                    || guard::clear_of_set(server, pod, pods, self.servers, self.watch, view),
+                    Ok,
+                );
+                evicted(clearance, &server.pod)
+            }
+            Stage::Newest => renewed(self.servers, server, view),
+        })
+    }
+}
+
+/// Restarts one Sentinel.
+pub(crate) struct SentinelRestarted<'a> {
+    pub watch: &'a Watch,
+    pub replicas: usize,
+    pub renewal: &'a Renewal,
+}
+
+impl Condition for SentinelRestarted<'_> {
+    fn limits(&self) -> Limits {
+        self.renewal.limits()
+    }
+
+    fn queries(&self, _: &Observation) -> Vec<Query> {
+        self.renewal.queries(ask_sentinels(self.watch))
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let (watch, view) = (self.watch, View::new(seen));
+        let sentinel = &self.renewal.server;
+        Ok(match stage(self.renewal, seen)? {
+            Stage::Waiting(verdict) => verdict,
+            Stage::Outdated { pod, pods } => {
+                let answers = view.replicas(sentinel, &watch.master_name).is_ok();
+                let clearance = guard::clear_silent(pod, answers).map_or_else(
+                    || guard::clear_sentinel(sentinel, pod, pods, watch, view),
+                    Ok,
+                );
+                evicted(clearance, &sentinel.pod)
+            }
+            Stage::Newest => done(guard::may_replace(sentinel, watch, self.replicas, view)),
+        })
+    }
+}
+
+fn evicted(clearance: Result<Clearance, String>, pod: &str) -> Verdict<Command> {
+    match clearance {
+        Ok(clearance) => evicting(clearance, pod),
+        Err(why) => once_more(why),
+    }
+}
+
+fn done(condition: Result<(), String>) -> Verdict<Command> {
+    match condition {
+        Ok(()) => Verdict::Done,
+        Err(why) => wait(why),
+    }
+}
+
+/// A server of the newest template that is ready: it has what the master has.
+fn renewed(servers: &[Server], server: &Server, view: View<'_>) -> Verdict<Command> {
+    if servers.len() == 1 {
+        return Verdict::Done;
+    }
+    let synced = guard::sole_master(servers, view).and_then(|master| {
+        if master == server {
+            return Ok(());
+        }
+        guard::in_step(server, master, view)
+    });
+    match synced {
+        Ok(()) => definitions::restore_in_set(server, servers, view),
+        Err(why) => wait(why),
+    }
+}

@@ -1,0 +1,29 @@
+//! Makes a release a standby, or promotes it.
+
+use midships_engine::step::Limits;
+
+use super::condition::{Assessment, Condition, HANDING_OVER_SECONDS, limits};
+use crate::query::Observation;
+use crate::standby::{self, Site};
+use crate::vocabulary::{Command, Query};
+
+/// Changes the replication role of a site.
+pub(crate) struct RoleChanged<'a>(pub &'a Site);
+
+impl Condition for RoleChanged<'_> {
+    fn limits(&self) -> Limits {
+        limits(HANDING_OVER_SECONDS)
+    }
+
+    fn queries(&self, seen: &Observation) -> Vec<Query> {
+        self.0.queries(seen)
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        Ok(standby::assess(self.0, seen))
+    }
+
+    fn relief(&self, seen: &Observation) -> Vec<Command> {
+        self.0.unfence(seen)
+    }
+}

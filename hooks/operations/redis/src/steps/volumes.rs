@@ -1,0 +1,58 @@
+//! Volumes grow, and StatefulSets make room for new ones that ask for as much.
+
+use midships_client_kubernetes::growth::GrownClaim;
+use midships_engine::step::{Limits, Verdict};
+use midships_operations_workloads::{verdict, volumes};
+
+use super::condition::{Assessment, Condition, KUBELET_SECONDS, limits};
+use crate::query::Observation;
+use crate::view::{View, ask_claims, ask_pods, ask_stateful_sets};
+use crate::vocabulary::{Command, Query};
+
+/// Expands PVCs.
+pub(crate) struct ClaimsGrown<'a> {
+    pub cluster: &'a str,
+    pub claims: &'a [GrownClaim],
+}
+
+impl Condition for ClaimsGrown<'_> {
+    fn limits(&self) -> Limits {
+        limits(KUBELET_SECONDS)
+    }
+
+    fn queries(&self, _: &Observation) -> Vec<Query> {
+        vec![ask_claims(self.cluster), ask_pods(self.cluster)]
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let view = View::new(seen);
+        let pods = view.pods(self.cluster).ok();
+        let is_down = |pod: &str| pods.is_some_and(|pods| volumes::is_down(pod, pods));
+        let expansion = volumes::expand(self.claims, view.claims(self.cluster)?, is_down);
+        Ok(verdict::map(expansion, Command::GrowClaim))
+    }
+}
+
+/// Deletes a StatefulSet with another volume size, orphaning its pods.
+pub(crate) struct RoomMade<'a> {
+    pub cluster: &'a str,
+    pub stateful_set: &'a str,
+    pub mebibytes: u64,
+}
+
+impl Condition for RoomMade<'_> {
+    fn queries(&self, _: &Observation) -> Vec<Query> {
+        Vec::from([ask_pods, ask_claims, ask_stateful_sets].map(|ask| ask(self.cluster)))
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let view = View::new(seen);
+        let sets = view.stateful_sets(self.cluster)?;
+        let Some(set) = sets.iter().find(|set| set.name == self.stateful_set) else {
+            return Ok(Verdict::Done);
+        };
+        let (pods, claims) = (view.pods(self.cluster)?, view.claims(self.cluster)?);
+        let is_down = volumes::has_pod_down(set, pods);
+        Ok(volumes::orphan(set, self.mebibytes, pods, claims, is_down))
+    }
+}

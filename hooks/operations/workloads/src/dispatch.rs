@@ -1,0 +1,35 @@
+//! Generates a family's stored step enum together with its dispatch.
+
+/// Declares a step enum whose entries are `Variant { fields } as name => condition`.
+///
+/// Both expressions see the fields as references. `name` is the step's name. `condition` is a reference to a value that implements
+/// the trait `Condition`, which must be in scope.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! steps {
+    ($(#[$meta:meta])* pub enum $steps:ident {$(
+        $(#[$variant_meta:meta])*
+        $variant:ident { $($(#[$field_meta:meta])* $field:ident: $type:ty,)* }
+            as $name:expr => $condition:expr,
+    )*}) => {
+        $(#[$meta])*
+        pub enum $steps {
+            $($(#[$variant_meta])* $variant { $($(#[$field_meta])* $field: $type,)* },)*
+        }
+
+        impl $steps {
+            #[allow(unused_variables, reason = "most names use no field")]
+            fn listed_name(&self) -> String {
+                match self {
+                    $(Self::$variant { $($field,)* } => String::from($name),)*
+                }
+            }
+
+            fn dispatch<T>(&self, call: impl FnOnce(&dyn Condition) -> T) -> T {
+                match self {
+                    $(Self::$variant { $($field,)* } => call($condition),)*
+                }
+            }
+        }
+    };
+}
