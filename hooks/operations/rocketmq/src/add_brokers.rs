@@ -28,13 +28,13 @@ use midships_model::rocketmq::{KeptVolumes, OrderedTopics};
 
 use crate::desired::{Broker, Desired, Phase};
 use crate::health::{self, Health};
-use crate::metadata::{self, MARK};
+use crate::metadata::{self, MARK, user_groups, user_topics};
 use crate::recovery::lost_volumes;
-use crate::steps::addition::{
-    agreed_order, copied_topics, order_queries, user_groups, user_topics, version,
-};
-use crate::steps::{Addition, AdditionPart, Gone, RocketmqStep, Scene};
-use crate::survey::{self, unanswering};
+use crate::scene::Scene;
+use crate::steps::addition::{agreed_order, copied_topics, version};
+use crate::steps::key_values::order_queries;
+use crate::steps::{Addition, AdditionPart, Gone, RocketmqStep};
+use crate::survey::{self, nothing, unanswering};
 use crate::view::{
     View, ask_claims, ask_config_map, ask_elections, ask_inventory, ask_log_end, ask_pods,
     ask_stateful_sets,
@@ -478,9 +478,7 @@ impl Operation for AddBrokers {
         }
         let masters: Vec<&Broker> = self.desired.masters().collect();
         if masters.len() < 2 {
-            return Planning::Nothing {
-                why: "there is no other group to copy topics from".to_owned(),
-            };
+            return nothing("there is no other group to copy topics from");
         }
         if let Err(planning) = survey::settings_of(&self.desired, &masters, view) {
             return *planning;

@@ -24,8 +24,9 @@ use crate::desired::{Broker, Desired, Phase};
 use crate::fixed;
 use crate::health::{self, Health};
 use crate::recovery::stateful_sets;
-use crate::steps::{self, Reason, RocketmqStep, Scene, ToldBroker};
-use crate::survey;
+use crate::scene::Scene;
+use crate::steps::{self, Reason, RocketmqStep, ToldBroker};
+use crate::survey::{self, Planned, nothing, or_wait};
 use crate::view::{BrokerSettings, View, ask_config_map, ask_pods, ask_stateful_sets, list_of};
 use crate::vocabulary::{Answer, Query};
 
@@ -146,10 +147,10 @@ impl Operation for ChangeNameServers {
 
     fn plan(&self, seen: &Observation) -> Planning<RocketmqStep> {
         let view = View::new(seen);
-        match self.phase {
+        or_wait(match self.phase {
             Phase::Before => self.plan_before(view),
             Phase::After => self.plan_after(view),
-        }
+        })
     }
 }
 
@@ -236,19 +237,13 @@ impl ChangeNameServers {
         wanted
     }
 
-    fn plan_before(&self, view: View<'_>) -> Planning<RocketmqStep> {
-        let (sets, pods) = match view.sets_and_pods(&self.desired.full_name) {
-            Ok(found) => found,
-            Err(unanswered) => return survey::unanswering(&unanswered.object, &unanswered.why),
-        };
+    fn plan_before(&self, view: View<'_>) -> Planned {
+        let (sets, pods) = view.sets_and_pods(&self.desired.full_name)?;
         if sets.is_empty() {
-            return survey::nothing_stands();
+            return Ok(survey::nothing_stands());
         }
         let mut leaving = self.leaving(sets);
-        let configuration = match view.config_map(&self.desired.broker_config_map()) {
-            Ok(configuration) => configuration,
-            Err(unanswered) => return survey::unanswering(&unanswered.object, &unanswered.why),
-        };
+        let configuration = view.config_map(&self.desired.broker_config_map())?;
         let health = Health::of(&self.desired.full_name, view);
         let binding = stateful_sets::binding(&self.desired, sets, view);
         let has_store = leaving.standing.is_empty()
@@ -262,12 +257,10 @@ impl ChangeNameServers {
             fixed::changed(&self.desired, &binding, configuration.filter(|_| has_store))
                 .or_else(|| fixed::encrypted_together(&self.desired, sets, &started))
         {
-            return Planning::Refused(problem);
+            return Ok(Planning::Refused(problem));
         }
         if !self.changes(view, &leaving) {
-            return Planning::Nothing {
-                why: "the name server list is unchanged".to_owned(),
-            };
+            return Ok(nothing("the name server list is unchanged"));
         }
         // A failing name server has no clients to move. A broker that is down must not hold up the values that fix other pods: it
         // gets the new list when it starts, or from the post-upgrade phase.
@@ -288,48 +281,43 @@ impl ChangeNameServers {
         if !leaving.servers.is_empty()
             && let Some(planning) = self.check_strangers(view, &leaving)
         {
-            return planning;
+            return Ok(planning);
         }
         let settings = match survey::settings_of(&self.desired, &leaving.standing, view) {
             Ok(settings) => settings,
-            Err(planning) => return *planning,
+            Err(planning) => return Ok(*planning),
         };
         if settings.is_empty() {
-            return Planning::Nothing {
-                why: "this release has no running brokers".to_owned(),
-            };
+            return Ok(nothing("this release has no running brokers"));
         }
         if let Some(planning) = self
             .check_lists(view, &settings)
             .or_else(|| self.check_restarts(view, &settings, sets))
         {
-            return planning;
+            return Ok(planning);
         }
         if leaving.servers.is_empty() {
-            return Planning::Nothing {
-                why: format!(
-                    "{} brokers can accept the new list; no running name server is removed",
-                    settings.len()
-                ),
-            };
+            return Ok(nothing(format!(
+                "{} brokers can accept the new list; no running name server is removed",
+                settings.len()
+            )));
         }
         if remaining.is_empty() {
             if self.only_new_values_help(view, &leaving) {
-                return Planning::Nothing {
-                    why: "the remaining name servers cannot start until the new values are applied"
-                        .to_owned(),
-                };
+                return Ok(nothing(
+                    "the remaining name servers cannot start until the new values are applied",
+                ));
             }
             let why = format!(
                 "none of the new name servers responds yet: `{}`",
                 self.desired.list()
             );
-            return Planning::Wait {
+            return Ok(Planning::Wait {
                 why: why.clone(),
                 otherwise: in_two_upgrades("nameServers", why),
-            };
+            });
         }
-        self.plan_leaving(view, &leaving, &settings, remaining)
+        Ok(self.plan_leaving(view, &leaving, &settings, remaining))
     }
 
     /// Whether every remaining name server is failing, and the removed ones hold no keys that would be lost.
@@ -564,9 +552,7 @@ impl ChangeNameServers {
             })
             .collect();
         if told.is_empty() {
-            return Planning::Nothing {
-                why: "no broker uses the name servers being removed".to_owned(),
-            };
+            return nothing("no broker uses the name servers being removed");
         }
         let brokers: Vec<Broker> = told.iter().map(|told| told.broker.clone()).collect();
         let seconds = online
@@ -634,31 +620,26 @@ impl ChangeNameServers {
         wanted
     }
 
-    fn plan_after(&self, view: View<'_>) -> Planning<RocketmqStep> {
-        let pods = match view.sets_and_pods(&self.desired.full_name) {
-            Ok((_, pods)) => pods,
-            Err(unanswered) => return survey::unanswering(&unanswered.object, &unanswered.why),
-        };
+    fn plan_after(&self, view: View<'_>) -> Planned {
+        let (_, pods) = view.sets_and_pods(&self.desired.full_name)?;
         if let Some(planning) = self.check_name_servers(view, pods) {
-            return planning;
+            return Ok(planning);
         }
         if self.desired.brokers.is_empty() {
-            return Planning::Nothing {
-                why: format!(
-                    "{} name servers are available",
-                    self.desired.name_servers.len()
-                ),
-            };
+            return Ok(nothing(format!(
+                "{} name servers are available",
+                self.desired.name_servers.len()
+            )));
         }
         let brokers: Vec<&Broker> = self.desired.brokers.iter().collect();
         let settings = match survey::settings_of(&self.desired, &brokers, view) {
             Ok(settings) => settings,
-            Err(planning) => return *planning,
+            Err(planning) => return Ok(*planning),
         };
         if let Some(planning) = self.check_config_map(view) {
-            return planning;
+            return Ok(planning);
         }
-        self.plan_telling(view, &settings)
+        Ok(self.plan_telling(view, &settings))
     }
 
     /// Waits until every desired name server answers and every other own one is gone.
@@ -804,13 +785,11 @@ impl ChangeNameServers {
         let scene = scene.as_seen(view);
         let (missing, done, total) = steps::registration::missing(&scene, view);
         if missing.is_empty() {
-            return Planning::Nothing {
-                why: format!(
-                    "{} brokers are registered with {} name servers",
-                    scene.brokers.len(),
-                    scene.name_servers.len()
-                ),
-            };
+            return nothing(format!(
+                "{} brokers are registered with {} name servers",
+                scene.brokers.len(),
+                scene.name_servers.len()
+            ));
         }
         let why = format!("{done} of {total} registrations: {}", missing.join("; "));
         Planning::Wait {

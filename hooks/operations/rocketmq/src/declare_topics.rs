@@ -8,10 +8,13 @@ use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
 use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopics};
 
 use crate::desired::{Desired, Phase};
-use crate::steps::{Declaration, RocketmqStep, Scene};
+use crate::scene::Scene;
+use crate::steps::condition::Condition;
+use crate::steps::{Declaration, RocketmqStep};
+use crate::survey::{self, nothing};
 use crate::view::{View, ask_config_map};
 use crate::vocabulary::{Answer, Query};
-use crate::{health, metadata, survey};
+use crate::{health, metadata};
 
 /// The operation, for one release and one phase.
 #[derive(Clone, Debug)]
@@ -115,7 +118,7 @@ impl Operation for DeclareTopics {
     }
 
     fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {
-        let mut queries = self.declaration.queries(View::new(seen));
+        let mut queries = self.declaration.queries(false, View::new(seen));
         if self.phase == Phase::Before {
             queries.push(ask_config_map(&self.desired.after_config_map()));
         }
@@ -124,9 +127,6 @@ impl Operation for DeclareTopics {
 
     fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
         let view = View::new(seen);
-        let nothing = |why: &str| Planning::Nothing {
-            why: why.to_owned(),
-        };
         if let Some(problem) = reserved_name(&self.desired) {
             return Planning::Refused(problem);
         }

@@ -6,7 +6,6 @@ use midships_client_kubernetes::StatefulSet;
 use midships_client_kubernetes::pinning::{Policy, Relocation};
 use midships_client_rocketmq::{ClusterInfo, Election};
 use midships_engine::journal::hexadecimal;
-pub use midships_engine::step::Phase;
 use midships_model::desired;
 use midships_model::fields::{Storage, StorageMode};
 use midships_model::rocketmq::names::{Names, Role};
@@ -18,7 +17,8 @@ use midships_model::rocketmq::{
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::fixed::{CLUSTER_VARIABLE, DataPlace, Fixed, host_of, port_of};
+use crate::creation::{CLUSTER_VARIABLE, DataPlace, Fixed, host_of, port_of};
+pub use midships_engine::step::Phase;
 
 /// The longest that the *after* run waits for pods to serve before it has a plan, in seconds.
 const LONGEST_PATIENCE: u64 = 900;

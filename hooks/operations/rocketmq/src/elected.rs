@@ -6,6 +6,7 @@ use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
 
 use crate::desired::{Broker, Desired, Phase, without_one_master};
 use crate::steps::RocketmqStep;
+use crate::survey::waiting;
 use crate::view::{View, ask_pods, ask_stateful_sets, settings_query};
 use crate::vocabulary::{Answer, Query};
 
@@ -103,16 +104,13 @@ impl<O: Operation<Step = RocketmqStep>> Operation for Elected<O> {
             && let Some(group) = without_one_master(&self.desired(view).brokers.iter())
         {
             let why = "it has no master, or more than one";
-            return Planning::Wait {
-                why: format!("group {group}: {why}"),
-                otherwise: Problem {
+            return waiting(Problem {
                     object: format!("group {group}"),
                     why: why.to_owned(),
                     remedy: "restore a majority of the controllers and at least one in-sync broker of this group, then \
                      retry the upgrade"
                         .to_owned(),
-                },
-            };
+                });
         }
         self.seen(view).plan(seen)
     }

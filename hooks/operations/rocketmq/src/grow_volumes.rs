@@ -9,12 +9,12 @@ use midships_client_kubernetes::growth::{Resized, allows_smaller_size};
 use midships_engine::step::{Limits, Operation, Planning, Seen};
 use midships_operations_workloads::volumes;
 
+use crate::creation::DataPlace;
 use crate::desired::{Desired, Phase};
-use crate::fixed::DataPlace;
 use crate::health;
 use crate::recovery::stateful_sets::is_recreated;
 use crate::steps::RocketmqStep;
-use crate::survey::{self, unanswering};
+use crate::survey::{self, nothing, unanswering};
 use crate::view::{View, ask_claims, ask_config_map, ask_stateful_sets};
 use crate::vocabulary::{Answer, Query};
 
@@ -100,9 +100,7 @@ impl Operation for GrowVolumes {
             resized.retain(|one| !is_recreated(&self.desired, inventory, one.set));
         }
         if resized.is_empty() {
-            return Planning::Nothing {
-                why: "volume sizes are unchanged".to_owned(),
-            };
+            return nothing("volume sizes are unchanged");
         }
         let claims = match view.claims(cluster) {
             Ok(claims) => claims,

@@ -6,9 +6,9 @@ use midships_client_kubernetes::Pod;
 use midships_engine::step::Seen;
 
 use crate::desired::Broker;
-use crate::steps::{NameServerRenewal, Silent};
+use crate::query::{Answer, Query};
+use crate::restart_targets::{NameServerRenewal, Silent};
 use crate::view::View;
-use crate::vocabulary::{Answer, Query};
 
 /// Leave to evict one pod, made from what was observed just before. Its fields are private, so that
 /// nothing but [`clear`] can make one.

@@ -2,6 +2,7 @@
 
 pub mod add_brokers;
 pub mod change_name_servers;
+mod creation;
 pub mod declare_topics;
 pub mod desired;
 pub mod elected;
@@ -13,12 +14,15 @@ mod lag;
 mod losses;
 pub mod metadata;
 pub mod order;
+mod query;
 pub mod recovery;
 pub mod release;
 pub mod remove_brokers;
 pub mod renew_pods;
 pub mod restart_brokers;
 pub mod restart_name_servers;
+mod restart_targets;
+mod scene;
 pub mod simulation;
 pub mod steps;
 mod survey;

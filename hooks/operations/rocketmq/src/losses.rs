@@ -8,8 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::desired::Broker;
 use crate::lag;
-use crate::metadata::is_dead_letters;
-use crate::steps::addition::user_topics;
+use crate::metadata::{is_dead_letters, user_topics};
 use crate::view::{View, ask_log_end, settings_query};
 use crate::vocabulary::Query;
 

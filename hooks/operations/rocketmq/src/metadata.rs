@@ -9,10 +9,12 @@ use midships_client_rocketmq::system::{self, DEAD_LETTER_PREFIX, RETRY_PREFIX};
 use midships_client_rocketmq::{
     ProductVersion, Request, SubscriptionGroup, TopicConfiguration, TopicConfigurations,
 };
+use midships_engine::step::Unanswered;
 use serde_json::{Map, Value};
 
 use crate::desired::Broker;
-use crate::view::BrokerSettings;
+use crate::metadata;
+use crate::view::{BrokerSettings, View};
 
 /// The subscription group that a new master has while it is being filled. It outlives a journal that was emptied.
 pub const MARK: &str = "MIDSHIPS_ADDITION_UNFINISHED";
@@ -258,6 +260,31 @@ fn unordered(value: &Value) -> Value {
         }
         other => other.clone(),
     }
+}
+
+/// The subscription groups of a master that somebody has made.
+pub(crate) fn user_groups<'a>(
+    master: &Broker,
+    view: View<'a>,
+) -> Result<BTreeMap<&'a str, &'a SubscriptionGroup>, Unanswered> {
+    let groups = view.subscription_groups(&master.address)?.iter();
+    Ok(groups
+        .filter(|(name, _)| !metadata::is_system_group(name))
+        .map(|(name, group)| (name.as_str(), group))
+        .collect())
+}
+
+/// The topics of a master that somebody has made, also those that consumers make by coming.
+pub(crate) fn user_topics<'a>(
+    master: &Broker,
+    view: View<'a>,
+) -> Result<Vec<&'a TopicConfiguration>, Unanswered> {
+    let settings = view.settings(&master.address)?;
+    let topics = view.topic_configurations(&master.address)?;
+    Ok(topics
+        .values()
+        .filter(|topic| !metadata::is_system_topic(&topic.name, master, &settings))
+        .collect())
 }
 
 #[cfg(test)]

@@ -8,15 +8,13 @@ pub(crate) mod lost_volumes;
 mod read_only;
 pub(crate) mod stateful_sets;
 
-use midships_engine::step::{Limits, Operation, Planning, Seen, Unanswered};
+use midships_engine::step::{Limits, Operation, Planning, Seen};
 
 use crate::desired::{Desired, Phase};
 use crate::steps::{RocketmqStep, order_serving};
-use crate::survey::{self, unanswering};
+use crate::survey::{self, or_wait, steps_or};
 use crate::view::{View, ask_inventory};
 use crate::vocabulary::{Answer, Query};
-
-type Planned = Result<Planning<RocketmqStep>, Unanswered>;
 
 /// What a recovery operation does.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -126,18 +124,6 @@ impl Operation for Recovery {
                 })
             }
         };
-        planned.unwrap_or_else(|unanswered| unanswering(&unanswered.object, &unanswered.why))
-    }
-}
-
-/// These steps, or nothing for this reason.
-fn steps_or(steps: impl IntoIterator<Item = RocketmqStep>, why: &str) -> Planning<RocketmqStep> {
-    let steps: Vec<_> = steps.into_iter().collect();
-    if steps.is_empty() {
-        Planning::Nothing {
-            why: why.to_owned(),
-        }
-    } else {
-        Planning::Steps(steps)
+        or_wait(planned)
     }
 }

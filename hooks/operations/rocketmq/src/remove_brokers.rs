@@ -24,11 +24,11 @@ use crate::desired::{Broker, Desired, Phase, without_one_master};
 use crate::health::{self, Health};
 use crate::lag;
 use crate::losses::{self, Safeguards, dead_letters, only_there};
-use crate::metadata::{DRAINED_MARK, LEAVING_MARK, is_compacted, static_topics};
-use crate::steps::addition::{order_queries, user_topics};
-use crate::steps::key_values::disagreement;
-use crate::steps::{Removal, RemovalPart, RocketmqStep, Scene, ShortenedEntry};
-use crate::survey::{self, unanswering};
+use crate::metadata::{DRAINED_MARK, LEAVING_MARK, is_compacted, static_topics, user_topics};
+use crate::scene::Scene;
+use crate::steps::key_values::{disagreement, order_queries};
+use crate::steps::{Removal, RemovalPart, RocketmqStep, ShortenedEntry};
+use crate::survey::{self, Planned, nothing, or_wait, unanswering, waiting};
 use crate::view::{View, ask_log_end, list_of, settings_query};
 use crate::vocabulary::{Answer, Query};
 
@@ -201,54 +201,45 @@ impl RemoveBrokers {
             .collect()
     }
 
-    fn plan_before(&self, view: View<'_>) -> Planning<RocketmqStep> {
-        let sets = match view.stateful_sets(&self.desired.full_name) {
-            Ok(sets) => sets,
-            Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
-        };
+    fn plan_before(&self, view: View<'_>) -> Planned {
+        let sets = view.stateful_sets(&self.desired.full_name)?;
         if sets.is_empty() {
-            return survey::nothing_stands();
+            return Ok(survey::nothing_stands());
         }
         if let Some(pod) = self.orphan(sets, view) {
             let why = "the new values remove this broker, but no StatefulSet owns its pod, so \
                        Helm would not delete it";
-            return Planning::Wait {
-                why: format!("pod {pod}: {why}"),
-                otherwise: Problem {
-                    object: format!("pod {pod}"),
-                    why: why.to_owned(),
-                    remedy: "upgrade with the previous `brokers.groups` and \
-                             `brokers.replicasPerGroup` to recreate the StatefulSet, then scale \
-                             in with a second upgrade"
-                        .to_owned(),
-                },
-            };
+            return Ok(waiting(Problem {
+                object: format!("pod {pod}"),
+                why: why.to_owned(),
+                remedy: "upgrade with the previous `brokers.groups` and \
+                         `brokers.replicasPerGroup` to recreate the StatefulSet, then scale \
+                         in with a second upgrade"
+                    .to_owned(),
+            }));
         }
         let leaving = self.leaving(view);
         if leaving.is_empty() {
             let staying = self.staying_masters(view);
-            return opening(staying.into_iter().filter_map(|master| {
+            return Ok(opening(staying.into_iter().filter_map(|master| {
                 let groups = view.subscription_groups(&master.address).ok()?;
                 groups.contains_key(LEAVING_MARK).then(|| master.clone())
-            }));
+            })));
         }
         if let Some(group) = self.without_master(view) {
             let why = "it has no master, or more than one, so brokers cannot be removed safely";
-            return Planning::Wait {
-                why: format!("group {group}: {why}"),
-                otherwise: Problem {
-                    object: format!("group {group}"),
-                    why: why.to_owned(),
-                    remedy: "run `helm upgrade` with working values that keep all brokers, then \
-                             scale in with a second upgrade"
-                        .to_owned(),
-                },
-            };
+            return Ok(waiting(Problem {
+                object: format!("group {group}"),
+                why: why.to_owned(),
+                remedy: "run `helm upgrade` with working values that keep all brokers, then \
+                         scale in with a second upgrade"
+                    .to_owned(),
+            }));
         }
         if !self.leaving_elected(view).is_empty() {
-            return self.plan_handing_over(view);
+            return Ok(self.plan_handing_over(view));
         }
-        self.plan_leaving(&leaving, view)
+        Ok(self.plan_leaving(&leaving, view))
     }
 
     /// Masters leave groups that stay: nothing but replicas may leave at the same time.
@@ -316,9 +307,7 @@ impl RemoveBrokers {
         }
         if masters.is_empty() {
             let number = leaving.len();
-            return Planning::Nothing {
-                why: format!("{number} replicas can be removed safely"),
-            };
+            return nothing(format!("{number} replicas can be removed safely"));
         }
         let staying_settings: Vec<_> = settings
             .into_iter()
@@ -423,9 +412,10 @@ impl RemoveBrokers {
             }
         }
         if entries.is_empty() && all_drained(masters, discard_unread, view)? {
-            return Ok(Planning::Nothing {
-                why: format!("{} groups are drained and can be removed", masters.len()),
-            });
+            return Ok(nothing(format!(
+                "{} groups are drained and can be removed",
+                masters.len()
+            )));
         }
         let mut heirs = self.leaving_brokers(view);
         heirs.retain(|broker| {
@@ -562,16 +552,15 @@ impl RemoveBrokers {
         Ok(Ok(entries))
     }
 
-    fn plan_after(&self, view: View<'_>) -> Planning<RocketmqStep> {
+    fn plan_after(&self, view: View<'_>) -> Planned {
         let mut marked = Vec::new();
         for master in self.desired.masters() {
-            match view.subscription_groups(&master.address) {
-                Ok(groups) if groups.contains_key(LEAVING_MARK) => marked.push(master.clone()),
-                Ok(_) => {}
-                Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
+            let groups = view.subscription_groups(&master.address)?;
+            if groups.contains_key(LEAVING_MARK) {
+                marked.push(master.clone());
             }
         }
-        opening(marked.into_iter())
+        Ok(opening(marked.into_iter()))
     }
 }
 
@@ -579,9 +568,7 @@ impl RemoveBrokers {
 fn opening(marked: impl Iterator<Item = Broker>) -> Planning<RocketmqStep> {
     let masters: Vec<Broker> = marked.collect();
     if masters.is_empty() {
-        return Planning::Nothing {
-            why: "no broker needs to be drained or made writable again".to_owned(),
-        };
+        return nothing("no broker needs to be drained or made writable again");
     }
     Planning::Steps(vec![RocketmqStep::MastersOpened { masters }])
 }
@@ -741,9 +728,9 @@ impl Operation for RemoveBrokers {
 
     fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
         let view = View::new(seen);
-        match self.phase {
+        or_wait(match self.phase {
             Phase::Before => self.plan_before(view),
             Phase::After => self.plan_after(view),
-        }
+        })
     }
 }

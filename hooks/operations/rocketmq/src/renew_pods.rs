@@ -7,12 +7,14 @@ use std::collections::BTreeSet;
 
 use midships_client_kubernetes::DataVolume;
 use midships_engine::step::{Limits, Operation, Planning, Seen};
+use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{Desired, Phase};
 use crate::guard;
 use crate::health::{self, Health};
-use crate::steps::{RocketmqStep, Server, Silent, set_is_newer};
-use crate::survey::{self, unanswering};
+use crate::restart_targets::{Server, Silent};
+use crate::steps::RocketmqStep;
+use crate::survey::{self, nothing, unanswering};
 use crate::view::View;
 use crate::vocabulary::{Answer, Query};
 
@@ -134,9 +136,7 @@ impl Operation for RenewPods {
             }
         }
         if steps.is_empty() {
-            Planning::Nothing {
-                why: "no unhealthy pods on an outdated revision".to_owned(),
-            }
+            nothing("no unhealthy pods on an outdated revision")
         } else {
             Planning::Steps(steps)
         }

@@ -9,13 +9,15 @@ use std::collections::BTreeMap;
 use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_client_rocketmq::Request;
 use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
+use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{Broker, Desired, Phase};
 use crate::health::{self, Health};
+use crate::metadata::user_topics;
 use crate::restart_name_servers::RestartNameServers;
-use crate::steps::addition::user_topics;
-use crate::steps::{Reason, RocketmqStep, Scene, SetBroker, set_is_newer};
-use crate::survey::{self, unanswering};
+use crate::scene::Scene;
+use crate::steps::{Reason, RocketmqStep, SetBroker};
+use crate::survey::{self, Planned, nothing, or_wait, unanswering};
 use crate::version;
 use crate::view::{BrokerSettings, View, ask_log_end};
 use crate::vocabulary::{Answer, Query};
@@ -61,14 +63,11 @@ impl RestartBrokers {
     }
 
     /// Refuses what must not be, before Helm has changed anything.
-    fn plan_before(&self, view: View<'_>) -> Planning<RocketmqStep> {
+    fn plan_before(&self, view: View<'_>) -> Planned {
         let cluster = &self.desired.full_name;
-        let (sets, pods) = match view.sets_and_pods(cluster) {
-            Ok(found) => found,
-            Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
-        };
+        let (sets, pods) = view.sets_and_pods(cluster)?;
         if sets.is_empty() {
-            return survey::nothing_stands();
+            return Ok(survey::nothing_stands());
         }
         let changing = self.changing(view);
         let health = Health::of(cluster, view);
@@ -91,7 +90,7 @@ impl RestartBrokers {
                     .any(|pod| pod.name == broker.pod && set.is_newer_than(pod) == Ok(true))
         });
         if !is_recovering && let Some(problem) = self.check_leave(&restarted, view) {
-            return Planning::Refused(problem);
+            return Ok(Planning::Refused(problem));
         }
         for (broker, set) in &changing {
             if version::is_tagged(&set.image, &self.desired.broker_tag) {
@@ -107,7 +106,7 @@ impl RestartBrokers {
                     }
                     let Some(running) = pod.and_then(|pod| version::of_image(&pod.image)) else {
                         let told = view.describe_pod(cluster, &broker.pod);
-                        return unanswering(&told, &unanswered.why);
+                        return Ok(unanswering(&told, &unanswered.why));
                     };
                     running
                 }
@@ -115,17 +114,17 @@ impl RestartBrokers {
             let object = format!("broker {}", broker.pod);
             let tag = &self.desired.broker_tag;
             if let Err(problem) = version::check(&object, "brokers.image.tag", running, tag) {
-                return Planning::Refused(problem);
+                return Ok(Planning::Refused(problem));
             }
         }
-        Planning::Nothing {
+        Ok(Planning::Nothing {
             why: if changing.is_empty() {
                 "the broker pod template is unchanged".to_owned()
             } else {
                 let number = changing.len();
                 format!("{number} brokers will get a rolling restart after the upgrade")
             },
-        }
+        })
     }
 
     /// Refuses restarts that nobody has allowed, or that would lose messages.
@@ -159,16 +158,11 @@ impl RestartBrokers {
         })
     }
 
-    fn plan_after(&self, view: View<'_>) -> Planning<RocketmqStep> {
+    fn plan_after(&self, view: View<'_>) -> Planned {
         let cluster = &self.desired.full_name;
-        let (sets, pods) = match view.sets_and_pods(cluster) {
-            Ok(found) => found,
-            Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
-        };
+        let (sets, pods) = view.sets_and_pods(cluster)?;
         if self.desired.brokers.is_empty() {
-            return Planning::Nothing {
-                why: "this release has no brokers".to_owned(),
-            };
+            return Ok(nothing("this release has no brokers"));
         }
         let mut outdated = Vec::new();
         for broker in &self.desired.brokers {
@@ -176,22 +170,18 @@ impl RestartBrokers {
             let Some(pod) = pods.iter().find(|pod| pod.name == broker.pod) else {
                 continue;
             };
-            match set_is_newer(pod, broker.stateful_set(), sets) {
-                Ok(true) => outdated.push(broker),
-                Ok(false) => {}
-                Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
+            if set_is_newer(pod, broker.stateful_set(), sets)? {
+                outdated.push(broker);
             }
         }
         let brokers: Vec<&Broker> = self.desired.brokers.iter().collect();
         let settings = match survey::settings_of(&self.desired, &brokers, view) {
             Ok(settings) => settings,
-            Err(planning) => return *planning,
+            Err(planning) => return Ok(*planning),
         };
         let told = self.differing(&settings, &outdated);
         if outdated.is_empty() && told.is_empty() {
-            return Planning::Nothing {
-                why: format!("{} brokers are up to date", brokers.len()),
-            };
+            return Ok(nothing(format!("{} brokers are up to date", brokers.len())));
         }
         if !outdated.is_empty() {
             let standing: Vec<_> = self
@@ -200,21 +190,18 @@ impl RestartBrokers {
                 .filter(|(broker, _)| outdated.contains(broker))
                 .collect();
             if let Some(problem) = self.check_leave(&standing, view) {
-                return Planning::Refused(problem);
+                return Ok(Planning::Refused(problem));
             }
             if let Some(planning) = survey::check_all_open(&self.desired, view, &settings) {
-                return planning;
+                return Ok(planning);
             }
         }
         let mut steps = self.steps(outdated, told);
         let name_servers = RestartNameServers::new(self.desired.clone(), self.phase);
         if name_servers.follows_brokers(pods) {
-            match name_servers.steps(sets, pods) {
-                Ok(renewals) => steps.extend(renewals),
-                Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
-            }
+            steps.extend(name_servers.steps(sets, pods)?);
         }
-        Planning::Steps(steps)
+        Ok(Planning::Steps(steps))
     }
 
     /// The brokers that have other values of what they take while they run, without those that will read them at their
@@ -328,9 +315,9 @@ impl Operation for RestartBrokers {
 
     fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
         let view = View::new(seen);
-        match self.phase {
+        or_wait(match self.phase {
             Phase::Before => self.plan_before(view),
             Phase::After => self.plan_after(view),
-        }
+        })
     }
 }

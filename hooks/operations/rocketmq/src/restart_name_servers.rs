@@ -4,12 +4,14 @@
 
 use midships_client_kubernetes::{self as kubernetes, DataVolume};
 use midships_engine::step::{Limits, Operation, Planning, Problem, Seen, Unanswered};
+use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
 use crate::desired::{Desired, Phase};
 use crate::fixed::is_encryption_changing;
 use crate::health::{self, Health};
-use crate::steps::{NameServerRenewal, RocketmqStep, key_values, set_is_newer};
-use crate::survey::{self, unanswering};
+use crate::restart_targets::NameServerRenewal;
+use crate::steps::{RocketmqStep, key_values};
+use crate::survey::{self, Planned, nothing, or_wait, steps_or, unanswering};
 use crate::version;
 use crate::view::{View, ask_config_map, ask_name_server};
 use crate::vocabulary::{Answer, Query};
@@ -34,18 +36,13 @@ impl RestartNameServers {
     }
 
     /// Refuses what must not be, before Helm has changed anything.
-    fn plan_before(&self, view: View<'_>) -> Planning<RocketmqStep> {
-        let sets = match view.stateful_sets(&self.desired.full_name) {
-            Ok(sets) => sets,
-            Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
-        };
+    fn plan_before(&self, view: View<'_>) -> Planned {
+        let sets = view.stateful_sets(&self.desired.full_name)?;
         if sets.is_empty() {
-            return survey::nothing_stands();
+            return Ok(survey::nothing_stands());
         }
         let Some(set) = self.set(sets).filter(|set| self.changes(set)) else {
-            return Planning::Nothing {
-                why: "the name server pod template is unchanged".to_owned(),
-            };
+            return Ok(nothing("the name server pod template is unchanged"));
         };
         let tag = &self.desired.name_server_tag;
         // Name servers are upgraded before brokers and store only a JSON file, so they must not block the way back.
@@ -64,18 +61,16 @@ impl RestartNameServers {
                     tag,
                 )
             {
-                return Planning::Refused(problem);
+                return Ok(Planning::Refused(problem));
             }
         }
         if let Some(planning) = self.check_only_copy(view, set) {
-            return planning;
+            return Ok(planning);
         }
-        Planning::Nothing {
-            why: format!(
-                "{} name servers will get a rolling restart after the upgrade",
-                self.desired.own_name_servers.len()
-            ),
-        }
+        Ok(nothing(format!(
+            "{} name servers will get a rolling restart after the upgrade",
+            self.desired.own_name_servers.len()
+        )))
     }
 
     /// Whether Helm's next step changes the pods of a StatefulSet.
@@ -118,26 +113,19 @@ impl RestartNameServers {
         None
     }
 
-    fn plan_after(&self, view: View<'_>) -> Planning<RocketmqStep> {
+    fn plan_after(&self, view: View<'_>) -> Planned {
         let cluster = &self.desired.full_name;
-        let (sets, pods) = match view.sets_and_pods(cluster) {
-            Ok(found) => found,
-            Err(unanswered) => return unanswering(&unanswered.object, &unanswered.why),
-        };
-        let nothing = |why: &str| Planning::Nothing {
-            why: why.to_owned(),
-        };
+        let (sets, pods) = view.sets_and_pods(cluster)?;
         if self.desired.own_name_servers.is_empty() {
-            return nothing("this release uses external name servers");
+            return Ok(nothing("this release uses external name servers"));
         }
         if self.follows_brokers(pods) {
-            return nothing("brokers still use TLS, so they restart before the name servers");
+            return Ok(nothing(
+                "brokers still use TLS, so they restart before the name servers",
+            ));
         }
-        match self.steps(sets, pods) {
-            Ok(steps) if steps.is_empty() => nothing("all name servers are up to date"),
-            Ok(steps) => Planning::Steps(steps),
-            Err(unanswered) => unanswering(&unanswered.object, &unanswered.why),
-        }
+        let steps = self.steps(sets, pods)?;
+        Ok(steps_or(steps, "all name servers are up to date"))
     }
 
     /// Whether brokers have to be restarted first: those that speak TLS do not reach a name server without a certificate,
@@ -230,9 +218,9 @@ impl Operation for RestartNameServers {
 
     fn plan(&self, seen: &Seen<Query, Answer>) -> Planning<RocketmqStep> {
         let view = View::new(seen);
-        match self.phase {
+        or_wait(match self.phase {
             Phase::Before => self.plan_before(view),
             Phase::After => self.plan_after(view),
-        }
+        })
     }
 }

@@ -1,7 +1,7 @@
 //! What the surveys of several operations ask, wait for and refuse alike.
 
 use midships_client_rocketmq::Request;
-use midships_engine::step::{Limits, Planning, Problem};
+use midships_engine::step::{Limits, Planning, Problem, Unanswered};
 
 use crate::desired::{Broker, Desired, Phase};
 use crate::steps::RocketmqStep;
@@ -114,29 +114,22 @@ pub(crate) fn check_all_open(
         } else {
             continue;
         };
-        return Some(Planning::Wait {
-            why: format!("broker {}: {why}", broker.pod),
-            otherwise: Problem {
-                object: format!("broker {}", broker.pod),
-                why,
-                remedy: remedy.to_owned(),
-            },
-        });
+        return Some(waiting(Problem {
+            object: format!("broker {}", broker.pod),
+            why,
+            remedy: remedy.to_owned(),
+        }));
     }
     None
 }
 
 /// A wait for something that does not answer, and the refusal when that outlasts its limit.
 pub(crate) fn unanswering(object: &str, why: &str) -> Planning<RocketmqStep> {
-    Planning::Wait {
-        why: format!("{object}: {why}"),
-        otherwise: Problem {
-            object: object.to_owned(),
-            why: why.to_owned(),
-            remedy: "check that it is running and reachable from the hook Job, then retry"
-                .to_owned(),
-        },
-    }
+    waiting(Problem {
+        object: object.to_owned(),
+        why: why.to_owned(),
+        remedy: "check that it is running and reachable from the hook Job, then retry".to_owned(),
+    })
 }
 
 /// The finding where no StatefulSet of the release stands.
@@ -152,4 +145,29 @@ pub(crate) fn waiting(problem: Problem) -> Planning<RocketmqStep> {
         why: format!("{}: {}", problem.object, problem.why),
         otherwise: problem,
     }
+}
+
+pub(crate) type Planned = Result<Planning<RocketmqStep>, Unanswered>;
+
+/// These steps, or nothing for this reason.
+pub(crate) fn steps_or(
+    steps: impl IntoIterator<Item = RocketmqStep>,
+    why: &str,
+) -> Planning<RocketmqStep> {
+    let steps: Vec<_> = steps.into_iter().collect();
+    if steps.is_empty() {
+        nothing(why)
+    } else {
+        Planning::Steps(steps)
+    }
+}
+
+/// The result of planning when there is nothing to do.
+pub(crate) fn nothing(why: impl Into<String>) -> Planning<RocketmqStep> {
+    Planning::Nothing { why: why.into() }
+}
+
+/// The result of planning, or a wait for the object that did not respond.
+pub(crate) fn or_wait(planned: Planned) -> Planning<RocketmqStep> {
+    planned.unwrap_or_else(|silent| unanswering(&silent.object, &silent.why))
 }

@@ -24,13 +24,13 @@ use self::wish::{Wish, masters};
 use crate::desired::{Broker, Phase};
 use crate::lag::{self, BROADCASTING, Lag};
 use crate::metadata::{self, dead_letter_topic, retry_topic};
-use crate::steps::addition::order_queries;
+use crate::steps::key_values::{self, order_queries};
 use crate::steps::transfer::{
     Claim, MovedEntry, MovedGroup, POP, Unread, claim_query, consuming, held_claim, makes_groups,
     timed,
 };
-use crate::steps::{RocketmqStep, Transfer, TransferPart, key_values};
-use crate::survey::unanswering;
+use crate::steps::{RocketmqStep, Transfer, TransferPart};
+use crate::survey::{nothing, unanswering, waiting};
 use crate::view::{View, list_of};
 use crate::vocabulary::{Answer, Query};
 
@@ -385,12 +385,10 @@ impl TransferTopic {
     fn nowhere(&self, found: &Found<'_>) -> NoTransfer {
         let there = self.having(&found.target, found.view);
         if there.len() == found.target.len() {
-            return NoTransfer::from(Planning::Nothing {
-                why: format!(
-                    "topic {} is already on the target and no longer on the source",
-                    self.wish.topic
-                ),
-            });
+            return NoTransfer::from(nothing(format!(
+                "topic {} is already on the target and no longer on the source",
+                self.wish.topic
+            )));
         }
         self.refused(
             format!(
@@ -413,12 +411,10 @@ impl TransferTopic {
             })
         };
         if self.wish.keeps_source && found.target.iter().all(is_moved) {
-            return NoTransfer::from(Planning::Nothing {
-                why: format!(
-                    "topic {} is already on the target and read-only on the source",
-                    self.wish.topic
-                ),
-            });
+            return NoTransfer::from(nothing(format!(
+                "topic {} is already on the target and read-only on the source",
+                self.wish.topic
+            )));
         }
         self.refused(
             format!(
@@ -597,16 +593,13 @@ impl TransferTopic {
             "it has {count} unread messages of the topic on {}, and no consumer is connected",
             master.name
         );
-        Err(NoTransfer::from(Planning::Wait {
-            why: format!("subscription group {group}: {why}"),
-            otherwise: Problem {
+        Err(NoTransfer::from(waiting(Problem {
                 object: format!("subscription group {group}"),
                 why,
                 remedy: "start its consumers and retry the transfer, delete the group with its offsets (mqadmin \
                  deleteSubGroup), or set `discardUnreadMessages: true`"
                     .to_owned(),
-            },
-        }))
+            })))
     }
 
     fn check_members(&self, group: &str, members: &ConsumerConnections) -> Verdict<()> {

@@ -2,19 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use midships_client_kubernetes as kubernetes;
 use midships_client_kubernetes::inventory::Inventory;
-use midships_client_kubernetes::pinning;
-use midships_client_rocketmq as rocketmq;
+use midships_client_kubernetes::{self as kubernetes, pinning};
 use midships_client_rocketmq::{
-    ClusterInfo, ConsumeStatistics, ConsumerConnections, ConsumerOffsets, Election, ProductVersion,
-    Reply, Request, SubscriptionGroup, TimerMetrics, TopicConfiguration, TopicConfigurations,
-    TopicRoute, TopicStatistics,
+    self as rocketmq, ClusterInfo, ConsumeStatistics, ConsumerConnections, ConsumerOffsets,
+    Election, ProductVersion, Reply, Request, SubscriptionGroup, TimerMetrics, TopicConfiguration,
+    TopicConfigurations, TopicRoute, TopicStatistics,
 };
 use midships_engine::step::{Moment, Seen, Unanswered};
 
 use crate::desired::Broker;
-use crate::vocabulary::{Answer, Query};
+use crate::query::{Answer, Query};
 
 /// The broker's setting that holds its name server list.
 pub const NAME_SERVER_SETTING: &str = "namesrvAddr";
@@ -125,6 +123,16 @@ impl BrokerSettings<'_> {
             .unwrap_or(120_000)
             .div_ceil(1_000)
     }
+}
+
+/// Selects the payload of one variant of `Reply`.
+macro_rules! payload {
+    ($variant:ident) => {
+        |reply| match reply {
+            Reply::$variant(payload) => Some(payload),
+            _ => None,
+        }
+    };
 }
 
 /// An observation, read by kind.
@@ -276,10 +284,7 @@ impl<'a> View<'a> {
     /// # Errors
     /// Without an answer.
     pub fn cluster_info(self, name_server: &str) -> Result<&'a ClusterInfo, Unanswered> {
-        self.reply(name_server, Request::ClusterInfo, |reply| match reply {
-            Reply::ClusterInfo(info) => Some(info),
-            _ => None,
-        })
+        self.reply(name_server, Request::ClusterInfo, payload!(ClusterInfo))
     }
 
     /// The version of a name server.
@@ -298,10 +303,7 @@ impl<'a> View<'a> {
         self.reply(
             name_server,
             Request::NameServerConfiguration,
-            |reply| match reply {
-                Reply::Configuration(properties) => Some(properties),
-                _ => None,
-            },
+            payload!(Configuration),
         )
     }
 
@@ -310,10 +312,7 @@ impl<'a> View<'a> {
     /// # Errors
     /// Without an answer.
     pub fn topics(self, name_server: &str) -> Result<&'a BTreeSet<String>, Unanswered> {
-        self.reply(name_server, Request::TopicList, |reply| match reply {
-            Reply::Topics(topics) => Some(topics),
-            _ => None,
-        })
+        self.reply(name_server, Request::TopicList, payload!(Topics))
     }
 
     /// Where a name server says that a topic has queues; none where it does not know the topic.
@@ -328,10 +327,8 @@ impl<'a> View<'a> {
         let request = Request::TopicRoute {
             topic: topic.to_owned(),
         };
-        match self.rocketmq(name_server, request.clone())?.1 {
-            Reply::Route(route) => Ok(route.as_ref()),
-            _ => Err(another_kind(&Query::rocketmq(name_server, request))),
-        }
+        self.reply(name_server, request, payload!(Route))
+            .map(Option::as_ref)
     }
 
     /// The key-value configuration that a name server holds in a namespace.
@@ -346,10 +343,7 @@ impl<'a> View<'a> {
         let request = Request::KeyValues {
             namespace: namespace.to_owned(),
         };
-        self.reply(name_server, request, |reply| match reply {
-            Reply::KeyValues(pairs) => Some(pairs),
-            _ => None,
-        })
+        self.reply(name_server, request, payload!(KeyValues))
     }
 
     /// A broker's settings.
@@ -432,10 +426,8 @@ impl<'a> View<'a> {
     pub fn log_end(self, broker: &str) -> Result<i64, Unanswered> {
         let asked = log_end_request(self.settings(broker)?.version);
         let end = if asked == Request::ReplicationStatus {
-            self.reply(broker, asked, |reply| match reply {
-                Reply::ReplicationStatus(status) => Some(status.log_end()),
-                _ => None,
-            })?
+            self.reply(broker, asked, payload!(ReplicationStatus))?
+                .log_end()
         } else {
             let end = self.runtime(broker)?.get("commitLogMaxOffset");
             end.and_then(|text| text.parse().ok())
@@ -478,10 +470,11 @@ impl<'a> View<'a> {
     /// # Errors
     /// Without an answer.
     pub fn topic_table(self, broker: &str) -> Result<&'a TopicConfigurations, Unanswered> {
-        self.reply(broker, Request::TopicConfigurations, |reply| match reply {
-            Reply::TopicConfigurations(table) => Some(table),
-            _ => None,
-        })
+        self.reply(
+            broker,
+            Request::TopicConfigurations,
+            payload!(TopicConfigurations),
+        )
     }
 
     /// The subscription groups of a broker.
@@ -492,10 +485,12 @@ impl<'a> View<'a> {
         self,
         broker: &str,
     ) -> Result<&'a BTreeMap<String, SubscriptionGroup>, Unanswered> {
-        self.reply(broker, Request::SubscriptionGroups, |reply| match reply {
-            Reply::SubscriptionGroups(table) => Some(&table.groups),
-            _ => None,
-        })
+        self.reply(
+            broker,
+            Request::SubscriptionGroups,
+            payload!(SubscriptionGroups),
+        )
+        .map(|table| &table.groups)
     }
 
     /// The offsets of all groups at a broker.
@@ -503,10 +498,7 @@ impl<'a> View<'a> {
     /// # Errors
     /// Without an answer.
     pub fn consumer_offsets(self, broker: &str) -> Result<&'a ConsumerOffsets, Unanswered> {
-        self.reply(broker, Request::ConsumerOffsets, |reply| match reply {
-            Reply::ConsumerOffsets(offsets) => Some(offsets),
-            _ => None,
-        })
+        self.reply(broker, Request::ConsumerOffsets, payload!(ConsumerOffsets))
     }
 
     /// The places of a topic's queues at a broker.
@@ -521,10 +513,7 @@ impl<'a> View<'a> {
         let request = Request::TopicStatistics {
             topic: topic.to_owned(),
         };
-        self.reply(broker, request, |reply| match reply {
-            Reply::TopicStatistics(statistics) => Some(statistics),
-            _ => None,
-        })
+        self.reply(broker, request, payload!(TopicStatistics))
     }
 
     /// The groups that have subscribed to a topic or have an offset of it at a broker.
@@ -539,10 +528,7 @@ impl<'a> View<'a> {
         let request = Request::TopicGroups {
             topic: topic.to_owned(),
         };
-        self.reply(broker, request, |reply| match reply {
-            Reply::Groups(groups) => Some(groups),
-            _ => None,
-        })
+        self.reply(broker, request, payload!(Groups))
     }
 
     /// How far a group has consumed at a broker.
@@ -554,10 +540,7 @@ impl<'a> View<'a> {
         broker: &str,
         request: Request,
     ) -> Result<&'a ConsumeStatistics, Unanswered> {
-        self.reply(broker, request, |reply| match reply {
-            Reply::ConsumeStatistics(statistics) => Some(statistics),
-            _ => None,
-        })
+        self.reply(broker, request, payload!(ConsumeStatistics))
     }
 
     /// The members of a group that are connected to a broker; none when nobody is.
@@ -572,10 +555,8 @@ impl<'a> View<'a> {
         let request = Request::ConsumerConnections {
             group: group.to_owned(),
         };
-        self.reply(broker, request, |reply| match reply {
-            Reply::ConsumerConnections(connections) => Some(connections.as_ref()),
-            _ => None,
-        })
+        self.reply(broker, request, payload!(ConsumerConnections))
+            .map(Option::as_ref)
     }
 
     /// Timed messages that a broker has not delivered yet.
@@ -583,10 +564,7 @@ impl<'a> View<'a> {
     /// # Errors
     /// Without an answer.
     pub fn timer_metrics(self, broker: &str) -> Result<&'a TimerMetrics, Unanswered> {
-        self.reply(broker, Request::TimerMetrics, |reply| match reply {
-            Reply::TimerMetrics(metrics) => Some(metrics),
-            _ => None,
-        })
+        self.reply(broker, Request::TimerMetrics, payload!(TimerMetrics))
     }
 
     /// The runtime information of a broker.
@@ -594,10 +572,7 @@ impl<'a> View<'a> {
     /// # Errors
     /// Without an answer.
     pub fn runtime(self, broker: &str) -> Result<&'a BTreeMap<String, String>, Unanswered> {
-        self.reply(broker, Request::RuntimeInformation, |reply| match reply {
-            Reply::Runtime(table) => Some(table),
-            _ => None,
-        })
+        self.reply(broker, Request::RuntimeInformation, payload!(Runtime))
     }
 
     /// A pod as a person should be told of it: name, node and what is wrong with it.

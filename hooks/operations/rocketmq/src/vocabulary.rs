@@ -1,59 +1,14 @@
 //! What the operations ask and command: of the Kubernetes API, and of brokers and name servers.
 
-use midships_client_kubernetes as kubernetes;
+use std::collections::BTreeMap;
+
 use midships_client_kubernetes::growth::{ClaimGrowth, Room};
-use midships_client_kubernetes::inventory::{Change, Inventory};
-use midships_client_rocketmq as rocketmq;
+use midships_client_kubernetes::inventory::Change;
+use midships_client_rocketmq::Request;
 
+use crate::desired::Broker;
 use crate::guard::Clearance;
-
-/// What can be asked.
-#[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
-pub enum Query {
-    /// Of the Kubernetes API.
-    Kubernetes(kubernetes::Query),
-    /// The inventory of the release with this full name.
-    Inventory(String),
-    /// Of a broker or a name server.
-    Rocketmq {
-        /// Its address, `host:port`.
-        address: String,
-        /// The request, one that reads.
-        request: rocketmq::Request,
-    },
-}
-
-impl Query {
-    /// A question to a broker or a name server.
-    #[must_use]
-    pub fn rocketmq(address: &str, request: rocketmq::Request) -> Self {
-        Self::Rocketmq {
-            address: address.to_owned(),
-            request,
-        }
-    }
-
-    /// The object that is asked, for people.
-    #[must_use]
-    pub fn object(&self) -> String {
-        match self {
-            Self::Kubernetes(query) => format!("Kubernetes API ({query:?})"),
-            Self::Inventory(cluster) => format!("Kubernetes API (objects of {cluster})"),
-            Self::Rocketmq { address, .. } => address.clone(),
-        }
-    }
-}
-
-/// What is answered.
-#[derive(Clone, Debug)]
-pub enum Answer {
-    /// By the Kubernetes API.
-    Kubernetes(kubernetes::Answer),
-    /// The inventory of a release.
-    Inventory(Inventory),
-    /// By a broker or a name server.
-    Rocketmq(rocketmq::Answer),
-}
+pub use crate::query::{Answer, Query};
 
 /// What can be commanded. Each is harmless when repeated or late.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -71,7 +26,7 @@ pub enum Command {
         /// Its address, `host:port`.
         address: String,
         /// The request, one that writes.
-        request: rocketmq::Request,
+        request: Request,
     },
 }
 
@@ -84,5 +39,23 @@ impl From<Change> for Command {
 impl From<Room> for Command {
     fn from(room: Room) -> Self {
         Self::MakeRoom(room)
+    }
+}
+
+/// A command to a broker.
+pub(crate) fn tell(broker: &Broker, request: Request) -> Command {
+    Command::rocketmq(&broker.address, request)
+}
+
+pub(crate) fn set(address: &str, setting: &str, value: &str) -> Command {
+    let properties = BTreeMap::from([(setting.to_owned(), value.to_owned())]);
+    Command::rocketmq(address, Request::UpdateBrokerConfiguration { properties })
+}
+
+impl Command {
+    /// A request to a server.
+    pub(crate) fn rocketmq(address: &str, request: Request) -> Self {
+        let address = address.to_owned();
+        Self::Rocketmq { address, request }
     }
 }

@@ -13,9 +13,10 @@ use midships_engine::step::{Direction, Memory, Planning, Seen, Step, Verdict};
 use super::ChangeNameServers;
 use crate::desired::{Desired, Phase};
 use crate::fixed;
+use crate::scene::Scene;
 use crate::simulation::Cluster;
 use crate::simulation::scenario::{desired, version};
-use crate::steps::{Reason, RocketmqStep, Scene};
+use crate::steps::{Reason, RocketmqStep};
 use crate::surveying::{names, surveyed};
 use crate::vocabulary::Command;
 

@@ -4,9 +4,8 @@
 use midships_client_rocketmq::{ClusterInfo, Request};
 use midships_engine::step::{Planning, Problem};
 
-use super::{Planned, steps_or};
 use crate::desired::{Broker, Desired};
-use crate::survey;
+use crate::survey::{self, Planned, steps_or};
 use crate::view::{View, ask_pods, ask_stateful_sets, list_of, settings_query};
 use crate::vocabulary::Query;
 
@@ -103,35 +102,4 @@ fn refusal(name: &str, server: &str, address: &str) -> Problem {
 }
 
 #[cfg(test)]
-mod tests {
-    use crate::desired::Phase;
-    use crate::recovery::{Recovery, Task};
-    use crate::simulation::Cluster;
-    use crate::simulation::scenario::{desired, version};
-    use crate::surveying::{nothing, refusal, surveyed};
-
-    #[test]
-    fn only_an_upgrade_that_adds_a_taken_name_is_refused() {
-        let mut cluster = Cluster::standing(&desired(2, 1, 1, true), version("5.4.0"));
-        cluster.register_stranger("shop-rocketmq-broker-2");
-        let check = |groups| {
-            Recovery::new(
-                Task::CheckBrokerNames,
-                desired(2, groups, 1, true),
-                Phase::Before,
-            )
-        };
-        nothing(&surveyed(&check(2), &mut cluster));
-        let refused = refusal(&surveyed(&check(3), &mut cluster));
-        assert!(refused.contains("`shop-rocketmq-broker-2` is taken"));
-    }
-
-    #[test]
-    fn an_external_address_is_recognized_by_its_port() {
-        let brokers = desired(1, 1, 1, true).brokers;
-        assert!(brokers[0].is_at("192.0.2.7:10911"));
-        assert!(brokers[0].is_at("2001:db8::7:10911"));
-        assert!(!brokers[0].is_at("192.0.2.7:30008"));
-        assert!(!brokers[0].is_at(&brokers[1].address));
-    }
-}
+mod tests;

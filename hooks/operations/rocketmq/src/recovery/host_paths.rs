@@ -3,10 +3,9 @@
 use midships_client_kubernetes::pinning::{self, Relocation};
 use midships_engine::step::{Unanswered, Verdict};
 
-use super::{Planned, steps_or};
 use crate::desired::{Desired, Phase};
 use crate::steps::RocketmqStep;
-use crate::survey;
+use crate::survey::{self, Planned, steps_or};
 use crate::view::View;
 
 pub(super) fn plan(desired: &Desired, phase: Phase, view: View<'_>) -> Planned {

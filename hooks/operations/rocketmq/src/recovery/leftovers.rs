@@ -5,10 +5,10 @@
 use midships_client_kubernetes::StatefulSet;
 use midships_client_rocketmq::Request;
 
-use super::{Planned, steps_or};
 use crate::desired::{Broker, Desired};
 use crate::metadata::DRAINED_MARK;
 use crate::steps::{Cleanup, RocketmqStep};
+use crate::survey::{Planned, steps_or};
 use crate::view::{View, ask_log_end, ask_stateful_sets};
 use crate::vocabulary::Query;
 

@@ -8,6 +8,7 @@ use midships_engine::step::{Planning, Problem};
 use crate::desired::{Broker, Desired};
 use crate::health::Health;
 use crate::steps::RocketmqStep;
+use crate::survey::nothing;
 use crate::view::{View, ask_inventory, ask_log_end};
 use crate::vocabulary::Query;
 
@@ -56,7 +57,5 @@ pub(super) fn plan(desired: &Desired, view: View<'_>) -> Planning<RocketmqStep> 
             });
         }
     }
-    Planning::Nothing {
-        why: "no replica holds the only copy of its master's messages".to_owned(),
-    }
+    nothing("no replica holds the only copy of its master's messages")
 }

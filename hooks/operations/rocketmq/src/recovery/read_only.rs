@@ -2,9 +2,9 @@
 
 use midships_engine::step::Planning;
 
-use super::steps_or;
 use crate::desired::Desired;
 use crate::steps::{RocketmqStep, reopening};
+use crate::survey::steps_or;
 use crate::view::View;
 use crate::vocabulary::Query;
 

@@ -6,10 +6,11 @@ use midships_engine::step::Moment;
 use midships_model::fields::{Bytes, StorageMode};
 use midships_operations_workloads::reset;
 
-use super::{Planned, steps_or};
+use crate::creation::DataPlace;
 use crate::desired::Desired;
-use crate::fixed::{self, DataPlace};
+use crate::fixed;
 use crate::steps::{Cleanup, RocketmqStep};
+use crate::survey::{Planned, steps_or};
 use crate::view::{View, ask_config_map, ask_inventory};
 use crate::vocabulary::Query;
 

@@ -9,8 +9,8 @@ use midships_model::rocketmq::{
     BROKER_PORT, KeptVolumes, NAME_SERVER_PORT, ORDER_CONFIGURATION, OrderedTopics,
 };
 
+use crate::creation::{DataPlace, Fixed};
 use crate::desired::{Broker, Declared, Desired, Drain};
-use crate::fixed::{DataPlace, Fixed};
 
 /// A release `shop`, whose clients look at the routes every 5 seconds.
 #[must_use]

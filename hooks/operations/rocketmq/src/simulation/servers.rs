@@ -9,7 +9,7 @@ use midships_model::rocketmq::ORDER_CONFIGURATION;
 use super::{
     Cluster, EXPIRY, NameServer, Registration, SECOND, SimulatedBroker, State, over_the_wire,
 };
-use crate::fixed::{CLUSTER_VARIABLE, HOST_VARIABLE};
+use crate::creation::{CLUSTER_VARIABLE, HOST_VARIABLE};
 use crate::view::{
     ALL_IN_SYNC_SETTING, ID_SETTING, NAME_SERVER_SETTING, PERMISSION_SETTING, REFUSE_UNTIL_SETTING,
     RELOAD_PERIOD_SETTING, ROLE_SETTING, SYNCHRONOUS,

@@ -4,14 +4,29 @@ use std::collections::BTreeMap;
 
 use midships_client_kubernetes as kubernetes;
 use midships_client_kubernetes::growth::Room;
-use midships_engine::step::Unanswered;
+use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 
 use super::{Cluster, NAME_SERVER_RENEWAL, SECOND, STOPPING, SimulatedBroker, State};
-use crate::fixed::ENCRYPTION_VARIABLE;
+use crate::creation::ENCRYPTION_VARIABLE;
 use crate::view::READ_ONLY;
 
 impl Cluster {
+    pub(super) fn stop(&mut self, pod: &str, until: Moment) {
+        if let Some(broker) = self
+            .brokers
+            .iter_mut()
+            .find(|broker| broker.identity.pod == pod)
+        {
+            broker.state = State::Stopping { until };
+            let key = broker.key();
+            for server in self.name_servers.values_mut() {
+                server.live.remove(&key);
+            }
+        }
+        self.elect_missing();
+    }
+
     pub(super) fn grow(&mut self, name: &str, mebibytes: u64) -> Result<(), CommandFault> {
         let now = self.now;
         match self.claims.get_mut(name) {

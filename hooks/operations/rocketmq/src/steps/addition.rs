@@ -3,17 +3,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rocketmq::{
-    ConsumerOffsets, ProductVersion, Request, SubscriptionGroup, TopicConfiguration, topic_list,
+    ConsumerOffsets, ProductVersion, Request, TopicConfiguration, topic_list,
 };
 use midships_engine::step::{Problem, Unanswered, Verdict};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
+use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 
-use super::{BATCH, Observation, key_values, tell, wait};
+use super::condition::{Assessment, Condition};
+use super::key_values::{self, order_queries};
+use super::verdicts::BATCH;
 use crate::desired::Broker;
-use crate::metadata::{self, MARK};
+use crate::metadata::{self, MARK, user_groups, user_topics};
+use crate::query::Observation;
 use crate::view::{View, settings_query};
-use crate::vocabulary::{Command, Query};
+use crate::vocabulary::{Command, Query, tell};
 
 /// Groups that are new, and the one from which they get what it knows.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -110,86 +114,90 @@ impl Stage {
     }
 }
 
-/// What has to be known for a part.
-pub(super) fn queries(addition: &Addition, part: &AdditionPart) -> Vec<Query> {
-    let targets = part.targets(addition);
-    let ask = |broker: &Broker, request: Request| Query::rocketmq(&broker.address, request);
-    if matches!(
-        part,
-        AdditionPart::GroupsMarked(_) | AdditionPart::MarksRemoved
-    ) {
-        let masters = targets.into_iter();
-        return masters
-            .map(|target| ask(target, Request::SubscriptionGroups))
-            .collect();
+/// Performs one part of an addition.
+pub(crate) struct GroupsAdded<'a> {
+    pub addition: &'a Addition,
+    pub part: &'a AdditionPart,
+}
+
+impl Condition for GroupsAdded<'_> {
+    /// Thousands of topics are each written to a broker's disk and registered with the name servers.
+    fn seconds(&self) -> u64 {
+        900
     }
-    let stages = part.stages();
-    // The order configuration alone is about the topics of the source.
-    let targets = if stages.is_empty() {
-        Vec::new()
-    } else {
-        targets
-    };
-    let mut wanted = Vec::new();
-    for broker in targets.into_iter().chain([&addition.source]) {
-        wanted.push(settings_query(broker));
+
+    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+        let Self { addition, part } = *self;
+        let targets = part.targets(addition);
+        let ask = |broker: &Broker, request: Request| Query::rocketmq(&broker.address, request);
+        if matches!(
+            part,
+            AdditionPart::GroupsMarked(_) | AdditionPart::MarksRemoved
+        ) {
+            let masters = targets.into_iter();
+            return masters
+                .map(|target| ask(target, Request::SubscriptionGroups))
+                .collect();
+        }
+        let stages = part.stages();
+        // The order configuration alone is about the topics of the source.
+        let targets = if stages.is_empty() {
+            Vec::new()
+        } else {
+            targets
+        };
+        let mut wanted = Vec::new();
+        for broker in targets.into_iter().chain([&addition.source]) {
+            wanted.push(settings_query(broker));
+            if stages != [Stage::Groups] {
+                wanted.push(ask(broker, Request::TopicConfigurations));
+            }
+            if stages.contains(&Stage::Groups) || stages.contains(&Stage::Offsets) {
+                wanted.push(ask(broker, Request::SubscriptionGroups));
+            }
+            if stages.contains(&Stage::Offsets) {
+                wanted.push(ask(broker, Request::ConsumerOffsets));
+            }
+        }
         if stages != [Stage::Groups] {
-            wanted.push(ask(broker, Request::TopicConfigurations));
+            wanted.extend(order_queries(&addition.name_servers));
         }
-        if stages.contains(&Stage::Groups) || stages.contains(&Stage::Offsets) {
-            wanted.push(ask(broker, Request::SubscriptionGroups));
-        }
-        if stages.contains(&Stage::Offsets) {
-            wanted.push(ask(broker, Request::ConsumerOffsets));
-        }
+        wanted
     }
-    if stages != [Stage::Groups] {
-        wanted.extend(order_queries(&addition.name_servers));
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let Self { addition, part } = *self;
+        let view = View::new(seen);
+        Ok(updating(match part {
+            AdditionPart::GroupsMarked(_) => marks(addition, part, true, view)?,
+            AdditionPart::MarksRemoved => marks(addition, part, false, view)?,
+            AdditionPart::OrderConfigurationExtended => match extended_order(addition, view)? {
+                Ok(commands) => (commands, "order configuration entries"),
+                Err(problem) => return Ok(Verdict::Fail(problem)),
+            },
+            _ => copied(addition, part, view)?,
+        }))
     }
-    wanted
-}
 
-/// The questions for the order configuration.
-pub(crate) fn order_queries(name_servers: &[String]) -> Vec<Query> {
-    let namespaces = [ORDER_CONFIGURATION.to_owned()];
-    name_servers
-        .iter()
-        .flat_map(|server| key_values::queries(server, &namespaces).collect::<Vec<_>>())
-        .collect()
-}
+    /// Copied topics stay, because they may already hold messages.
+    fn undoable(&self) -> bool {
+        matches!(self.part, AdditionPart::GroupsMarked(_))
+    }
 
-/// Judges a part.
-pub(super) fn assess(
-    addition: &Addition,
-    part: &AdditionPart,
-    undoing: bool,
-    seen: &Observation,
-) -> Verdict<Command> {
-    let view = View::new(seen);
-    let judged = match part {
-        AdditionPart::GroupsMarked(_) => marks(addition, part, !undoing, view),
-        // What is copied stays: the plan cannot be taken back any more.
-        _ if undoing => return Verdict::Done,
-        AdditionPart::MarksRemoved => marks(addition, part, false, view),
-        AdditionPart::OrderConfigurationExtended => match extended_order(addition, view) {
-            Ok(Err(problem)) => return Verdict::Fail(problem),
-            Ok(Ok(commands)) => Ok((commands, "order configuration entries")),
-            Err(unanswered) => Err(unanswered),
-        },
-        _ => copied(addition, part, view),
-    };
-    match judged {
-        Err(unanswered) => wait(format!("{}: {}", unanswered.object, unanswered.why)),
-        Ok((commands, _)) if commands.is_empty() => Verdict::Done,
-        Ok((mut commands, unit)) => {
-            let differing: usize = commands.iter().map(objects).sum();
-            let why = format!("{differing} {unit} need to be updated");
-            commands.truncate(BATCH);
-            Verdict::Act { commands, why }
+    fn undo(&self, seen: &Observation) -> Assessment {
+        if !self.undoable() {
+            return Ok(Verdict::Done);
         }
+        marks(self.addition, self.part, false, View::new(seen)).map(updating)
     }
 }
 
+/// Performs the next batch of commands.
+fn updating((mut commands, unit): (Vec<Command>, &str)) -> Verdict<Command> {
+    let differing: usize = commands.iter().map(objects).sum();
+    commands.truncate(BATCH);
+    act(commands, format!("{differing} {unit} need to be updated"))
+}
 /// How many things a command sets.
 fn objects(command: &Command) -> usize {
     match command {
@@ -320,31 +328,6 @@ fn offsets_to_begin(
         }
     }
     Ok(requests)
-}
-
-/// The subscription groups of a master that somebody has made.
-pub(crate) fn user_groups<'a>(
-    master: &Broker,
-    view: View<'a>,
-) -> Result<BTreeMap<&'a str, &'a SubscriptionGroup>, Unanswered> {
-    let groups = view.subscription_groups(&master.address)?.iter();
-    Ok(groups
-        .filter(|(name, _)| !metadata::is_system_group(name))
-        .map(|(name, group)| (name.as_str(), group))
-        .collect())
-}
-
-/// The topics of a master that somebody has made, also those that consumers make by coming.
-pub(crate) fn user_topics<'a>(
-    master: &Broker,
-    view: View<'a>,
-) -> Result<Vec<&'a TopicConfiguration>, Unanswered> {
-    let settings = view.settings(&master.address)?;
-    let topics = view.topic_configurations(&master.address)?;
-    Ok(topics
-        .values()
-        .filter(|topic| !metadata::is_system_topic(&topic.name, master, &settings))
-        .collect())
 }
 
 /// The topics that are copied: not those of dead letters, which come with the first one, nor static ones, whose queues have

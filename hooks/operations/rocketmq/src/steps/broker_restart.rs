@@ -4,14 +4,17 @@ use std::collections::BTreeSet;
 
 use midships_client_kubernetes::Pod;
 use midships_client_rocketmq::Request;
-use midships_engine::step::{Memory, Moment, Progress, Unanswered, Verdict};
+use midships_engine::step::{Memory, Moment, Problem, Progress, Unanswered, Verdict};
+use midships_operations_workloads::verdict::{act, wait, wait_with};
 use serde::{Deserialize, Serialize};
 
-use super::{
-    OUTDATED, Observation, Scene, evicting, is_believed, since, turning::turning, wait, wait_again,
-};
+use super::condition::{Assessment, Condition};
+use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, turning};
+use super::verdicts::{OUTDATED, countdown, evicting, is_believed, since, wait_again};
 use crate::desired::{Broker, without_one_master};
 use crate::guard;
+use crate::query::Observation;
+use crate::scene::Scene;
 use crate::view::{
     ALL_IN_SYNC_SETTING, BrokerSettings, OPEN, PERMISSION_SETTING, READ_ONLY, REFUSE_UNTIL_SETTING,
     View, ask_elections, ask_log_end, ask_pods, ask_stateful_sets, settings_query,
@@ -40,6 +43,75 @@ pub enum Reason {
     Leaves,
 }
 
+/// Restarts a broker, or only switches over from it if it is being removed.
+pub(crate) struct BrokerRestarted<'a> {
+    pub scene: &'a Scene,
+    pub pod: &'a str,
+    pub reason: Reason,
+}
+
+impl Condition for BrokerRestarted<'_> {
+    /// The drain, the stop and the start, and a wait of 10 minutes for other brokers.
+    fn seconds(&self) -> u64 {
+        2 * self.scene.route_refresh_seconds + SETTLE_SECONDS + STILL_PATIENCE_SECONDS + 900
+    }
+
+    fn queries(&self, _: bool, view: View<'_>) -> Vec<Query> {
+        let mut wanted = self.scene.identities();
+        let scene = self.scene.as_seen(view);
+        if let Some(broker) = scene.broker(self.pod) {
+            wanted.extend(queries(&scene, broker, self.reason, view));
+        }
+        wanted
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let view = View::new(seen);
+        let scene = &self.scene.as_seen(view);
+        let Some(broker) = scene.broker(self.pod) else {
+            return Ok(Verdict::Fail(Problem::new(
+                format!("pod {}", self.pod),
+                "the plan does not contain this broker",
+                "this is a midships bug; report it and attach the journal",
+            )));
+        };
+        let look = Look {
+            scene,
+            broker,
+            reason: self.reason,
+            view,
+            seen,
+        };
+        look.renewed()
+    }
+
+    /// Opens the masters that this step has closed.
+    fn relief(&self, seen: &Observation) -> Vec<Command> {
+        let view = View::new(seen);
+        let scene = &self.scene.as_seen(view);
+        let Some(broker) = scene.broker(self.pod) else {
+            return Vec::new();
+        };
+        let master = match affected(scene, broker) {
+            Some(master) => master,
+            // One that has handed its group over is closed still.
+            None if scene.is_elected() => broker,
+            None => return Vec::new(),
+        };
+        let stays = view.pods(&scene.cluster).is_ok_and(|pods| {
+            pods.iter()
+                .any(|pod| pod.name == master.pod && !pod.terminating)
+        });
+        match view.settings(&master.address) {
+            // That it refuses messages ends by itself: another one may have been elected just now.
+            Ok(settings) if stays && is_lowered(scene, settings) => {
+                vec![update(master, permission(scene, OPEN, scene.synchronous))]
+            }
+            _ => Vec::new(),
+        }
+    }
+}
+
 /// One look at a broker that is renewed.
 struct Look<'a> {
     scene: &'a Scene,
@@ -63,12 +135,7 @@ fn affected<'a>(scene: &'a Scene, broker: &'a Broker) -> Option<&'a Broker> {
 
 /// What has to be known of a broker that is renewed, of its group and of the other masters, and, while its master is
 /// open and it has not been renewed, of what is written where.
-pub(super) fn queries(
-    scene: &Scene,
-    broker: &Broker,
-    reason: Reason,
-    view: View<'_>,
-) -> Vec<Query> {
+fn queries(scene: &Scene, broker: &Broker, reason: Reason, view: View<'_>) -> Vec<Query> {
     let mut wanted = vec![ask_pods(&scene.cluster)];
     if reason == Reason::Template {
         wanted.push(ask_stateful_sets(&scene.cluster));
@@ -129,50 +196,8 @@ fn is_awaited(scene: &Scene, broker: &Broker, reason: Reason, view: View<'_>) ->
     pod.terminating || (!pod.ready && !goes)
 }
 
-/// Judges a broker that is renewed.
-pub(super) fn assess(
-    scene: &Scene,
-    broker: &Broker,
-    reason: Reason,
-    seen: &Observation,
-) -> Verdict<Command> {
-    let look = Look {
-        scene,
-        broker,
-        reason,
-        view: View::new(seen),
-        seen,
-    };
-    match look.renewed() {
-        Ok(verdict) => verdict,
-        Err(unanswered) => wait(format!("{}: {}", unanswered.object, unanswered.why)),
-    }
-}
-
-/// Opens the masters that this step has closed.
-pub(super) fn relief(scene: &Scene, broker: &Broker, seen: &Observation) -> Vec<Command> {
-    let view = View::new(seen);
-    let master = match affected(scene, broker) {
-        Some(master) => master,
-        // One that has handed its group over is closed still.
-        None if scene.is_elected() => broker,
-        None => return Vec::new(),
-    };
-    let stays = view.pods(&scene.cluster).is_ok_and(|pods| {
-        pods.iter()
-            .any(|pod| pod.name == master.pod && !pod.terminating)
-    });
-    match view.settings(&master.address) {
-        // That it refuses messages ends by itself: another one may have been elected just now.
-        Ok(settings) if stays && is_lowered(scene, settings) => {
-            vec![update(master, permission(scene, OPEN, scene.synchronous))]
-        }
-        _ => Vec::new(),
-    }
-}
-
 impl Look<'_> {
-    fn renewed(&self) -> Result<Verdict<Command>, Unanswered> {
+    fn renewed(&self) -> Assessment {
         let (scene, broker, view) = (self.scene, self.broker, self.view);
         let pods = view.pods(&scene.cluster)?;
         let Some(pod) = pods.iter().find(|pod| pod.name == broker.pod) else {
@@ -239,12 +264,7 @@ impl Look<'_> {
 
     /// The broker has to go: clients are turned away first, but only as long as no other broker is away or closed, so
     /// that a wait for another one never leaves a master closed.
-    fn leaving(
-        &self,
-        pod: &Pod,
-        settings: BrokerSettings<'_>,
-        why: &str,
-    ) -> Result<Verdict<Command>, Unanswered> {
+    fn leaving(&self, pod: &Pod, settings: BrokerSettings<'_>, why: &str) -> Assessment {
         if !is_believed(self.seen) {
             return Ok(wait_again(why.to_owned()));
         }
@@ -262,20 +282,16 @@ impl Look<'_> {
             Err(why) if is_left => return Ok(wait_again(why)),
             Err(why) => {
                 let closed = master.unwrap_or(broker);
-                return Ok(Verdict::Act {
-                    commands: vec![reopen(scene, closed)],
-                    why: format!("making broker {} writable again: {why}", closed.pod),
-                });
+                let why = format!("making broker {} writable again: {why}", closed.pod);
+                return Ok(act([reopen(scene, closed)], why));
             }
         };
         if let Some(lacking) = self.lacking_successor() {
             if is_left {
                 return Ok(wait_again(lacking));
             }
-            return Ok(Verdict::Act {
-                commands: vec![reopen(scene, broker)],
-                why: format!("making broker {} writable again: {lacking}", broker.pod),
-            });
+            let why = format!("making broker {} writable again: {lacking}", broker.pod);
+            return Ok(act([reopen(scene, broker)], why));
         }
         let mut why = why.to_owned();
         // Where there is no other master, clients have nowhere to turn to.
@@ -308,10 +324,7 @@ impl Look<'_> {
         if broker.is_master() && scene.is_elected() {
             return self.handing_over();
         }
-        Ok(Verdict::Act {
-            commands: vec![Command::Restart(clearance)],
-            why,
-        })
+        Ok(act([Command::Restart(clearance)], why))
     }
 
     /// The address of the leading controller, and a broker that is in sync, serves and stays, with the id that it has there.
@@ -358,7 +371,7 @@ impl Look<'_> {
 
     /// Has another broker elected that is in sync and serves, once the master takes no message any more: one that it stored while
     /// it becomes a replica would be acknowledged, and then cut off its log.
-    fn handing_over(&self) -> Result<Verdict<Command>, Unanswered> {
+    fn handing_over(&self) -> Assessment {
         let (broker, view, now) = (self.broker, self.view, self.seen.now);
         let Some((leader, successor, id)) = self.successor()? else {
             return Ok(wait_again(format!(
@@ -375,21 +388,16 @@ impl Look<'_> {
                 (PERMISSION_SETTING, READ_ONLY.to_owned()),
                 (ALL_IN_SYNC_SETTING, true.to_string()),
             ];
-            return Ok(Verdict::Act {
-                commands: vec![update(broker, properties)],
-                why: format!(
-                    "stopping writes to broker {} before the switchover to {}",
-                    broker.pod, successor.pod
-                ),
-            });
+            let why = format!(
+                "stopping writes to broker {} before the switchover to {}",
+                broker.pod, successor.pod
+            );
+            return Ok(act([update(broker, properties)], why));
         }
         let refused_since = settings.refuses_until() - 1_000 * REFUSAL_SECONDS;
         if now < refused_since + 1_000 * STORING_SECONDS {
-            return Ok(Verdict::Wait {
-                why: format!("broker {} is finishing in-flight writes", broker.pod),
-                progress: None,
-                memory: self.seen.memory.clone(),
-            });
+            let why = format!("broker {} is finishing in-flight writes", broker.pod);
+            return Ok(wait_with(why, self.seen.memory.clone()));
         }
         Ok(Verdict::Act {
             commands: vec![Command::Rocketmq {
@@ -408,7 +416,7 @@ impl Look<'_> {
     }
 
     /// A broker that leaves is no master any more: another one is, and takes messages.
-    fn handed_over(&self) -> Result<Verdict<Command>, Unanswered> {
+    fn handed_over(&self) -> Assessment {
         let (scene, broker) = (self.scene, self.broker);
         if scene.master_of(broker).is_none() {
             return Ok(wait(format!("group {} is electing a master", broker.name)));
@@ -454,10 +462,8 @@ impl Look<'_> {
         open: bool,
     ) -> Result<Option<Verdict<Command>>, Unanswered> {
         if open {
-            return Ok(Some(Verdict::Act {
-                commands: vec![close(self.scene, master)],
-                why: format!("making broker {} read-only", master.pod),
-            }));
+            let why = format!("making broker {} read-only", master.pod);
+            return Ok(Some(act([close(self.scene, master)], why)));
         }
         let stored = self.view.log_end(&master.address)?;
         let turning = turning(self.seen, self.scene.route_refresh_seconds, stored);
@@ -523,7 +529,7 @@ impl Look<'_> {
     }
 
     /// The broker is up to date: what is left until it serves as before.
-    fn returned(&self, settings: BrokerSettings<'_>) -> Result<Verdict<Command>, Unanswered> {
+    fn returned(&self, settings: BrokerSettings<'_>) -> Assessment {
         let (scene, broker, view) = (self.scene, self.broker, self.view);
         if !settings.is_open() {
             return Ok(opening(scene, broker));
@@ -564,7 +570,7 @@ impl Look<'_> {
 
     /// A broker of a group whose master is elected is back: it has caught up, counts as in sync, and clients know who is the
     /// master now.
-    fn returned_to_others(&self) -> Result<Verdict<Command>, Unanswered> {
+    fn returned_to_others(&self) -> Assessment {
         let (scene, broker, view) = (self.scene, self.broker, self.view);
         let Some(master) = scene.master_of(broker) else {
             return Ok(wait(format!("group {} is electing a master", broker.name)));
@@ -587,17 +593,16 @@ impl Look<'_> {
     fn clients_learning(&self) -> Option<Verdict<Command>> {
         let (scene, broker) = (self.scene, self.broker);
         let (passed, started) = since(&self.seen.memory, "serving", self.seen.now);
-        (passed < scene.route_refresh_seconds).then(|| Verdict::Wait {
-            why: format!(
-                "clients are refreshing their routes to broker {}",
-                broker.pod
-            ),
-            progress: Some(Progress {
-                done: passed,
-                total: scene.route_refresh_seconds,
-                unit: "seconds".to_owned(),
-            }),
-            memory: Memory::from([("serving".to_owned(), started)]),
+        (passed < scene.route_refresh_seconds).then(|| {
+            countdown(
+                format!(
+                    "clients are refreshing their routes to broker {}",
+                    broker.pod
+                ),
+                (passed, scene.route_refresh_seconds),
+                "serving",
+                started,
+            )
         })
     }
 }
@@ -638,19 +643,15 @@ fn update(
     properties: impl IntoIterator<Item = (&'static str, String)>,
 ) -> Command {
     let properties = properties.into_iter();
-    Command::Rocketmq {
-        address: broker.address.clone(),
-        request: Request::UpdateBrokerConfiguration {
-            properties: properties
-                .map(|(setting, value)| (setting.to_owned(), value))
-                .collect(),
-        },
-    }
+    let request = Request::UpdateBrokerConfiguration {
+        properties: properties
+            .map(|(setting, value)| (setting.to_owned(), value))
+            .collect(),
+    };
+    Command::rocketmq(&broker.address, request)
 }
 
 fn opening(scene: &Scene, broker: &Broker) -> Verdict<Command> {
-    Verdict::Act {
-        commands: vec![reopen(scene, broker)],
-        why: format!("broker {} is read-only", broker.pod),
-    }
+    let why = format!("broker {} is read-only", broker.pod);
+    act([reopen(scene, broker)], why)
 }

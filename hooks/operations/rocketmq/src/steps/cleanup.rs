@@ -2,10 +2,13 @@
 
 use midships_client_kubernetes::inventory::{Change, Inventory};
 use midships_engine::step::{Moment, Problem, Verdict};
+use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
-use super::{acting, wait};
+use super::condition::{Assessment, Condition};
+use super::verdicts::acting;
 use crate::desired::Broker;
+use crate::query::Observation;
 use crate::view::{View, ask_inventory, settings_query};
 use crate::vocabulary::{Command, Query};
 
@@ -42,14 +45,6 @@ pub enum Cleanup {
         /// The PVC.
         uid: String,
     },
-}
-
-pub(super) fn queries(cluster: &str, cleanups: &[Cleanup]) -> Vec<Query> {
-    let leftovers = cleanups.iter().filter_map(|cleanup| match cleanup {
-        Cleanup::DeleteLeftover { broker, .. } => Some(settings_query(broker)),
-        _ => None,
-    });
-    leftovers.chain([ask_inventory(cluster)]).collect()
 }
 
 /// The change that a cleanup still needs. A PVC that was bound in the meantime is kept.
@@ -107,26 +102,44 @@ fn change(
     }
 }
 
-pub(super) fn assess(cluster: &str, cleanups: &[Cleanup], view: View<'_>) -> Verdict<Command> {
-    let inventory = match view.inventory(cluster) {
-        Ok(inventory) => inventory,
-        Err(unanswered) => return wait(unanswered.why),
-    };
-    let changes: Result<Vec<_>, _> = cleanups
-        .iter()
-        .map(|cleanup| change(cleanup, inventory, view))
-        .collect();
-    let mut changes: Vec<Change> = match changes {
-        Ok(changes) => changes.into_iter().flatten().collect(),
-        Err(problem) => return Verdict::Fail(problem),
-    };
-    // PVCs come last: a StatefulSet recreates the PVC of a Pending pod.
-    let deletes_claim = |change: &Change| matches!(change, Change::DeleteClaim(_));
-    if !changes.iter().all(deletes_claim) {
-        changes.retain(|change| !deletes_claim(change));
+/// Performs the cleanups of a release.
+pub(crate) struct CleanedUp<'a> {
+    pub cluster: &'a str,
+    pub cleanups: &'a [Cleanup],
+}
+
+impl Condition for CleanedUp<'_> {
+    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+        let leftovers = self.cleanups.iter().filter_map(|cleanup| match cleanup {
+            Cleanup::DeleteLeftover { broker, .. } => Some(settings_query(broker)),
+            _ => None,
+        });
+        leftovers.chain([ask_inventory(self.cluster)]).collect()
     }
-    acting(
-        changes.into_iter().map(Command::from).collect(),
-        "StatefulSets or PVCs left by a failed revision need cleanup",
-    )
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let view = View::new(seen);
+        let inventory = match view.inventory(self.cluster) {
+            Ok(inventory) => inventory,
+            Err(unanswered) => return Ok(wait(unanswered.why)),
+        };
+        let changes: Result<Vec<_>, _> = self
+            .cleanups
+            .iter()
+            .map(|cleanup| change(cleanup, inventory, view))
+            .collect();
+        let mut changes: Vec<Change> = match changes {
+            Ok(changes) => changes.into_iter().flatten().collect(),
+            Err(problem) => return Ok(Verdict::Fail(problem)),
+        };
+        // PVCs come last: a StatefulSet recreates the PVC of a Pending pod.
+        let deletes_claim = |change: &Change| matches!(change, Change::DeleteClaim(_));
+        if !changes.iter().all(deletes_claim) {
+            changes.retain(|change| !deletes_claim(change));
+        }
+        Ok(acting(
+            changes.into_iter().map(Command::from).collect(),
+            "StatefulSets or PVCs left by a failed revision need cleanup",
+        ))
+    }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_client_rocketmq::{
     ProductVersion, Request, SubscriptionGroup, TopicConfiguration, topic_list,
 };
-use midships_engine::step::Unanswered;
+use midships_engine::step::{Limits, Unanswered};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_model::rocketmq::topics::{
     ConsumerGroup, DEFAULT_QUEUES, MessageType, Permission, Topic,
@@ -13,13 +13,17 @@ use midships_model::rocketmq::topics::{
 use serde::{Deserialize, Serialize};
 use serde_json::Map;
 
+use super::condition::{Assessment, Condition, limits};
+use super::key_values;
 use super::transfer::CLAIMS;
-use super::{Scene, key_values, tell};
+use super::verdicts::acting;
 use crate::desired::{Broker, Declared, without_one_master};
 use crate::metadata;
 use crate::order::OrderEntry;
+use crate::query::Observation;
+use crate::scene::Scene;
 use crate::view::{View, settings_query};
-use crate::vocabulary::{Command, Query};
+use crate::vocabulary::{Command, Query, tell};
 
 /// Declared topics and consumer groups, and the brokers that get them.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -38,8 +42,16 @@ struct Master<'a> {
     groups: &'a BTreeMap<String, SubscriptionGroup>,
 }
 
-impl Declaration {
-    pub(crate) fn queries(&self, view: View<'_>) -> Vec<Query> {
+impl Condition for Declaration {
+    /// There may be thousands of topics. A broker that rejects one will reject it again.
+    fn limits(&self) -> Limits {
+        Limits {
+            failures: 20,
+            ..limits(900, self.undoable())
+        }
+    }
+
+    fn queries(&self, _: bool, view: View<'_>) -> Vec<Query> {
         let mut queries = self.scene.identities();
         let scene = self.scene.as_seen(view);
         for master in scene.brokers.iter().filter(|broker| broker.is_master()) {
@@ -58,6 +70,12 @@ impl Declaration {
         queries
     }
 
+    fn assess(&self, seen: &Observation) -> Assessment {
+        Ok(acting(self.commands(View::new(seen))?, "changes to apply"))
+    }
+}
+
+impl Declaration {
     /// The next commands; none once everything is as declared.
     pub(crate) fn commands(&self, view: View<'_>) -> Result<Vec<Command>, Unanswered> {
         let scene = self.scene.as_seen(view);

@@ -6,7 +6,9 @@ use midships_client_rocketmq::Request;
 use midships_engine::step::{Problem, Unanswered, Verdict};
 use serde::{Deserialize, Serialize};
 
-use super::{Observation, acting, wait};
+use super::condition::{Assessment, Condition};
+use super::verdicts::acting;
+use crate::query::Observation;
 use crate::view::{View, ask_elections};
 use crate::vocabulary::{Command, Query};
 
@@ -21,29 +23,24 @@ pub struct Gone {
     pub groups: BTreeMap<String, BTreeSet<i64>>,
 }
 
-/// What has to be known of them.
-pub(super) fn queries(gone: &Gone) -> Vec<Query> {
-    let groups = gone.groups.keys();
-    groups
-        .flat_map(|group| ask_elections(&gone.controllers, group))
-        .collect()
-}
+impl Condition for Gone {
+    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+        let groups = self.groups.keys();
+        groups
+            .flat_map(|group| ask_elections(&self.controllers, group))
+            .collect()
+    }
 
-/// Judges whether they are forgotten.
-pub(super) fn assess(gone: &Gone, seen: &Observation) -> Verdict<Command> {
-    let view = View::new(seen);
-    let judged = gone
-        .groups
-        .iter()
-        .map(|(group, ids)| forgetting(gone, group, ids, view))
-        .collect::<Result<Result<Vec<_>, _>, Unanswered>>();
-    match judged {
-        Err(unanswered) => wait(format!("{}: {}", unanswered.object, unanswered.why)),
-        Ok(Err(problem)) => Verdict::Fail(problem),
-        Ok(Ok(commands)) => acting(
-            commands.into_iter().flatten().collect(),
-            "groups have deleted brokers that are still registered with the controllers",
-        ),
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let mut commands = Vec::new();
+        for (group, ids) in &self.groups {
+            match forgetting(self, group, ids, View::new(seen))? {
+                Ok(command) => commands.extend(command),
+                Err(problem) => return Ok(Verdict::Fail(problem)),
+            }
+        }
+        let what = "groups have deleted brokers that are still registered with the controllers";
+        Ok(acting(commands, what))
     }
 }
 
@@ -73,12 +70,10 @@ fn forgetting(
     if remembered.is_empty() {
         return Ok(Ok(None));
     }
-    Ok(Ok(Some(Command::Rocketmq {
-        address: leader.to_owned(),
-        request: Request::ForgetBrokers {
-            cluster: gone.cluster.clone(),
-            group: group.to_owned(),
-            ids: remembered.iter().map(|broker| broker.id).collect(),
-        },
-    })))
+    let request = Request::ForgetBrokers {
+        cluster: gone.cluster.clone(),
+        group: group.to_owned(),
+        ids: remembered.iter().map(|broker| broker.id).collect(),
+    };
+    Ok(Ok(Some(Command::rocketmq(leader, request))))
 }

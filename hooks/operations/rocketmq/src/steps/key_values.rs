@@ -4,8 +4,11 @@ use std::collections::BTreeMap;
 
 use midships_client_rocketmq::Request;
 use midships_engine::step::{Problem, Unanswered, Verdict};
+use midships_model::rocketmq::ORDER_CONFIGURATION;
+use midships_operations_workloads::verdict::{act, wait};
 
-use super::{Observation, wait};
+use super::condition::{Assessment, Condition};
+use crate::query::Observation;
 use crate::view::View;
 use crate::vocabulary::{Command, Query};
 
@@ -74,89 +77,107 @@ pub(crate) fn disagreement(
     }
 }
 
-pub(super) fn assess(
-    namespaces: &[String],
-    sources: &[String],
-    targets: &[String],
-    foreign_targets: &[String],
-    seen: &Observation,
-) -> Verdict<Command> {
-    let mut commands = Vec::new();
-    for namespace in namespaces {
-        match missing_key_values(namespace, sources, targets, foreign_targets, seen) {
-            Ok(found) => commands.extend(found),
-            Err(verdict) => return *verdict,
-        }
-    }
-    if commands.is_empty() {
-        Verdict::Done
-    } else {
-        let why = format!(
-            "{} key-value entries differ between name servers",
-            commands.len()
-        );
-        Verdict::Act { commands, why }
-    }
+/// Copies the key-value configuration between name servers.
+pub(crate) struct KeyValuesCopied<'a> {
+    pub namespaces: &'a [String],
+    pub sources: &'a [String],
+    pub targets: &'a [String],
+    pub foreign_targets: &'a [String],
 }
 
-/// The commands that bring one namespace of the targets about, or why they cannot be told.
-fn missing_key_values(
-    namespace: &str,
-    sources: &[String],
-    targets: &[String],
-    foreign_targets: &[String],
-    seen: &Observation,
-) -> Result<Vec<Command>, Box<Verdict<Command>>> {
-    let view = View::new(seen);
-    let silent = |unanswered: Unanswered| {
-        Box::new(wait(format!(
-            "name server {}: {}",
-            unanswered.object, unanswered.why
-        )))
-    };
-    let agreed = agreed(sources, namespace, view)
-        .map_err(silent)?
-        .map_err(|problem| Box::new(Verdict::Fail(problem)))?;
-    let source = sources.first().map_or("", String::as_str);
-    let mut commands = Vec::new();
-    for (target, own) in targets
-        .iter()
-        .map(|target| (target, true))
-        .chain(foreign_targets.iter().map(|target| (target, false)))
-    {
-        let held = view.key_values(target, namespace).map_err(silent)?;
-        for (key, value) in &agreed {
-            match held.get(key) {
-                Some(there) if there == value => continue,
-                // What others have set is theirs.
-                Some(there) if !own => {
-                    let problem = disagreement(namespace, key, (source, value), (target, there));
-                    return Err(Box::new(Verdict::Fail(problem)));
-                }
-                _ => {}
+impl Condition for KeyValuesCopied<'_> {
+    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+        let servers = [self.sources, self.targets, self.foreign_targets];
+        servers
+            .into_iter()
+            .flatten()
+            .flat_map(|server| queries(server, self.namespaces))
+            .collect()
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let mut commands = Vec::new();
+        for namespace in self.namespaces {
+            match self.missing(namespace, View::new(seen)) {
+                Ok(found) => commands.extend(found),
+                Err(verdict) => return Ok(*verdict),
             }
-            commands.push(putting(target, namespace, key, value));
         }
-        let surplus = held.keys().filter(|key| own && !agreed.contains_key(*key));
-        commands.extend(surplus.map(|key| Command::Rocketmq {
-            address: target.clone(),
-            request: Request::DeleteKeyValue {
-                namespace: namespace.to_owned(),
-                key: key.clone(),
-            },
-        }));
+        let count = commands.len();
+        let why = format!("{count} key-value entries differ between name servers");
+        Ok(act(commands, why))
     }
-    Ok(commands)
+
+    fn undoable(&self) -> bool {
+        true
+    }
 }
 
+impl KeyValuesCopied<'_> {
+    /// The commands that bring one namespace of the targets about, or why they cannot be told.
+    fn missing(
+        &self,
+        namespace: &str,
+        view: View<'_>,
+    ) -> Result<Vec<Command>, Box<Verdict<Command>>> {
+        let silent = |unanswered: Unanswered| {
+            Box::new(wait(format!(
+                "name server {}: {}",
+                unanswered.object, unanswered.why
+            )))
+        };
+        let agreed = agreed(self.sources, namespace, view)
+            .map_err(silent)?
+            .map_err(|problem| Box::new(Verdict::Fail(problem)))?;
+        let source = self.sources.first().map_or("", String::as_str);
+        let mut commands = Vec::new();
+        for (target, own) in self
+            .targets
+            .iter()
+            .map(|target| (target, true))
+            .chain(self.foreign_targets.iter().map(|target| (target, false)))
+        {
+            let held = view.key_values(target, namespace).map_err(silent)?;
+            for (key, value) in &agreed {
+                match held.get(key) {
+                    Some(there) if there == value => continue,
+                    // What others have set is theirs.
+                    Some(there) if !own => {
+                        let problem =
+                            disagreement(namespace, key, (source, value), (target, there));
+                        return Err(Box::new(Verdict::Fail(problem)));
+                    }
+                    _ => {}
+                }
+                commands.push(putting(target, namespace, key, value));
+            }
+            let surplus = held.keys().filter(|key| own && !agreed.contains_key(*key));
+            commands.extend(surplus.map(|key| deleting(target, namespace, key)));
+        }
+        Ok(commands)
+    }
+}
 /// The command that sets a key of a namespace at a name server.
 pub(super) fn putting(server: &str, namespace: &str, key: &str, value: &str) -> Command {
-    Command::Rocketmq {
-        address: server.to_owned(),
-        request: Request::PutKeyValue {
-            namespace: namespace.to_owned(),
-            key: key.to_owned(),
-            value: value.to_owned(),
-        },
-    }
+    let request = Request::PutKeyValue {
+        namespace: namespace.to_owned(),
+        key: key.to_owned(),
+        value: value.to_owned(),
+    };
+    Command::rocketmq(server, request)
+}
+
+/// The questions for the order configuration.
+pub(crate) fn order_queries(name_servers: &[String]) -> Vec<Query> {
+    let namespaces = [ORDER_CONFIGURATION.to_owned()];
+    name_servers
+        .iter()
+        .flat_map(|server| queries(server, &namespaces).collect::<Vec<_>>())
+        .collect()
+}
+
+/// The command that deletes a key of a namespace at a name server.
+pub(super) fn deleting(server: &str, namespace: &str, key: &str) -> Command {
+    let (namespace, key) = (namespace.to_owned(), key.to_owned());
+    Command::rocketmq(server, Request::DeleteKeyValue { namespace, key })
 }

@@ -1,86 +1,141 @@
 //! Brokers are set to a list of name servers, and have the time to look at it.
 
 use midships_client_rocketmq::Request;
-use midships_engine::step::{Memory, Progress, Verdict};
+use midships_engine::step::Verdict;
+use midships_operations_workloads::verdict::wait;
+use serde::{Deserialize, Serialize};
 
-use super::{Observation, of_many, set, since, wait};
+use super::condition::{Assessment, Condition};
+use super::settings::pods_for_undo;
+use super::verdicts::{countdown, of_many, since};
 use crate::desired::Broker;
+use crate::query::Observation;
 use crate::view::{NAME_SERVER_SETTING, View, list_of, settings_query};
-use crate::vocabulary::{Command, Query};
+use crate::vocabulary::{Command, Query, set};
 
-/// Judges whether each broker is set to its list.
-pub(super) fn assess_told<'a>(
-    wanted: impl Iterator<Item = (&'a Broker, &'a String)>,
-    seen: &Observation,
-) -> Verdict<Command> {
-    let view = View::new(seen);
-    let mut commands = Vec::new();
-    let mut silent = Vec::new();
-    let mut total = 0;
-    for (broker, list) in wanted {
-        total += 1;
-        match view.settings(&broker.address) {
-            Ok(settings) if settings.name_servers() == list => {}
-            Ok(_) => commands.push(set(&broker.address, NAME_SERVER_SETTING, list)),
-            Err(unanswered) => silent.push(format!("broker {}: {}", broker.pod, unanswered.why)),
-        }
-    }
-    let need = "need their name server list updated";
-    of_many(commands, need, &silent, "", (total, "brokers"))
+/// A broker and the name server list that it used before the change.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub struct ToldBroker {
+    /// The broker.
+    pub broker: Broker,
+    /// What it was set to when the plan was made.
+    pub previous: String,
 }
 
-pub(super) fn released_queries(list: &str, brokers: &[Broker]) -> Vec<Query> {
-    let servers = list_of(list)
-        .into_iter()
-        .map(|server| Query::rocketmq(server, Request::ClusterInfo));
-    brokers.iter().map(settings_query).chain(servers).collect()
+/// Sets the name server list of running brokers.
+pub(crate) struct BrokersTold<'a> {
+    pub list: &'a str,
+    pub brokers: &'a [ToldBroker],
 }
 
-/// Done once every broker has had that many seconds to look at its list.
-pub(super) fn assess_released(
-    list: &str,
-    brokers: &[Broker],
-    seconds: u64,
-    seen: &Observation,
-) -> Verdict<Command> {
-    let view = View::new(seen);
-    for broker in brokers {
-        match view.settings(&broker.address) {
-            Ok(settings) if settings.name_servers() == list => {}
-            Ok(settings) => {
-                return wait(format!(
-                    "broker {} uses the name servers `{}` instead of `{list}`",
-                    broker.pod,
-                    settings.name_servers()
-                ));
-            }
-            Err(unanswered) => return wait(format!("broker {}: {}", broker.pod, unanswered.why)),
-        }
+impl Condition for BrokersTold<'_> {
+    fn queries(&self, undoing: bool, _: View<'_>) -> Vec<Query> {
+        let brokers = self.brokers.iter().map(|told| &told.broker);
+        let pods = pods_for_undo(undoing, brokers.clone().next());
+        brokers.map(settings_query).chain(pods).collect()
     }
-    let (passed, started) = since(&seen.memory, "since", seen.now);
-    if passed >= seconds {
-        // Helm deletes the other name servers next.
-        for server in list_of(list) {
-            let info = view.cluster_info(server);
-            if let Some(broker) = brokers
-                .iter()
-                .find(|broker| !info.as_ref().is_ok_and(|info| broker.is_registered(info)))
-            {
-                return wait(format!(
-                    "name server {server} is down or does not list broker {}",
-                    broker.pod
-                ));
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        Ok(self.evaluate(false, View::new(seen)))
+    }
+
+    fn undoable(&self) -> bool {
+        true
+    }
+
+    fn undo(&self, seen: &Observation) -> Assessment {
+        Ok(self.evaluate(true, View::new(seen)))
+    }
+}
+
+impl BrokersTold<'_> {
+    fn evaluate(&self, undoing: bool, view: View<'_>) -> Verdict<Command> {
+        let mut commands = Vec::new();
+        let mut silent = Vec::new();
+        let mut total = 0;
+        for ToldBroker { broker, previous } in self.brokers {
+            if undoing && view.is_down(broker) {
+                continue;
+            }
+            let list = if undoing { previous } else { self.list };
+            total += 1;
+            match view.settings(&broker.address) {
+                Ok(settings) if settings.name_servers() == list => {}
+                Ok(_) => commands.push(set(&broker.address, NAME_SERVER_SETTING, list)),
+                Err(unanswered) => {
+                    silent.push(format!("broker {}: {}", broker.pod, unanswered.why));
+                }
             }
         }
-        return Verdict::Done;
+        let need = "need their name server list updated";
+        of_many(commands, need, &silent, "", (total, "brokers"))
     }
-    Verdict::Wait {
-        why: "brokers are reloading their name server list".to_owned(),
-        progress: Some(Progress {
-            done: passed,
-            total: seconds,
-            unit: "seconds".to_owned(),
-        }),
-        memory: Memory::from([("since".to_owned(), started)]),
+}
+
+/// Waits until every broker has had time to reload its list.
+pub(crate) struct BrokersReleased<'a> {
+    pub list: &'a str,
+    pub brokers: &'a [Broker],
+    pub seconds: u64,
+}
+
+impl Condition for BrokersReleased<'_> {
+    fn seconds(&self) -> u64 {
+        self.seconds + 120
+    }
+
+    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+        let Self { list, brokers, .. } = *self;
+        let servers = list_of(list)
+            .into_iter()
+            .map(|server| Query::rocketmq(server, Request::ClusterInfo));
+        brokers.iter().map(settings_query).chain(servers).collect()
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let Self { list, brokers, .. } = *self;
+        let view = View::new(seen);
+        for broker in brokers {
+            match view.settings(&broker.address) {
+                Ok(settings) if settings.name_servers() == list => {}
+                Ok(settings) => {
+                    return Ok(wait(format!(
+                        "broker {} uses the name servers `{}` instead of `{list}`",
+                        broker.pod,
+                        settings.name_servers()
+                    )));
+                }
+                Err(unanswered) => {
+                    return Ok(wait(format!("broker {}: {}", broker.pod, unanswered.why)));
+                }
+            }
+        }
+        let (passed, started) = since(&seen.memory, "since", seen.now);
+        if passed >= self.seconds {
+            // Helm deletes the other name servers next.
+            for server in list_of(list) {
+                let info = view.cluster_info(server);
+                if let Some(broker) = brokers
+                    .iter()
+                    .find(|broker| !info.as_ref().is_ok_and(|info| broker.is_registered(info)))
+                {
+                    return Ok(wait(format!(
+                        "name server {server} is down or does not list broker {}",
+                        broker.pod
+                    )));
+                }
+            }
+            return Ok(Verdict::Done);
+        }
+        Ok(countdown(
+            "brokers are reloading their name server list",
+            (passed, self.seconds),
+            "since",
+            started,
+        ))
+    }
+
+    fn undoable(&self) -> bool {
+        true
     }
 }

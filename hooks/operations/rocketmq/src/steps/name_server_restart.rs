@@ -2,125 +2,125 @@
 
 use midships_client_kubernetes::DataVolume;
 use midships_client_kubernetes::pinning::Policy;
-use midships_engine::step::{Memory, Unanswered, Verdict};
+use midships_engine::step::Verdict;
 use midships_operations_workloads::restart::{self, Stage};
+use midships_operations_workloads::verdict::{remembering, wait};
 
-use super::{
-    NameServerRenewal, Observation, evicting, is_believed, key_values, placement, since, wait,
-    wait_again,
-};
+use super::condition::{Assessment, Condition};
+use super::key_values::{self, KeyValuesCopied};
+use super::placement::PodsPinned;
+use super::verdicts::{evicting, is_believed, since, wait_again};
 use crate::guard;
+use crate::query::Observation;
+use crate::restart_targets::NameServerRenewal;
 use crate::view::{View, ask_inventory, ask_name_server, ask_pods, ask_stateful_sets};
-use crate::vocabulary::{Command, Query};
+use crate::vocabulary::Query;
 
 /// How long brokers may take until they have told a name server all their topics, in seconds: they do so at least once a minute
 /// (`registerNameServerPeriod`).
 const TOPICS_TOLD_SECONDS: u64 = 70;
 
-/// What has to be known of the name server, of the others and of what they hold.
-pub(super) fn queries(renewal: &NameServerRenewal, view: View<'_>) -> Vec<Query> {
-    let mut wanted = vec![
-        ask_pods(&renewal.cluster),
-        ask_stateful_sets(&renewal.cluster),
-    ];
-    wanted.extend(pinning(renewal, view).map(|_| ask_inventory(&renewal.cluster)));
-    let servers = renewal.others.iter().chain([&renewal.address]);
-    wanted.extend(servers.clone().flat_map(|server| ask_name_server(server)));
-    if renewal.ephemeral {
-        let held =
-            servers.flat_map(|server| key_values::queries(server, &renewal.key_value_namespaces));
-        wanted.extend(held);
-    }
-    wanted
-}
+/// Restarts one name server.
+pub(crate) struct NameServerRestarted<'a>(pub &'a NameServerRenewal);
 
-/// Judges a name server that is renewed.
-pub(super) fn assess(renewal: &NameServerRenewal, seen: &Observation) -> Verdict<Command> {
-    match renewed(renewal, seen) {
-        Ok(verdict) => verdict,
-        Err(unanswered) => wait(format!("{}: {}", unanswered.object, unanswered.why)),
+impl Condition for NameServerRestarted<'_> {
+    /// The stop and the start, and a wait of 10 minutes for other name servers.
+    fn seconds(&self) -> u64 {
+        900
     }
-}
 
-fn renewed(
-    renewal: &NameServerRenewal,
-    seen: &Observation,
-) -> Result<Verdict<Command>, Unanswered> {
-    let view = View::new(seen);
-    let cluster = &renewal.cluster;
-    if let Some(policy) = pinning(renewal, view) {
-        match placement::assess(cluster, &policy, view) {
-            Verdict::Done => {}
-            unfinished => return Ok(unfinished),
+    fn queries(&self, _: bool, view: View<'_>) -> Vec<Query> {
+        let renewal = self.0;
+        let mut wanted = vec![
+            ask_pods(&renewal.cluster),
+            ask_stateful_sets(&renewal.cluster),
+        ];
+        wanted.extend(pinning(renewal, view).map(|_| ask_inventory(&renewal.cluster)));
+        let servers = renewal.others.iter().chain([&renewal.address]);
+        wanted.extend(servers.clone().flat_map(|server| ask_name_server(server)));
+        if renewal.ephemeral {
+            let held = servers
+                .flat_map(|server| key_values::queries(server, &renewal.key_value_namespaces));
+            wanted.extend(held);
         }
+        wanted
     }
-    let pods = view.pods(cluster)?;
-    let stage = restart::stage(
-        &renewal.pod,
-        &renewal.stateful_set,
-        pods,
-        view.stateful_sets(cluster)?,
-    )?;
-    if let Stage::Outdated(pod) = stage {
-        let why = format!("name server {} is on an outdated revision", pod.name);
-        // The others may have lost with their own pods what would go with this one.
-        if renewal.ephemeral && pod.ready {
-            let own = [renewal.address.clone()];
-            match key_values::assess(
-                &renewal.key_value_namespaces,
-                &own,
-                &[],
-                &renewal.others,
-                seen,
-            ) {
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let (renewal, view) = (self.0, View::new(seen));
+        let cluster = &renewal.cluster;
+        if let Some(policy) = &pinning(renewal, view) {
+            match (PodsPinned { cluster, policy }).assess(seen)? {
                 Verdict::Done => {}
                 unfinished => return Ok(unfinished),
             }
         }
-        if !is_believed(seen) {
-            return Ok(wait_again(why));
+        let pods = view.pods(cluster)?;
+        let stage = restart::stage(
+            &renewal.pod,
+            &renewal.stateful_set,
+            pods,
+            view.stateful_sets(cluster)?,
+        )?;
+        if let Stage::Outdated(pod) = stage {
+            let why = format!("name server {} is on an outdated revision", pod.name);
+            // The others may have lost with their own pods what would go with this one.
+            if renewal.ephemeral && pod.ready {
+                let copy = KeyValuesCopied {
+                    namespaces: &renewal.key_value_namespaces,
+                    sources: std::slice::from_ref(&renewal.address),
+                    targets: &[],
+                    foreign_targets: &renewal.others,
+                };
+                match copy.assess(seen)? {
+                    Verdict::Done => {}
+                    unfinished => return Ok(unfinished),
+                }
+            }
+            if !is_believed(seen) {
+                return Ok(wait_again(why));
+            }
+            return Ok(evicting(guard::clear_name_server(renewal, pod, seen), why));
         }
-        return Ok(evicting(guard::clear_name_server(renewal, pod, seen), why));
-    }
-    if stage != Stage::Ready {
-        return Ok(wait(view.describe_pod(cluster, &renewal.pod)));
-    }
-    let info = view.cluster_info(&renewal.address)?;
-    let known = view.topics(&renewal.address)?;
-    for broker in &renewal.brokers {
-        if !broker.is_registered(info) {
-            return Ok(wait(format!(
-                "{} does not list broker {}",
-                renewal.address, broker.pod
-            )));
+        if stage != Stage::Ready {
+            return Ok(wait(view.describe_pod(cluster, &renewal.pod)));
         }
-    }
-    let (passed, started) = since(&seen.memory, "listed", seen.now);
-    for other in &renewal.others {
-        let lacking = view.topics(other)?.difference(known).count();
-        // What no broker has told it by then, none has: others remember topics that were deleted without them.
-        if lacking > 0 && passed < TOPICS_TOLD_SECONDS {
-            return Ok(Verdict::Wait {
-                why: format!(
-                    "{} is missing {lacking} topics that {other} lists",
-                    renewal.address
-                ),
-                progress: None,
-                memory: Memory::from([("listed".to_owned(), started)]),
-            });
+        let info = view.cluster_info(&renewal.address)?;
+        let known = view.topics(&renewal.address)?;
+        for broker in &renewal.brokers {
+            if !broker.is_registered(info) {
+                return Ok(wait(format!(
+                    "{} does not list broker {}",
+                    renewal.address, broker.pod
+                )));
+            }
         }
+        let (passed, started) = since(&seen.memory, "listed", seen.now);
+        for other in &renewal.others {
+            let lacking = view.topics(other)?.difference(known).count();
+            // What no broker has told it by then, none has: others remember topics that were deleted without them.
+            if lacking > 0 && passed < TOPICS_TOLD_SECONDS {
+                return Ok(remembering(
+                    format!(
+                        "{} is missing {lacking} topics that {other} lists",
+                        renewal.address
+                    ),
+                    "listed",
+                    started,
+                ));
+            }
+        }
+        if renewal.ephemeral && !renewal.others.is_empty() {
+            let copy = KeyValuesCopied {
+                namespaces: &renewal.key_value_namespaces,
+                sources: &renewal.others,
+                targets: std::slice::from_ref(&renewal.address),
+                foreign_targets: &[],
+            };
+            return copy.assess(seen);
+        }
+        Ok(Verdict::Done)
     }
-    if renewal.ephemeral && !renewal.others.is_empty() {
-        let target = [renewal.address.clone()];
-        return Ok(key_values::assess(
-            &renewal.key_value_namespaces,
-            &renewal.others,
-            &target,
-            &[],
-            seen,
-        ));
-    }
-    Ok(Verdict::Done)
 }
 
 /// With HostPath volumes, the new pod may land on another name server's node and must then be moved.

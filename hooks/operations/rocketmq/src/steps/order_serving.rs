@@ -5,8 +5,25 @@ use midships_client_rocketmq::Request;
 use midships_engine::step::Unanswered;
 use midships_model::rocketmq::name_server_settings::SERVE_ORDER;
 
+use super::condition::{Assessment, Condition};
+use super::verdicts::acting;
+use crate::query::Observation;
 use crate::view::View;
 use crate::vocabulary::{Command, Query};
+
+/// Enables the setting on the name servers at these addresses.
+pub(crate) struct OrderServed<'a>(pub &'a [String]);
+
+impl Condition for OrderServed<'_> {
+    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+        queries(self.0)
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let commands = commands(self.0, View::new(seen))?;
+        Ok(acting(commands, "changes to apply"))
+    }
+}
 
 pub(crate) fn queries(name_servers: &[String]) -> Vec<Query> {
     let query = |server: &String| Query::rocketmq(server, Request::NameServerConfiguration);
@@ -22,10 +39,10 @@ pub(crate) fn commands(
         let current = view.name_server_settings(server)?.get(SERVE_ORDER);
         if !current.is_some_and(|value| value.eq_ignore_ascii_case("true")) {
             let properties = [(SERVE_ORDER.to_owned(), "true".to_owned())].into();
-            commands.push(Command::Rocketmq {
-                address: server.clone(),
-                request: Request::UpdateNameServerConfiguration { properties },
-            });
+            commands.push(Command::rocketmq(
+                server,
+                Request::UpdateNameServerConfiguration { properties },
+            ));
         }
     }
     Ok(commands)

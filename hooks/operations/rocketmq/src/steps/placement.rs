@@ -2,23 +2,36 @@
 
 use midships_client_kubernetes::pinning::{self, Policy};
 use midships_engine::step::Verdict;
+use midships_operations_workloads::verdict::wait;
 
-use super::wait;
-use crate::view::View;
-use crate::vocabulary::Command;
+use super::condition::{Assessment, Condition};
+use crate::query::Observation;
+use crate::view::{View, ask_inventory};
+use crate::vocabulary::{Command, Query};
 
-pub(super) fn assess(cluster: &str, policy: &Policy, view: View<'_>) -> Verdict<Command> {
-    match view
-        .inventory(cluster)
-        .map(|inventory| pinning::next(policy, inventory))
-    {
-        Ok(Verdict::Done) => Verdict::Done,
-        Ok(Verdict::Act { commands, why }) => Verdict::Act {
-            commands: commands.into_iter().map(Command::from).collect(),
-            why,
-        },
-        Ok(Verdict::Wait { why, .. }) => wait(why),
-        Ok(Verdict::Fail(problem)) => Verdict::Fail(problem),
-        Err(unanswered) => wait(unanswered.why),
+/// Pins the pods of one StatefulSet.
+pub(crate) struct PodsPinned<'a> {
+    pub cluster: &'a str,
+    pub policy: &'a Policy,
+}
+
+impl Condition for PodsPinned<'_> {
+    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+        vec![ask_inventory(self.cluster)]
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let inventory = View::new(seen).inventory(self.cluster);
+        let next = inventory.map(|inventory| pinning::next(self.policy, inventory));
+        Ok(match next {
+            Ok(Verdict::Done) => Verdict::Done,
+            Ok(Verdict::Act { commands, why }) => Verdict::Act {
+                commands: commands.into_iter().map(Command::from).collect(),
+                why,
+            },
+            Ok(Verdict::Wait { why, .. }) => wait(why),
+            Ok(Verdict::Fail(problem)) => Verdict::Fail(problem),
+            Err(unanswered) => wait(unanswered.why),
+        })
     }
 }

@@ -5,9 +5,12 @@ use std::collections::BTreeSet;
 use midships_client_rocketmq::Request;
 use midships_engine::step::{Memory, Verdict};
 
-use super::{Observation, Scene, count};
+use super::condition::{Assessment, Condition};
+use super::verdicts::count;
+use crate::query::Observation;
+use crate::scene::Scene;
 use crate::view::{View, ask_name_server};
-use crate::vocabulary::{Command, Query};
+use crate::vocabulary::Query;
 
 /// Everything that has to be asked to know whether every name server lists every broker and topic.
 #[must_use]
@@ -66,15 +69,37 @@ pub(crate) fn missing(scene: &Scene, view: View<'_>) -> (Vec<String>, usize, usi
     )
 }
 
-pub(super) fn assess_registered(scene: &Scene, seen: &Observation) -> Verdict<Command> {
-    let (missing, done, total) = missing(scene, View::new(seen));
-    if missing.is_empty() {
-        Verdict::Done
-    } else {
-        Verdict::Wait {
-            why: missing.join("; "),
-            progress: Some(count(done, total, "registrations")),
-            memory: Memory::new(),
+/// Waits until the brokers have registered.
+pub(crate) struct BrokersRegistered<'a>(pub &'a Scene);
+
+impl Condition for BrokersRegistered<'_> {
+    /// A broker reloads its list every 120 s where the period cannot be set, then registers within 30 s (4.9.4 to 5.3.0).
+    fn seconds(&self) -> u64 {
+        300
+    }
+
+    fn queries(&self, undoing: bool, view: View<'_>) -> Vec<Query> {
+        if undoing {
+            return Vec::new();
         }
+        [self.0.identities(), queries(&self.0.as_seen(view))].concat()
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let view = View::new(seen);
+        let (missing, done, total) = missing(&self.0.as_seen(view), view);
+        Ok(if missing.is_empty() {
+            Verdict::Done
+        } else {
+            Verdict::Wait {
+                why: missing.join("; "),
+                progress: Some(count(done, total, "registrations")),
+                memory: Memory::new(),
+            }
+        })
+    }
+
+    fn undoable(&self) -> bool {
+        true
     }
 }

@@ -3,23 +3,24 @@
 use std::collections::BTreeMap;
 
 use midships_client_rocketmq::Request;
-use midships_engine::step::{Memory, Problem, Progress, Unanswered, Verdict};
+use midships_engine::step::{Limits, Memory, Problem, Progress, Unanswered, Verdict};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
+use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
 
-use super::addition::order_queries;
-use super::{
-    Observation, SETTLE_SECONDS, STILL_PATIENCE_SECONDS, acting, key_values::putting, set, since,
-    tell, turning::turning, wait,
-};
+use super::condition::{Assessment, Condition, limits};
+use super::key_values::{order_queries, putting};
+use super::turning::{SETTLE_SECONDS, STILL_PATIENCE_SECONDS, turning};
+use super::verdicts::{acting, since};
 use crate::desired::Broker;
 use crate::lag::{self, Lag, Remainder};
 use crate::losses::Safeguards;
 use crate::metadata::{self, DRAINED_MARK, LEAVING_MARK};
+use crate::query::Observation;
 use crate::view::{
     OPEN, PERMISSION_SETTING, READ_ONLY, View, ask_log_end, ask_pods, settings_query,
 };
-use crate::vocabulary::{Command, Query};
+use crate::vocabulary::{Command, Query, set, tell};
 
 /// How many remainders a wait names.
 const NAMED: usize = 5;
@@ -32,7 +33,7 @@ const EMPTY_SECONDS: u64 = 5;
 const REVIVE_STILL_SECONDS: u64 = 60;
 
 /// How often the drain looks, in milliseconds: it asks for every topic.
-pub(super) const DRAIN_POLL_MILLISECONDS: u64 = 5_000;
+const DRAIN_POLL_MILLISECONDS: u64 = 5_000;
 
 /// An entry of the order configuration as it was and as it shall be.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -91,17 +92,8 @@ impl RemovalPart {
         }
     }
 
-    /// Whether it lowers something that is brought back when the plan is taken back. The others only wait, or set a mark that
-    /// goes with the first one.
-    fn lowers(self) -> bool {
-        matches!(
-            self,
-            Self::OrderConfigurationShortened | Self::MastersClosed
-        )
-    }
-
     /// How long it may take, in seconds.
-    pub(super) fn seconds(self, removal: &Removal) -> u64 {
+    fn seconds(self, removal: &Removal) -> u64 {
         match self {
             Self::OrderConfigurationShortened | Self::MastersClosed => 120,
             Self::ClientsTurned => {
@@ -112,35 +104,78 @@ impl RemovalPart {
     }
 }
 
-/// What has to be known for a part.
-pub(super) fn queries(
-    removal: &Removal,
-    part: RemovalPart,
-    undoing: bool,
-    view: View<'_>,
-) -> Vec<Query> {
-    let masters = removal.masters.iter();
-    let safeguards = &removal.safeguards;
-    match part {
-        _ if undoing && !part.lowers() => Vec::new(),
-        RemovalPart::OrderConfigurationShortened => order_queries(&removal.name_servers),
-        RemovalPart::MastersClosed => {
-            let mut wanted = marked_queries(&removal.masters);
-            wanted.extend(removal.heirs.iter().map(settings_query));
-            if undoing {
-                wanted.extend(masters.map(|master| ask_pods(master.release())));
-            }
-            wanted
+/// Performs one part of a removal.
+pub(crate) struct GroupsRemoved<'a> {
+    pub removal: &'a Removal,
+    pub part: RemovalPart,
+}
+
+impl Condition for GroupsRemoved<'_> {
+    fn limits(&self) -> Limits {
+        let mut limits = limits(self.part.seconds(self.removal), self.undoable());
+        if self.part == RemovalPart::GroupsDrained {
+            limits.poll_milliseconds = DRAIN_POLL_MILLISECONDS;
         }
-        RemovalPart::ClientsTurned => masters
-            .flat_map(|master| ask_log_end(master, view))
-            .chain(marked_queries(&removal.masters))
-            .chain(safeguards.queries(&removal.masters, view))
-            .collect(),
-        RemovalPart::GroupsDrained => masters
-            .flat_map(|master| lag::queries(master, safeguards.discard_unread, view))
-            .chain(safeguards.queries(&removal.masters, view))
-            .collect(),
+        limits
+    }
+
+    fn queries(&self, undoing: bool, view: View<'_>) -> Vec<Query> {
+        let Self { removal, part } = *self;
+        let masters = removal.masters.iter();
+        let safeguards = &removal.safeguards;
+        match part {
+            // These only wait, or set a mark that the undo of `MastersClosed` removes.
+            RemovalPart::ClientsTurned | RemovalPart::GroupsDrained if undoing => Vec::new(),
+            RemovalPart::OrderConfigurationShortened => order_queries(&removal.name_servers),
+            RemovalPart::MastersClosed => {
+                let mut wanted = marked_queries(&removal.masters);
+                wanted.extend(removal.heirs.iter().map(settings_query));
+                if undoing {
+                    wanted.extend(masters.map(|master| ask_pods(master.release())));
+                }
+                wanted
+            }
+            RemovalPart::ClientsTurned => masters
+                .flat_map(|master| ask_log_end(master, view))
+                .chain(marked_queries(&removal.masters))
+                .chain(safeguards.queries(&removal.masters, view))
+                .collect(),
+            RemovalPart::GroupsDrained => masters
+                .flat_map(|master| lag::queries(master, safeguards.discard_unread, view))
+                .chain(safeguards.queries(&removal.masters, view))
+                .collect(),
+        }
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let view = View::new(seen);
+        match self.part {
+            RemovalPart::OrderConfigurationShortened => shortened(self.removal, false, view),
+            RemovalPart::MastersClosed => Ok(with_heirs(self.removal, true, view)),
+            RemovalPart::ClientsTurned => turned(self.removal, seen),
+            RemovalPart::GroupsDrained => drained(self.removal, seen),
+        }
+    }
+
+    fn undoable(&self) -> bool {
+        true
+    }
+
+    fn undo(&self, seen: &Observation) -> Assessment {
+        let view = View::new(seen);
+        match self.part {
+            RemovalPart::OrderConfigurationShortened => shortened(self.removal, true, view),
+            RemovalPart::MastersClosed => Ok(with_heirs(self.removal, false, view)),
+            RemovalPart::ClientsTurned | RemovalPart::GroupsDrained => Ok(Verdict::Done),
+        }
+    }
+
+    /// Opens the masters that were closed.
+    fn relief(&self, seen: &Observation) -> Vec<Command> {
+        match with_heirs(self.removal, false, View::new(seen)) {
+            Verdict::Act { commands, .. } => commands,
+            _ => Vec::new(),
+        }
     }
 }
 
@@ -155,37 +190,7 @@ pub(super) fn marked_queries(masters: &[Broker]) -> Vec<Query> {
     masters.iter().flat_map(ask).collect()
 }
 
-/// Judges a part.
-pub(super) fn assess(
-    removal: &Removal,
-    part: RemovalPart,
-    undoing: bool,
-    seen: &Observation,
-) -> Verdict<Command> {
-    let view = View::new(seen);
-    let judged = match part {
-        _ if undoing && !part.lowers() => return Verdict::Done,
-        RemovalPart::OrderConfigurationShortened => shortened(removal, undoing, view),
-        RemovalPart::MastersClosed => Ok(with_heirs(removal, !undoing, view)),
-        RemovalPart::ClientsTurned => turned(removal, seen),
-        RemovalPart::GroupsDrained => drained(removal, seen),
-    };
-    judged.unwrap_or_else(|unanswered| wait(format!("{}: {}", unanswered.object, unanswered.why)))
-}
-
-/// Opens the masters that were closed.
-pub(super) fn relief(removal: &Removal, seen: &Observation) -> Vec<Command> {
-    match with_heirs(removal, false, View::new(seen)) {
-        Verdict::Act { commands, .. } => commands,
-        _ => Vec::new(),
-    }
-}
-
-fn shortened(
-    removal: &Removal,
-    undoing: bool,
-    view: View<'_>,
-) -> Result<Verdict<Command>, Unanswered> {
+fn shortened(removal: &Removal, undoing: bool, view: View<'_>) -> Assessment {
     let mut commands = Vec::new();
     for server in &removal.name_servers {
         let held = view.key_values(server, ORDER_CONFIGURATION)?;
@@ -312,7 +317,7 @@ fn obstacle(removal: &Removal, view: View<'_>) -> Result<Option<Problem>, Unansw
 }
 
 /// Waits until clients have turned to the groups that stay.
-fn turned(removal: &Removal, seen: &Observation) -> Result<Verdict<Command>, Unanswered> {
+fn turned(removal: &Removal, seen: &Observation) -> Assessment {
     let view = View::new(seen);
     if let Some(problem) = obstacle(removal, view)? {
         return Ok(Verdict::Fail(problem));
@@ -332,7 +337,7 @@ fn turned(removal: &Removal, seen: &Observation) -> Result<Verdict<Command>, Una
 }
 
 /// Waits until nothing is left, with what is left in the log: for whom, how fast it becomes less and how long that takes.
-fn drained(removal: &Removal, seen: &Observation) -> Result<Verdict<Command>, Unanswered> {
+fn drained(removal: &Removal, seen: &Observation) -> Assessment {
     let view = View::new(seen);
     if let Some(problem) = obstacle(removal, view)? {
         return Ok(Verdict::Fail(problem));

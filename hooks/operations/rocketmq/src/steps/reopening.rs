@@ -1,17 +1,38 @@
 //! A master that stays read-only although nothing is restarting or removing it becomes writable again.
 
-use midships_engine::step::{Memory, Progress, Unanswered, Verdict};
+use midships_engine::step::{Unanswered, Verdict};
+use midships_operations_workloads::verdict::{act, wait};
 
-use super::{Observation, removal, set, since};
+use super::condition::{Assessment, Condition};
+use super::removal;
+use super::verdicts::{countdown, since};
 use crate::desired::Broker;
 use crate::metadata::LEAVING_MARK;
+use crate::query::Observation;
 use crate::view::{OPEN, PERMISSION_SETTING, View, ask_pods};
-use crate::vocabulary::{Command, Query};
+use crate::vocabulary::{Query, set};
 
 /// How long a master must stay read-only before that counts as a fault, in seconds.
 const GRACE_SECONDS: u64 = 10;
 /// The same for a master marked for removal. No Job holds the lease while Helm applies, and Helm may be about to delete it.
-pub(super) const REMOVAL_GRACE_SECONDS: u64 = 300;
+const REMOVAL_GRACE_SECONDS: u64 = 300;
+
+/// Makes a master writable after a grace period.
+pub(crate) struct BrokerReopened<'a>(pub &'a Broker);
+
+impl Condition for BrokerReopened<'_> {
+    fn seconds(&self) -> u64 {
+        3 * REMOVAL_GRACE_SECONDS
+    }
+
+    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+        queries(self.0)
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        evaluate(self.0, seen).or_else(|unanswered| Ok(wait(unanswered.why)))
+    }
+}
 
 pub(crate) fn queries(broker: &Broker) -> Vec<Query> {
     let mut wanted = removal::marked_queries(std::slice::from_ref(broker));
@@ -32,7 +53,7 @@ pub(crate) fn is_left_read_only(broker: &Broker, view: View<'_>) -> Result<bool,
     Ok(!settings.is_open() && settings.check_master(broker).is_ok())
 }
 
-pub(super) fn assess(broker: &Broker, seen: &Observation) -> Result<Verdict<Command>, Unanswered> {
+fn evaluate(broker: &Broker, seen: &Observation) -> Assessment {
     let view = View::new(seen);
     if !is_left_read_only(broker, view)? {
         return Ok(Verdict::Done);
@@ -48,21 +69,23 @@ pub(super) fn assess(broker: &Broker, seen: &Observation) -> Result<Verdict<Comm
     let (passed, started) = since(&seen.memory, "read-only", seen.now);
     let why = format!("broker {} was left read-only", broker.pod);
     Ok(if passed < grace {
-        Verdict::Wait {
-            why,
-            progress: Some(Progress {
-                done: passed,
-                total: grace,
-                unit: "seconds".to_owned(),
-            }),
-            memory: Memory::from([("read-only".to_owned(), started)]),
-        }
+        countdown(why, (passed, grace), "read-only", started)
     } else if is_marked {
         removal::closed(std::slice::from_ref(broker), false, view)
     } else {
-        Verdict::Act {
-            commands: vec![set(&broker.address, PERMISSION_SETTING, OPEN)],
-            why,
-        }
+        act([set(&broker.address, PERMISSION_SETTING, OPEN)], why)
     })
+}
+
+/// Makes masters writable after a cancelled scale-in.
+pub(crate) struct MastersOpened<'a>(pub &'a [Broker]);
+
+impl Condition for MastersOpened<'_> {
+    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+        removal::marked_queries(self.0)
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        Ok(removal::closed(self.0, false, View::new(seen)))
+    }
 }

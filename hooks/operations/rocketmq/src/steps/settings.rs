@@ -6,9 +6,11 @@ use midships_client_rocketmq::Request;
 use midships_engine::step::Verdict;
 use serde::{Deserialize, Serialize};
 
-use super::{Observation, of_many};
+use super::condition::{Assessment, Condition};
+use super::verdicts::of_many;
 use crate::desired::Broker;
-use crate::view::{View, settings_query};
+use crate::query::Observation;
+use crate::view::{View, ask_pods, settings_query};
 use crate::vocabulary::{Command, Query};
 
 /// A broker with the values that it shall get and those that it had.
@@ -22,16 +24,31 @@ pub struct SetBroker {
     pub settings: BTreeMap<String, String>,
 }
 
-/// What has to be known of these brokers.
-pub(super) fn queries(brokers: &[SetBroker]) -> Vec<Query> {
-    brokers
-        .iter()
-        .map(|set| settings_query(&set.broker))
-        .collect()
+/// Applies settings to running brokers.
+pub(crate) struct SettingsApplied<'a>(pub &'a [SetBroker]);
+
+impl Condition for SettingsApplied<'_> {
+    fn queries(&self, undoing: bool, _: View<'_>) -> Vec<Query> {
+        let brokers = self.0.iter().map(|set| &set.broker);
+        let pods = pods_for_undo(undoing, brokers.clone().next());
+        brokers.map(settings_query).chain(pods).collect()
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        Ok(evaluate(self.0, false, seen))
+    }
+
+    fn undoable(&self) -> bool {
+        true
+    }
+
+    fn undo(&self, seen: &Observation) -> Assessment {
+        Ok(evaluate(self.0, true, seen))
+    }
 }
 
 /// Judges whether each broker has its values, or, undoing, those of before.
-pub(super) fn assess(brokers: &[SetBroker], undoing: bool, seen: &Observation) -> Verdict<Command> {
+fn evaluate(brokers: &[SetBroker], undoing: bool, seen: &Observation) -> Verdict<Command> {
     let view = View::new(seen);
     let mut commands = Vec::new();
     let mut silent = Vec::new();
@@ -50,12 +67,10 @@ pub(super) fn assess(brokers: &[SetBroker], undoing: bool, seen: &Observation) -
                     .map(|(key, value)| (key.clone(), value.clone()))
                     .collect();
                 if !differing.is_empty() {
-                    commands.push(Command::Rocketmq {
-                        address: broker.address.clone(),
-                        request: Request::UpdateBrokerConfiguration {
-                            properties: differing,
-                        },
-                    });
+                    let request = Request::UpdateBrokerConfiguration {
+                        properties: differing,
+                    };
+                    commands.push(Command::rocketmq(&broker.address, request));
                 }
             }
             Err(_) if undoing && view.is_down(broker) => {}
@@ -64,4 +79,11 @@ pub(super) fn assess(brokers: &[SetBroker], undoing: bool, seen: &Observation) -
     }
     let total = (brokers.len(), "brokers");
     of_many(commands, "need their settings updated", &silent, "", total)
+}
+
+/// An undo skips brokers that are down, which it recognizes by their pods: they reread their configuration when they start.
+pub(super) fn pods_for_undo(undoing: bool, broker: Option<&Broker>) -> Option<Query> {
+    broker
+        .filter(|_| undoing)
+        .map(|broker| ask_pods(broker.release()))
 }

@@ -2,7 +2,20 @@
 
 use midships_engine::step::{Memory, Progress};
 
-use super::{Observation, SETTLE_SECONDS, STILL_PATIENCE_SECONDS, STILL_SECONDS, since};
+use super::verdicts::since;
+use crate::query::Observation;
+
+/// How long after a client's next look at the routes a producer may still send to where it sent
+/// before: its look takes up to 3 s and it may be in the middle of a send with two retries.
+pub(super) const SETTLE_SECONDS: u64 = 15;
+
+/// How long a drained broker's message count has to stand still.
+const STILL_SECONDS: u64 = 5;
+
+/// How much longer than the clients need the drain waits for messages that go on arriving, such as
+/// delayed ones that the broker itself puts. After that it goes on: the data stays on the volume
+/// and a client's send is retried at another broker.
+pub(super) const STILL_PATIENCE_SECONDS: u64 = 60;
 
 /// How far clients are that turn away from closed masters, whose commit logs end there altogether, and what has to be
 /// remembered of it; none when they have turned away. They have had the time to look at the routes then, and no message arrives

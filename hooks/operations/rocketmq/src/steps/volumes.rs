@@ -2,56 +2,62 @@
 
 use midships_client_kubernetes::growth::GrownClaim;
 use midships_client_kubernetes::inventory::Inventory;
-use midships_engine::step::{Unanswered, Verdict};
-use midships_operations_workloads::{verdict, volumes};
+use midships_engine::step::Verdict;
+use midships_operations_workloads::verdict::{self, wait};
+use midships_operations_workloads::volumes;
 
-use super::{Observation, wait};
+use super::condition::{Assessment, Condition};
 use crate::health;
+use crate::query::Observation;
 use crate::view::{View, ask_claims};
 use crate::vocabulary::{Command, Query};
 
-/// Judges whether every claim has grown.
-pub(super) fn assess_grown(
-    cluster: &str,
-    grown: &[GrownClaim],
-    seen: &Observation,
-) -> Verdict<Command> {
-    let claims = match View::new(seen).claims(cluster) {
-        Ok(claims) => claims,
-        Err(unanswered) => return wait(unanswered.why),
-    };
-    verdict::map(
-        volumes::expand(grown, claims, |_| false),
-        Command::GrowClaim,
-    )
+/// Expands PVCs.
+pub(crate) struct ClaimsGrown<'a> {
+    pub cluster: &'a str,
+    pub claims: &'a [GrownClaim],
 }
 
-/// What has to be known of a StatefulSet that makes room, of its pods and of its claims.
-pub(super) fn room_queries(cluster: &str, view: View<'_>) -> Vec<Query> {
-    let mut wanted = health::queries(cluster, view);
-    wanted.push(ask_claims(cluster));
-    wanted
-}
+impl Condition for ClaimsGrown<'_> {
+    /// A file system grows in seconds, a cloud volume in minutes.
+    fn seconds(&self) -> u64 {
+        900
+    }
 
-/// Judges whether a StatefulSet of another size is gone, its pods left running.
-pub(super) fn assess_room(
-    cluster: &str,
-    stateful_set: &str,
-    mebibytes: u64,
-    seen: &Observation,
-) -> Verdict<Command> {
-    match made_room(cluster, stateful_set, mebibytes, seen) {
-        Ok(verdict) => verdict,
-        Err(unanswered) => wait(unanswered.why),
+    fn queries(&self, _: bool, _: View<'_>) -> Vec<Query> {
+        vec![ask_claims(self.cluster)]
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let expansion = match View::new(seen).claims(self.cluster) {
+            Ok(found) => volumes::expand(self.claims, found, |_| false),
+            Err(unanswered) => wait(unanswered.why),
+        };
+        Ok(verdict::map(expansion, Command::GrowClaim))
     }
 }
 
-fn made_room(
-    cluster: &str,
-    stateful_set: &str,
-    mebibytes: u64,
-    seen: &Observation,
-) -> Result<Verdict<Command>, Unanswered> {
+/// Deletes a StatefulSet with another volume size, orphaning its pods.
+pub(crate) struct RoomMade<'a> {
+    pub cluster: &'a str,
+    pub stateful_set: &'a str,
+    pub mebibytes: u64,
+}
+
+impl Condition for RoomMade<'_> {
+    fn queries(&self, _: bool, view: View<'_>) -> Vec<Query> {
+        let mut wanted = health::queries(self.cluster, view);
+        wanted.push(ask_claims(self.cluster));
+        wanted
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        made_room(self.cluster, self.stateful_set, self.mebibytes, seen)
+            .or_else(|unanswered| Ok(wait(unanswered.why)))
+    }
+}
+
+fn made_room(cluster: &str, stateful_set: &str, mebibytes: u64, seen: &Observation) -> Assessment {
     let view = View::new(seen);
     let sets = view.stateful_sets(cluster)?;
     let Some(set) = sets.iter().find(|set| set.name == stateful_set) else {

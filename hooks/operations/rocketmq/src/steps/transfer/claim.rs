@@ -5,8 +5,10 @@ use midships_client_rocketmq::Request;
 use midships_engine::step::{Problem, Unanswered};
 use serde::{Deserialize, Serialize};
 
-use super::{Judged, Transfer, acting};
-use crate::steps::key_values::putting;
+use super::plan::Transfer;
+use crate::steps::condition::Assessment;
+use crate::steps::key_values::{deleting, putting};
+use crate::steps::verdicts::acting;
 use crate::view::View;
 use crate::vocabulary::{Command, Query};
 
@@ -94,7 +96,7 @@ pub(super) fn foreign(transfer: &Transfer, view: View<'_>) -> Result<Option<Prob
     Ok(None)
 }
 
-pub(super) fn made(transfer: &Transfer, view: View<'_>) -> Judged {
+pub(super) fn made(transfer: &Transfer, view: View<'_>) -> Assessment {
     let mut commands = Vec::new();
     for server in &transfer.name_servers {
         if held(server, &transfer.topic, view)?.is_none() {
@@ -123,31 +125,19 @@ pub(super) fn mark_reopened(
             view.key_values(server, CLAIMS)?.get(&key) == Some(&transfer.owner),
         ) {
             (true, false) => commands.push(putting(server, CLAIMS, &key, &transfer.owner)),
-            (false, true) => commands.push(Command::Rocketmq {
-                address: server.clone(),
-                request: Request::DeleteKeyValue {
-                    namespace: CLAIMS.to_owned(),
-                    key: key.clone(),
-                },
-            }),
+            (false, true) => commands.push(deleting(server, CLAIMS, &key)),
             _ => {}
         }
     }
     Ok(commands)
 }
 
-pub(super) fn released(transfer: &Transfer, view: View<'_>) -> Judged {
+pub(super) fn released(transfer: &Transfer, view: View<'_>) -> Assessment {
     let mut commands = mark_reopened(transfer, false, view)?;
     for server in &transfer.name_servers {
         let claim = held(server, &transfer.topic, view)?;
         if claim.is_some_and(|claim| claim.owner() == transfer.owner) {
-            commands.push(Command::Rocketmq {
-                address: server.clone(),
-                request: Request::DeleteKeyValue {
-                    namespace: CLAIMS.to_owned(),
-                    key: transfer.topic.clone(),
-                },
-            });
+            commands.push(deleting(server, CLAIMS, &transfer.topic));
         }
     }
     Ok(acting(

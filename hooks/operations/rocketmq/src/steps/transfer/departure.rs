@@ -9,18 +9,21 @@
 use std::collections::BTreeSet;
 
 use midships_client_rocketmq::Request;
-use midships_engine::step::{Memory, Progress, Unanswered, Verdict};
-use midships_model::rocketmq_topic_transfer::Retried;
+use midships_engine::step::{Unanswered, Verdict};
+use midships_model::rocketmq_topic_transfer::{DeadLetters, Retried};
+use midships_operations_workloads::verdict::wait;
 
-use super::{
-    Judged, Observation, Transfer, Unread, ask_each, confirmed, deletion, retried_by_pop, routes,
-};
+use super::plan::{Transfer, Unread};
+use super::routes;
+use super::topics::{ask_each, confirmed, deletion, retried_by_pop};
 use crate::desired::Broker;
 use crate::lag;
 use crate::metadata::{dead_letter_topic, retry_topic};
-use crate::steps::{acting, set, since, tell, wait};
+use crate::query::Observation;
+use crate::steps::condition::Assessment;
+use crate::steps::verdicts::{acting, countdown, since};
 use crate::view::{BrokerSettings, View};
-use crate::vocabulary::Query;
+use crate::vocabulary::{Query, set, tell};
 
 /// The broker's setting by which it makes a group when a consumer comes with one that it does not know. It can be set while it
 /// runs.
@@ -123,7 +126,7 @@ pub(super) fn departed(
     transfer: &Transfer,
     departures: &[Departure<'_>],
     seen: &Observation,
-) -> Judged {
+) -> Assessment {
     let view = View::new(seen);
     let mut removed = Vec::new();
     let mut listed = Vec::new();
@@ -209,15 +212,12 @@ pub(super) fn departed(
             "brokers need `autoCreateSubscriptionGroup` enabled again",
         ));
     }
-    Ok(Verdict::Wait {
-        why: "consumers are disconnecting from brokers that no longer have the topic".to_owned(),
-        progress: Some(Progress {
-            done: passed,
-            total: needed,
-            unit: "seconds".to_owned(),
-        }),
-        memory: Memory::from([("gone".to_owned(), begun)]),
-    })
+    Ok(countdown(
+        "consumers are disconnecting from brokers that no longer have the topic",
+        (passed, needed),
+        "gone",
+        begun,
+    ))
 }
 
 /// Whether a broker makes a group when a consumer comes with one that it does not know.
@@ -259,4 +259,44 @@ fn undelivered(
         }
     }
     Ok(None)
+}
+
+pub(super) fn departures_from_source(transfer: &Transfer) -> Vec<Departure<'_>> {
+    let groups = transfer.groups.iter();
+    groups
+        .map(|group| Departure {
+            group: group.name(),
+            masters: transfer.source.iter().collect(),
+            group_leaves: transfer
+                .source
+                .iter()
+                .map(|master| master.name.as_str())
+                .collect(),
+            retry_leaves: transfer
+                .source
+                .iter()
+                .map(|master| master.name.as_str())
+                .collect(),
+            dead_letters_leave: transfer.messages.dead_letters == DeadLetters::Discard,
+        })
+        .collect()
+}
+
+pub(super) fn departures_from_target(transfer: &Transfer) -> Vec<Departure<'_>> {
+    let groups = transfer.groups.iter();
+    groups
+        .map(|group| Departure {
+            group: group.name(),
+            masters: transfer
+                .target
+                .iter()
+                .filter(|master| {
+                    group.new_at.contains(&master.name) || group.retry_new_at.contains(&master.name)
+                })
+                .collect(),
+            group_leaves: group.new_at.iter().map(String::as_str).collect(),
+            retry_leaves: group.retry_new_at.iter().map(String::as_str).collect(),
+            dead_letters_leave: false,
+        })
+        .collect()
 }

@@ -11,13 +11,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_client_rocketmq::{ConsumerConnections, Request};
 use midships_engine::step::{Memory, Moment, Progress, Unanswered, Verdict};
 use midships_model::rocketmq_topic_transfer::{Pending, Retried};
+use midships_operations_workloads::verdict::wait_with;
 
 use super::departure::is_used_elsewhere;
-use super::{Judged, Observation, Transfer, Unread, ask_each, retried_by_pop};
+use super::plan::{Transfer, Unread};
+use super::topics::{ask_each, retried_by_pop};
 use crate::desired::Broker;
 use crate::lag::{self, BROADCASTING, Lag, Remainder};
 use crate::metadata::{is_system_group, retry_topic};
-use crate::steps::since;
+use crate::query::Observation;
+use crate::steps::condition::Assessment;
+use crate::steps::verdicts::since;
 use crate::view::View;
 use crate::vocabulary::{Command, Query};
 
@@ -294,7 +298,7 @@ impl Left {
 }
 
 /// Whether nothing is left at masters; a wait that tells how many messages are, how fast they go, and how long that will take.
-pub(super) fn drained(transfer: &Transfer, masters: &[&Broker], seen: &Observation) -> Judged {
+pub(super) fn drained(transfer: &Transfer, masters: &[&Broker], seen: &Observation) -> Assessment {
     let left = left(transfer, masters, View::new(seen))?;
     if !left.remainders.is_empty() {
         return Ok(consuming_goes_on(&left, &seen.memory, seen.now));
@@ -339,14 +343,11 @@ pub(super) fn drained(transfer: &Transfer, masters: &[&Broker], seen: &Observati
         return Ok(Verdict::Done);
     }
     let named: Vec<&str> = waiting.iter().take(NAMED).map(String::as_str).collect();
-    Ok(Verdict::Wait {
-        why: format!(
-            "all groups have caught up; pending messages that may belong to the topic: {}",
-            named.join("; ")
-        ),
-        progress: None,
-        memory,
-    })
+    let why = format!(
+        "all groups have caught up; pending messages that may belong to the topic: {}",
+        named.join("; ")
+    );
+    Ok(wait_with(why, memory))
 }
 
 fn consuming_goes_on(left: &Left, memory: &Memory, now: Moment) -> Verdict<Command> {

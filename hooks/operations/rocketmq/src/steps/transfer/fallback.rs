@@ -1,16 +1,18 @@
 //! Keeps the source as a fallback until it is deleted: while the target cannot take the topic's traffic, the source is writable.
 
 use midships_client_rocketmq::{Request, TopicConfiguration};
-use midships_engine::step::{Memory, Problem, Unanswered, Verdict};
+use midships_engine::step::{Problem, Unanswered, Verdict};
+use midships_operations_workloads::verdict::{remembering, wait};
 
-use super::{
-    Observation, Transfer, TransferPart, ask_each, claim, entry_commands, entry_queries, having,
-    routes, source_closed,
-};
+use super::closing::source_closed;
+use super::plan::{MovedGroup, Transfer, TransferPart};
+use super::topics::{ask_each, entry_commands, entry_queries, having};
+use super::{claim, routes};
 use crate::desired::Broker;
-use crate::steps::{acting, since, tell, wait};
+use crate::query::Observation;
+use crate::steps::verdicts::{acting, since};
 use crate::view::View;
-use crate::vocabulary::{Command, Query};
+use crate::vocabulary::{Command, Query, tell};
 
 /// How long the target must be unavailable before that counts as an outage, in seconds.
 const OUTAGE_SECONDS: u64 = 5;
@@ -71,7 +73,7 @@ pub(super) fn missing_group(
         let needed = view.subscription_groups(&source.address)?;
         for target in &transfer.target {
             let present = view.subscription_groups(&target.address)?;
-            let mut names = transfer.groups.iter().map(super::MovedGroup::name);
+            let mut names = transfer.groups.iter().map(MovedGroup::name);
             if let Some(group) =
                 names.find(|name| needed.contains_key(*name) && !present.contains_key(*name))
             {
@@ -115,11 +117,7 @@ pub(super) fn after_outage(
     let reaction = (passed >= OUTAGE_SECONDS)
         .then(|| react(why.clone()))
         .flatten();
-    reaction.unwrap_or(Verdict::Wait {
-        why,
-        progress: None,
-        memory: Memory::from([("outage".to_owned(), started)]),
-    })
+    reaction.unwrap_or(remembering(why, "outage", started))
 }
 
 /// The verdict while the target is unavailable and the source may still have the topic.

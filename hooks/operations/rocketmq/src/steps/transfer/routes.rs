@@ -7,11 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_rocketmq::{Request, TopicConfiguration};
 use midships_engine::step::{Unanswered, Verdict};
+use midships_operations_workloads::verdict::wait;
 
-use super::{Transfer, ask_each, tell, wait};
+use super::plan::Transfer;
+use super::topics::ask_each;
 use crate::desired::Broker;
 use crate::view::View;
-use crate::vocabulary::{Command, Query};
+use crate::vocabulary::{Command, Query, tell};
 
 /// The questions for the routes of a topic.
 pub(super) fn route_queries(transfer: &Transfer, topic: &str) -> impl Iterator<Item = Query> {

@@ -1,0 +1,114 @@
+//! The context that all steps of a plan share.
+
+use std::collections::BTreeSet;
+
+use midships_engine::step::Unanswered;
+use midships_operations_workloads::restart::is_outdated as set_is_newer;
+use serde::{Deserialize, Serialize};
+
+use crate::desired::{Broker, Desired};
+use crate::view::{View, list_of, settings_query};
+use crate::vocabulary::Query;
+
+/// What all steps of one plan share.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub struct Scene {
+    /// The cluster: the release's full name.
+    pub cluster: String,
+    /// All brokers of the cluster; without ids where masters are elected.
+    pub brokers: Vec<Broker>,
+    /// The addresses of the controllers that elect masters, if any do.
+    #[serde(default)]
+    pub controllers: Vec<String>,
+    /// The pods of brokers that leave: they take nothing over, and nobody waits for them.
+    #[serde(default)]
+    pub leaving: Vec<String>,
+    /// The name servers that every broker has to be registered at in the end.
+    pub name_servers: Vec<String>,
+    /// Those of them that all brokers used before, by which a broker is known to be up.
+    pub kept_name_servers: Vec<String>,
+    /// How often clients look at the routes, in seconds.
+    pub route_refresh_seconds: u64,
+    /// Whether sends wait until a replica has the message, so that clients notice when one is away.
+    pub synchronous: bool,
+}
+
+impl Scene {
+    /// The scene of all brokers of a release and of the name servers that it shall use.
+    #[must_use]
+    pub fn of(desired: &Desired, kept_name_servers: Vec<String>) -> Self {
+        Self {
+            cluster: desired.full_name.clone(),
+            brokers: desired.lasting_brokers(),
+            controllers: desired.controllers.clone(),
+            leaving: Vec::new(),
+            name_servers: desired.name_servers.clone(),
+            kept_name_servers,
+            route_refresh_seconds: desired.route_refresh_seconds,
+            synchronous: desired.synchronous,
+        }
+    }
+
+    /// Whether masters are elected.
+    pub(crate) fn is_elected(&self) -> bool {
+        !self.controllers.is_empty()
+    }
+
+    /// What tells who is a master, where that is elected.
+    pub(crate) fn identities(&self) -> Vec<Query> {
+        let brokers = self.brokers.iter().filter(|_| self.is_elected());
+        brokers.map(settings_query).collect()
+    }
+
+    /// The scene with the ids that brokers are seen to have, where masters are elected.
+    #[must_use]
+    pub fn as_seen(&self, view: View<'_>) -> Self {
+        let mut scene = self.clone();
+        if self.is_elected() {
+            let ids = view.ids(self.brokers.iter());
+            for broker in &mut scene.brokers {
+                broker.id = ids.get(&broker.address).copied();
+            }
+        }
+        scene
+    }
+
+    pub(crate) fn broker(&self, pod: &str) -> Option<&Broker> {
+        self.brokers.iter().find(|broker| broker.pod == pod)
+    }
+
+    /// Whether a broker's list means the desired name servers, in whatever order.
+    pub(crate) fn is_list(&self, list: &str) -> bool {
+        let wanted: BTreeSet<&str> = self.name_servers.iter().map(String::as_str).collect();
+        list_of(list) == wanted
+    }
+
+    /// The master of a broker's group.
+    pub(crate) fn master_of(&self, broker: &Broker) -> Option<&Broker> {
+        self.brokers
+            .iter()
+            .find(|other| other.is_master() && other.name == broker.name)
+    }
+
+    /// Whether a broker's pod was made of another template than its StatefulSet has.
+    pub(crate) fn is_outdated(&self, broker: &Broker, view: View<'_>) -> Result<bool, Unanswered> {
+        let pods = view.pods(&self.cluster)?;
+        match pods.iter().find(|pod| pod.name == broker.pod) {
+            None => Ok(false),
+            Some(pod) => {
+                let sets = view.stateful_sets(&self.cluster)?;
+                set_is_newer(pod, broker.stateful_set(), sets)
+            }
+        }
+    }
+
+    /// The masters of the other groups.
+    pub(crate) fn other_masters<'a>(
+        &'a self,
+        target: &'a Broker,
+    ) -> impl Iterator<Item = &'a Broker> + Clone {
+        self.brokers
+            .iter()
+            .filter(move |other| other.is_master() && other.pod != target.pod)
+    }
+}

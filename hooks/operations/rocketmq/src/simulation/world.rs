@@ -1,0 +1,162 @@
+//! Connects the simulated cluster to the crash harness: queries, commands, time and invariants.
+
+use std::collections::BTreeMap;
+
+use midships_engine::simulation::Simulation;
+use midships_engine::step::{Moment, Unanswered};
+use midships_engine::world::CommandFault;
+
+use super::{
+    Cluster, FETCHED, GROWTH, REPORT_PERIOD, REST, SECOND, STARTING, State, TICK, list_of,
+};
+use crate::view::OPEN;
+use crate::vocabulary::{Answer, Command, Query};
+
+impl Cluster {
+    fn tick(&mut self) {
+        let now = self.now;
+        self.elect_missing();
+        let is_elected = self.desired.is_elected();
+        let refresh = self.desired.route_refresh_seconds * SECOND;
+        for (asked, there, since) in self.claims.values_mut() {
+            if now >= *since + GROWTH {
+                *there = *asked;
+            }
+        }
+        let masters: BTreeMap<String, i64> = self
+            .brokers
+            .iter()
+            .filter(|broker| broker.identity.is_master() && broker.state == State::Up)
+            .map(|broker| (broker.identity.name.clone(), broker.stored))
+            .collect();
+        for broker in &mut self.brokers {
+            match broker.state {
+                State::Stopping { until } if now >= until => {
+                    broker.state = State::Starting {
+                        until: now + STARTING,
+                    };
+                    broker.generation += 1;
+                    broker.template.clone_from(&self.desired.broker_template);
+                    broker.encrypted = self.desired.encrypted;
+                }
+                State::Starting { until } | State::Coming { until } if now >= until => {
+                    broker.state = State::Up;
+                    if is_elected {
+                        broker.identity.id = Some(broker.granted());
+                    }
+                    broker.waits_for_all = self.desired.synchronous;
+                    broker.refuses_until = 0;
+                    broker.configured.clone_from(&self.applied);
+                    broker.used = list_of(&self.applied);
+                    OPEN.clone_into(&mut broker.permission);
+                    broker.permission_since = now;
+                    broker.next_look = now + 10 * SECOND;
+                    broker.next_report = now;
+                    broker.version = self.version;
+                    broker.settings.clone_from(&self.desired.broker_settings);
+                }
+                _ => {}
+            }
+            if broker.state != State::Up {
+                continue;
+            }
+            if broker.version.reloads_name_servers() == Some(true) && now >= broker.next_look {
+                broker.used = list_of(&broker.configured);
+                broker.next_look += self.look_period;
+            }
+            if now >= broker.next_report {
+                broker.next_report += REPORT_PERIOD;
+                broker.report(now, &mut self.name_servers);
+            }
+            let is_open = broker.permission == OPEN || now < broker.permission_since + refresh;
+            if now < broker.unaware_until && is_open && now >= broker.refuses_until {
+                self.breach = Some(format!(
+                    "broker {} took messages that the new master of its group lacks",
+                    broker.identity.pod
+                ));
+            }
+            if broker.identity.is_master()
+                && is_open
+                && now >= broker.refuses_until
+                && broker
+                    .queues
+                    .store(&broker.identity, &broker.metadata, broker.stored)
+            {
+                broker.stored += 1;
+            }
+            broker.queues.consume(&mut broker.metadata);
+            // A replica fetches what its master had a tick ago, so many messages at a time.
+            if let Some(end) = masters.get(&broker.identity.name)
+                && !broker.identity.is_master()
+            {
+                broker.stored = (broker.stored + FETCHED).min(*end).max(broker.stored);
+            }
+        }
+        for server in self.name_servers.values_mut() {
+            server
+                .live
+                .retain(|_, registration| registration.expires > now);
+        }
+        self.check();
+    }
+}
+
+impl Simulation for Cluster {
+    type Query = Query;
+    type Answer = Answer;
+    type Command = Command;
+
+    fn ask(&mut self, now: Moment, query: &Query) -> Result<Answer, Unanswered> {
+        self.advance(now);
+        match query {
+            Query::Kubernetes(query) => Ok(Answer::Kubernetes(self.ask_kubernetes(query))),
+            Query::Inventory(_) => Ok(Answer::Inventory(self.inventory())),
+            Query::Rocketmq { address, request } => self.exchange(address, request),
+        }
+    }
+
+    fn perform(&mut self, now: Moment, command: &Command) -> Result<(), CommandFault> {
+        self.advance(now);
+        match command {
+            Command::Restart(clearance) => self.evict(clearance.pod(), clearance.uid()),
+            Command::GrowClaim(claim) => self.grow(&claim.name, claim.mebibytes),
+            Command::Change(change) => {
+                self.change(change);
+                Ok(())
+            }
+            Command::MakeRoom(room) => {
+                self.make_room(room);
+                Ok(())
+            }
+            Command::Rocketmq { address, request } => self
+                .exchange(address, request)
+                .map(|_| ())
+                .map_err(CommandFault::Unanswered),
+        }
+    }
+
+    fn advance(&mut self, to: Moment) {
+        while self.now + TICK <= to {
+            self.now += TICK;
+            self.tick();
+        }
+    }
+
+    /// Taken when everything under way has come to rest: brokers report again to a name server that
+    /// they were told to leave and to use again.
+    fn fingerprint(&self) -> String {
+        let mut rested = self.clone();
+        while !rested.is_at_rest() && rested.now < self.now + REST {
+            rested.advance(rested.now + 10 * TICK);
+        }
+        rested.state()
+    }
+
+    fn appearance(&self) -> String {
+        self.state()
+    }
+
+    fn invariant(&self) -> Result<(), String> {
+        self.breach.clone().map_or(Ok(()), Err)
+    }
+}
