@@ -16,12 +16,13 @@ use midships_questions_releases::api::path;
 use midships_questions_releases::{Details, details};
 use tar::{Builder, Header};
 
+use crate::caller::Caller;
 use crate::cluster;
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
-use crate::request::{At, Caller};
+use crate::request::At;
 use crate::rotated::{Rotated, Source};
-use crate::server::{Shared, Watcher};
+use crate::state::{Shared, Watcher};
 
 /// How many lines of each log are taken: its end, which tells most.
 const LINES: i64 = 50_000;

@@ -18,12 +18,13 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use crate::caller::Caller;
 use crate::cluster::{self, Cluster};
 use crate::jobs::{self, BATCH};
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
-use crate::request::{At, Caller, Given};
-use crate::server::Shared;
+use crate::request::{At, Given};
+use crate::state::Shared;
 
 /// The container that runs `midships-hook backup`.
 const CONTAINER: &str = "hook";

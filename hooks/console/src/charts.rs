@@ -1,113 +1,17 @@
 //! The charts of this project: their schemas, what draws forms of them, and what a change of values takes.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use axum::Json;
-use axum::body::Bytes;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use midships_generate::{Answer, Changes, Finding, Offering};
+use midships_generate::{Answer, Changes, Finding};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tokio::sync::OnceCell;
 
+pub use crate::catalogue::{Catalogue, Chart};
 use crate::problem::{Problem, Result};
 use crate::request::{At, Given, Known, Name};
-use crate::server::Shared;
-
-/// The folder of the generated files that forms are made of.
-const SCHEMAS: &str = "schemas/";
-
-/// A chart.
-#[derive(Clone, Debug, Eq, JsonSchema, PartialEq, Serialize)]
-pub struct Chart {
-    /// Chart name.
-    pub name: String,
-    /// Chart version.
-    pub version: String,
-    /// Base chart of an offering; null for a built-in chart.
-    pub base: Option<String>,
-    /// Form files: JSON Schemas, and UI schemas for each form library and language.
-    pub files: Vec<String>,
-}
-
-/// The files that forms are made of, by their names.
-type Files = BTreeMap<String, Bytes>;
-
-/// The charts of this project, those of offerings, and their files.
-#[derive(Clone, Debug)]
-pub struct Catalogue {
-    /// Without the names of their files.
-    charts: Vec<Chart>,
-    /// Made when the server starts, so that it refuses an offering that cannot be made.
-    files_of_offerings: Files,
-    /// Those and the files of this project's charts. Made when they are first asked for: it takes longer than all the rest of a start.
-    files: OnceCell<Files>,
-    offerings: BTreeMap<String, Arc<Offering>>,
-}
-
-/// Of all that is generated, what forms are made of.
-fn of_forms(made: impl IntoIterator<Item = (String, Vec<u8>)>) -> Files {
-    let files = made.into_iter().filter_map(|(path, bytes)| {
-        Some((path.strip_prefix(SCHEMAS)?.to_owned(), Bytes::from(bytes)))
-    });
-    files.collect()
-}
-
-impl Catalogue {
-    /// Lists the charts, and makes those of offerings.
-    ///
-    /// # Errors
-    /// When a template is at fault: a bug.
-    pub fn new(offerings: Vec<Offering>) -> Result<Self, midships_generate::Error> {
-        let models = midships_generate::models();
-        let mut charts: Vec<Chart> = models
-            .map(|model| Chart {
-                name: model.chart.to_owned(),
-                version: env!("CARGO_PKG_VERSION").to_owned(),
-                base: None,
-                files: Vec::new(),
-            })
-            .collect();
-        let mut files_of_offerings = Files::new();
-        for offering in &offerings {
-            files_of_offerings.extend(of_forms(offering.outputs()?));
-            charts.push(Chart {
-                name: offering.name().to_owned(),
-                version: offering.version().to_owned(),
-                base: Some(offering.base().to_owned()),
-                files: Vec::new(),
-            });
-        }
-        let offerings = offerings
-            .into_iter()
-            .map(|offering| (offering.name().to_owned(), Arc::new(offering)));
-        Ok(Self {
-            charts,
-            files_of_offerings,
-            files: OnceCell::new(),
-            offerings: offerings.collect(),
-        })
-    }
-
-    async fn files(&self) -> Result<&Files> {
-        let make = async || {
-            let own = || {
-                midships_generate::outputs()
-                    .map(of_forms)
-                    .map_err(Problem::bug)
-            };
-            let mut files = tokio::task::spawn_blocking(own)
-                .await
-                .map_err(Problem::bug)??;
-            files.extend(self.files_of_offerings.clone());
-            Ok(files)
-        };
-        self.files.get_or_try_init(make).await
-    }
-}
+use crate::state::Shared;
 
 /// Selects a form file.
 #[derive(Debug, Deserialize, JsonSchema)]

@@ -18,8 +18,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use snafu::{ResultExt, Snafu};
 
+use crate::caller::Caller;
 use crate::problem::{Problem, Result};
-use crate::request::Caller;
 
 /// How long a call may take, connecting included.
 const TIMEOUT: Duration = Duration::from_secs(10);

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::request::Known;
-use crate::server::Shared;
+use crate::state::Shared;
 
 /// The optional features of this console.
 #[derive(Debug, JsonSchema, Serialize)]

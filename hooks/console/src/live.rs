@@ -1,9 +1,7 @@
 //! A release or its Events as they change, as server-sent events: all who see the same of it share one look.
 
-use std::collections::HashMap;
 use std::convert::Infallible;
-use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::State;
@@ -14,25 +12,19 @@ use futures::stream;
 use midships_questions_releases::details;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
 
-use crate::events;
+use crate::caller::Caller;
+use crate::event_list::listed;
+pub use crate::looks::Looks;
+use crate::looks::{Latest, Look, Sight, Subject};
 use crate::problem::Result;
 use crate::releases::Which;
-use crate::request::{At, Caller};
-use crate::server::{Shared, Watcher};
+use crate::request::At;
+use crate::state::{Shared, Watcher};
 
 /// How often it is looked whether something has changed.
 const PAUSE: Duration = Duration::from_secs(2);
 /// How long a caller's rights are believed: one that is taken away ends the stream that late at most.
 pub(crate) const ADMISSION: Duration = Duration::from_mins(1);
-
-/// What is watched of a release.
-#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
-pub(crate) enum Subject {
-    /// How it is, with the journal.
-    Release,
-    /// The Events of its objects.
-    Events,
-}
 
 /// Whether a caller asks for server-sent events, as the `EventSource` of a browser does.
 pub(crate) fn is_wanted(headers: &HeaderMap) -> bool {
@@ -45,60 +37,6 @@ pub(crate) fn is_wanted(headers: &HeaderMap) -> bool {
 /// The id of the last event that a caller has seen.
 pub(crate) fn last_seen(headers: &HeaderMap) -> Option<&str> {
     headers.get("last-event-id")?.to_str().ok()
-}
-
-/// A release, and what a caller may do in its namespace. Whoever may do the same sees the same.
-#[derive(Clone, Debug, Eq, Hash, PartialEq)]
-struct Sight {
-    namespace: String,
-    release: String,
-    subject: Subject,
-    rights: String,
-}
-
-/// What was found at one look, as it is sent.
-#[derive(Clone, Debug)]
-struct Look {
-    event: &'static str,
-    text: Arc<str>,
-    /// Stands for the content.
-    id: String,
-    at: Instant,
-}
-
-/// The last look of those who see the same. Who looks holds it, so that the others wait for what is found.
-type Latest = tokio::sync::Mutex<Option<Look>>;
-
-/// The looks that callers share, as long as one of them watches.
-#[derive(Debug, Default)]
-pub struct Looks(Mutex<HashMap<Sight, Weak<Latest>>>);
-
-impl Looks {
-    /// The look that is shared by all with this sight.
-    fn of(&self, sight: Sight) -> Arc<Latest> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(latest) = all.get(&sight).and_then(Weak::upgrade) {
-            return latest;
-        }
-        all.retain(|_, latest| latest.strong_count() > 0);
-        let latest = Arc::default();
-        all.insert(sight, Arc::downgrade(&latest));
-        latest
-    }
-}
-
-impl Look {
-    fn new(event: &'static str, content: &impl serde::Serialize) -> Self {
-        let text = serde_json::to_string(content).unwrap_or_default();
-        let mut hasher = DefaultHasher::new();
-        text.hash(&mut hasher);
-        Self {
-            event,
-            id: format!("{:016x}", hasher.finish()),
-            text: text.into(),
-            at: Instant::now(),
-        }
-    }
 }
 
 /// One who watches a release.
@@ -164,7 +102,7 @@ impl Watch {
             }
             Subject::Events => Look::new(
                 "events",
-                &events::listed(&self.shared, &self.caller, &self.which).await?,
+                &listed(&self.shared, &self.caller, &self.which).await?,
             ),
         })
     }

@@ -12,11 +12,12 @@ use midships_questions_releases::api::path;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 
+use crate::caller::Caller;
 use crate::live::{self, ADMISSION};
 use crate::pods::Whose;
 use crate::problem::{Problem, Result};
-use crate::request::{Asked, At, Caller, Count, Label};
-use crate::server::Shared;
+use crate::request::{Asked, At, Count, Label};
+use crate::state::Shared;
 
 /// How many lines are shown unless another number is asked for.
 const LINES: u32 = 1_000;

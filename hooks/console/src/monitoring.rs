@@ -14,11 +14,12 @@ use midships_questions_releases::details::desired;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::caller::Caller;
 use crate::problem::{Problem, Result};
 use crate::prometheus::{ActiveAlert, Prometheus};
 use crate::releases::Which;
-use crate::request::{At, Caller};
-use crate::server::Shared;
+use crate::request::At;
+use crate::state::Shared;
 
 const WINDOW_SECONDS: i64 = 3600;
 const STEP_SECONDS: i64 = 30;

@@ -6,7 +6,7 @@ use axum::response::{IntoResponse, Response};
 use ring::rand::{SecureRandom, SystemRandom};
 
 use crate::problem::{Problem, Result};
-use crate::server::Shared;
+use crate::state::Shared;
 
 /// What the browser loads first. `@PREFIX@` and `@NONCE@` are put in for each answer.
 const INDEX: &str = include_str!("../page/index.html");

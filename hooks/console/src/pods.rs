@@ -16,12 +16,13 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+use crate::caller::Caller;
 use crate::cluster::Cluster;
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
-use crate::request::{Asked, At, Caller, Given, Label, Name};
-use crate::server::Shared;
+use crate::request::{Asked, At, Given, Label, Name};
 use crate::starting::{Carried, Startable, Work};
+use crate::state::Shared;
 
 /// Where the workloads of releases are.
 const APPS: &str = "/apis/apps/v1";

@@ -1,6 +1,5 @@
 //! Post-rendering with the policies that the server was given: manifests in, manifests out.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use axum::body::Bytes;
@@ -15,7 +14,8 @@ use snafu::{ResultExt, Snafu};
 use crate::mounted;
 use crate::problem::{Problem, Result};
 use crate::request::{Asked, At, Known, Label, Name};
-use crate::server::Shared;
+pub use crate::state::Policies;
+use crate::state::Shared;
 
 /// Why policies cannot be used.
 #[derive(Debug, Snafu)]
@@ -35,9 +35,6 @@ pub enum Error {
         source: PolicyError,
     },
 }
-
-/// Policies by their names.
-pub type Policies = BTreeMap<String, Policy>;
 
 /// Reads the policies of a directory: `NAME.yaml` is the policy NAME.
 ///

@@ -5,20 +5,20 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
-use midships_questions_redis as of_redis;
 use midships_questions_releases::access::Access;
 use midships_questions_releases::families;
 use midships_questions_releases::family::{Family, Listing, Query};
 use midships_questions_releases::servers::{RedisPods, RocketmqPods, Servers, of_release};
-use midships_questions_rocketmq as of_rocketmq;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use {midships_questions_redis as of_redis, midships_questions_rocketmq as of_rocketmq};
 
+use crate::caller::Caller;
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
-use crate::request::{Asked, At, Caller, Count};
-use crate::server::Shared;
+use crate::request::{Asked, At, Count};
+use crate::state::Shared;
 
 /// How long a look at servers may take. Those that do not answer are told of beside those that do.
 const LONGEST: Duration = Duration::from_secs(20);

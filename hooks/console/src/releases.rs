@@ -8,10 +8,11 @@ use midships_questions_releases::{Details, Place};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::caller::Caller;
 use crate::cluster::Asking;
 use crate::problem::Result;
-use crate::request::{Asked, At, Caller, Label};
-use crate::server::Shared;
+use crate::request::{Asked, At, Label};
+use crate::state::Shared;
 
 /// Filters releases.
 #[derive(Debug, Deserialize, JsonSchema)]

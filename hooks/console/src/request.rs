@@ -7,17 +7,13 @@ use axum::Json;
 use axum::extract::rejection::{JsonRejection, PathRejection, QueryRejection};
 use axum::extract::{FromRequest, FromRequestParts, Path, Query, Request};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
-use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
+pub use crate::caller::Caller;
 use crate::problem::Problem;
-use crate::server::Shared;
-
-/// The longest token that is passed on. Those of Kubernetes have about 1,000 characters, those of others seldom more than 8,000.
-const LONGEST_TOKEN: usize = 16_384;
+use crate::state::Shared;
 
 /// The name of an object of Kubernetes: nothing else becomes part of a call.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq)]
@@ -183,88 +179,6 @@ impl<T: JsonSchema> OperationInput for Given<T> {
     }
 }
 
-/// Who calls: a token that this server passes on and never keeps.
-#[derive(Clone)]
-pub struct Caller(HeaderValue);
-
-impl std::fmt::Debug for Caller {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.write_str("Caller")
-    }
-}
-
-impl Caller {
-    /// The name under which the description of the endpoints knows the token.
-    pub const SCHEME: &'static str = "token";
-
-    /// The header with which the API server is called.
-    pub fn authorization(&self) -> HeaderValue {
-        self.0.clone()
-    }
-
-    /// The token of a request: of its own header, or of the one that a reverse proxy sets, where one is configured.
-    fn read(headers: &HeaderMap, forwarded: Option<&HeaderName>) -> Result<Self, Problem> {
-        let refused = |detail: &str| Err(Problem::new(StatusCode::UNAUTHORIZED, detail));
-        let own = headers.get_all(header::AUTHORIZATION).iter();
-        let others = forwarded.map(|name| headers.get_all(name).iter());
-        let subprotocols = subprotocol_tokens(headers);
-        let mut found = own
-            .map(|value| {
-                let value = value.as_bytes();
-                let (scheme, token) = value.split_at_checked(7)?;
-                scheme.eq_ignore_ascii_case(b"bearer ").then_some(token)
-            })
-            .chain(others.into_iter().flatten().map(|value| {
-                let value = value.as_bytes();
-                Some(value.strip_prefix(b"Bearer ").unwrap_or(value))
-            }))
-            .chain(subprotocols.iter().map(|token| Some(token.as_slice())));
-        let token = match (found.next(), found.next()) {
-            (None, _) => {
-                return refused(
-                    "missing token; send a Kubernetes API token in the header `Authorization: Bearer TOKEN`",
-                );
-            }
-            (Some(_), Some(_)) => {
-                return refused("more than one token in the request; send exactly one");
-            }
-            (Some(None), None) => {
-                return refused("invalid `Authorization` header; use `Bearer TOKEN`");
-            }
-            (Some(Some(token)), None) => token,
-        };
-        // RFC 6750, section 2.1.
-        let is_good = |byte: &u8| {
-            byte.is_ascii_alphanumeric()
-                || matches!(byte, b'-' | b'.' | b'_' | b'~' | b'+' | b'/' | b'=')
-        };
-        if token.is_empty() || token.len() > LONGEST_TOKEN || !token.iter().all(is_good) {
-            return refused("the token is empty, is too long or contains invalid characters");
-        }
-        let Ok(mut value) = HeaderValue::from_bytes(&[b"Bearer ", token].concat()) else {
-            return refused("the token contains invalid characters");
-        };
-        value.set_sensitive(true);
-        Ok(Self(value))
-    }
-}
-
-/// Browsers cannot set `Authorization` on a WebSocket, and URLs end up in access logs. The token therefore travels as a
-/// subprotocol, in the Kubernetes API server's format. One that cannot be decoded is returned empty.
-fn subprotocol_tokens(headers: &HeaderMap) -> Vec<Vec<u8>> {
-    headers
-        .get_all(header::SEC_WEBSOCKET_PROTOCOL)
-        .iter()
-        .flat_map(|value| value.to_str().unwrap_or_default().split(','))
-        .filter_map(|protocol| {
-            protocol
-                .trim()
-                .strip_prefix("base64url.bearer.authorization.k8s.io.")
-        })
-        .map(|token| BASE64_URL_SAFE_NO_PAD.decode(token).unwrap_or_default())
-        .collect()
-}
-
 impl FromRequestParts<Shared> for Caller {
     type Rejection = Problem;
 
@@ -293,77 +207,9 @@ impl OperationInput for Known {
     }
 }
 
-impl OperationInput for Caller {
-    fn operation_input(_: &mut GenContext, operation: &mut Operation) {
-        let scheme = [(Self::SCHEME.to_owned(), Vec::new())];
-        operation.security.push(scheme.into_iter().collect());
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn read(
-        headers: &[(&'static str, &[u8])],
-        forwarded: Option<&'static str>,
-    ) -> Result<Vec<u8>, String> {
-        let mut map = HeaderMap::new();
-        for (name, value) in headers {
-            map.append(*name, HeaderValue::from_bytes(value).unwrap());
-        }
-        let forwarded = forwarded.map(HeaderName::from_static);
-        match Caller::read(&map, forwarded.as_ref()) {
-            Ok(caller) => Ok(caller.authorization().as_bytes().to_vec()),
-            Err(problem) => {
-                assert_eq!(problem.status, 401);
-                Err(problem.detail)
-            }
-        }
-    }
-
-    #[test]
-    fn one_token_is_taken_from_where_it_may_stand() {
-        let own: &[(&str, &[u8])] = &[("authorization", b"bearer abc.DEF-1_2~3+/=")];
-        assert_eq!(read(own, None).unwrap(), b"Bearer abc.DEF-1_2~3+/=");
-        let forwarded: &[(&str, &[u8])] = &[("x-forwarded-access-token", b"abc")];
-        let name = Some("x-forwarded-access-token");
-        assert_eq!(read(forwarded, name).unwrap(), b"Bearer abc");
-        assert!(
-            read(forwarded, None)
-                .unwrap_err()
-                .starts_with("missing token")
-        );
-        let both = [own, forwarded].concat();
-        assert!(read(&both, name).unwrap_err().starts_with("more than one"));
-        assert_eq!(read(&both, None).unwrap(), b"Bearer abc.DEF-1_2~3+/=");
-    }
-
-    #[test]
-    fn what_is_no_token_is_refused_and_not_repeated() {
-        let long = [b"Bearer ".as_slice(), &vec![b'a'; LONGEST_TOKEN + 1]].concat();
-        for value in [
-            b"".as_slice(),
-            b"Bearer",
-            b"Bearer ",
-            b"Basic YTpi",
-            b"Bearer a b",
-            b"Bearer a\tb",
-            b"Bearer secret\"",
-            b"Bearer \xff",
-            &long,
-        ] {
-            let told = read(&[("authorization", value)], None).unwrap_err();
-            assert!(!told.contains("secret"), "{told}");
-        }
-        let twice: &[(&str, &[u8])] = &[
-            ("authorization", b"Bearer a"),
-            ("authorization", b"Bearer a"),
-        ];
-        assert!(read(twice, None).unwrap_err().starts_with("more than one"));
-        let caller = Caller(HeaderValue::from_static("Bearer a"));
-        assert_eq!(format!("{caller:?}"), "Caller");
-    }
 
     #[test]
     fn only_names_of_objects_are_names() {

@@ -10,11 +10,12 @@ use kube::client::Body;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
+use crate::caller::Caller;
 use crate::cluster::{self, Cluster};
 use crate::pods::Whose;
 use crate::problem::{Problem, Result};
-use crate::request::{At, Caller, Label};
-use crate::server::Shared;
+use crate::request::{At, Label};
+use crate::state::Shared;
 
 /// How the names of compressed files end.
 const COMPRESSED: &str = ".gz";

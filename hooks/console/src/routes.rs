@@ -7,12 +7,13 @@ use aide::transform::TransformOperation;
 use axum::extract::{DefaultBodyLimit, State};
 use midships_questions_releases::families::FAMILIES;
 
-use crate::releases::Which;
-use crate::request::{At, Caller};
-use crate::server::Shared;
+use crate::caller::Caller;
+use crate::releases::{self, Which};
+use crate::request::At;
+use crate::state::Shared;
 use crate::{
     archive, backups, charts, events, features, live, logs, monitoring, pods, policies, products,
-    releases, rotated, starting, terminal,
+    rotated, starting, terminal,
 };
 
 const RELEASE: &str = "/api/v1/namespaces/{namespace}/releases/{release}";

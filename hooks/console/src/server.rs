@@ -11,25 +11,25 @@ use axum::extract::{DefaultBodyLimit, State};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use prometheus_client::metrics::gauge::Gauge;
 use rustls::ServerConfig;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::Semaphore;
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::set_header::SetResponseHeaderLayer;
 use tower_http::timeout::TimeoutLayer;
 
-use crate::charts::Catalogue;
+use crate::caller::Caller;
+use crate::catalogue::Catalogue;
 use crate::cluster::Cluster;
 use crate::configuration::Configuration;
 use crate::floods::{self, Rates};
-use crate::live::Looks;
-use crate::measures::{self, Measures};
-use crate::policies::Policies;
+use crate::looks::Looks;
+use crate::metrics::Measures;
 use crate::problem::{Problem, Result};
 use crate::prometheus::Prometheus;
-use crate::request::Caller;
 use crate::routes::endpoints;
-use crate::{listener, page};
+use crate::state::{Parts, Policies};
+pub use crate::state::{Shared, Watcher};
+use crate::{listener, measures, page};
 
 /// What browsers may do with answers: nothing but show them, on no other site's page.
 const SECURITY: [(HeaderName, &str); 5] = [
@@ -43,37 +43,7 @@ const SECURITY: [(HeaderName, &str); 5] = [
     (header::CACHE_CONTROL, "no-store"),
 ];
 
-/// What all requests share.
-#[derive(Clone, Debug)]
-pub struct Shared(Arc<Parts>);
-
-#[derive(Debug)]
-struct Parts {
-    cluster: Cluster,
-    configuration: Configuration,
-    catalogue: Catalogue,
-    policies: Policies,
-    measures: Measures,
-    looks: Looks,
-    prometheus: Option<Prometheus>,
-    watchers: Arc<Semaphore>,
-    forwarded_token: Option<HeaderName>,
-    description: Bytes,
-}
-
-/// A place among those who watch or follow, free again when it is dropped.
-#[derive(Debug)]
-pub struct Watcher {
-    _place: OwnedSemaphorePermit,
-    count: Gauge,
-}
-
-impl Drop for Watcher {
-    fn drop(&mut self) {
-        self.count.dec();
-    }
-}
-
+// Here rather than in `state`, because it describes the endpoints, whose handlers use the state.
 impl Shared {
     /// What the server works with.
     ///
@@ -104,70 +74,6 @@ impl Shared {
             forwarded_token,
             description: Bytes::from(description),
         })))
-    }
-
-    /// The Kubernetes API.
-    #[must_use]
-    pub fn cluster(&self) -> &Cluster {
-        &self.0.cluster
-    }
-
-    /// What the server was told.
-    #[must_use]
-    pub fn configuration(&self) -> &Configuration {
-        &self.0.configuration
-    }
-
-    /// The Prometheus server, if one is configured.
-    pub(crate) fn prometheus(&self) -> Option<&Prometheus> {
-        self.0.prometheus.as_ref()
-    }
-
-    /// The charts.
-    #[must_use]
-    pub fn catalogue(&self) -> &Catalogue {
-        &self.0.catalogue
-    }
-
-    /// The policies of post-rendering.
-    #[must_use]
-    pub fn policies(&self) -> &Policies {
-        &self.0.policies
-    }
-
-    /// What is measured.
-    #[must_use]
-    pub fn measures(&self) -> &Measures {
-        &self.0.measures
-    }
-
-    /// What those who watch the same share.
-    #[must_use]
-    pub fn looks(&self) -> &Looks {
-        &self.0.looks
-    }
-
-    /// The header in which a reverse proxy hands on the caller's token, where one does.
-    #[must_use]
-    pub fn forwarded_token(&self) -> Option<&HeaderName> {
-        self.0.forwarded_token.as_ref()
-    }
-
-    /// A place for one who watches or follows.
-    ///
-    /// # Errors
-    /// When all are taken.
-    pub fn watcher(&self) -> Result<Watcher> {
-        let place = self.0.watchers.clone().try_acquire_owned().map_err(|_| {
-            let detail = "too many open watch, log and terminal streams; try again later, or raise `console.limits.watchers`";
-            Problem::new(StatusCode::SERVICE_UNAVAILABLE, detail)
-        })?;
-        let count = self.measures().watchers().clone();
-        count.inc();
-        Ok(Watcher {
-            _place: place,
-            count,
-        })
     }
 }
 

@@ -29,12 +29,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use tokio::time::{Instant, sleep};
 
+use crate::caller::Caller;
 use crate::cluster::{self, Cluster};
 use crate::jobs::{self, BATCH};
 use crate::problem::{Problem, Result};
 use crate::releases::Which;
-use crate::request::{At, Caller, Given, Label};
-use crate::server::Shared;
+use crate::request::{At, Given, Label};
+use crate::state::Shared;
 
 /// How long a plan is waited for: most of the time goes into the start of its pod.
 const LONGEST_PLAN: Duration = Duration::from_secs(25);

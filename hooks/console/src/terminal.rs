@@ -18,11 +18,12 @@ use midships_questions_releases::details::{CLUSTER, desired, running_containers}
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::caller::Caller;
 use crate::cluster::Cluster;
 use crate::live::ADMISSION;
 use crate::problem::{Problem, Result};
-use crate::request::{Asked, At, Caller, Label, Name};
-use crate::server::Shared;
+use crate::request::{Asked, At, Label, Name};
+use crate::state::Shared;
 
 /// The WebSocket subprotocol.
 const PROTOCOL: &str = "terminal.midships.v1";

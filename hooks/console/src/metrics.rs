@@ -1,0 +1,83 @@
+//! The registry of the server's own Prometheus metrics.
+
+use std::time::Duration;
+
+use prometheus_client::encoding::EncodeLabelSet;
+use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
+use prometheus_client::registry::Registry;
+
+/// What requests are counted by.
+#[derive(Clone, Debug, EncodeLabelSet, Eq, Hash, PartialEq)]
+struct Labels {
+    /// The endpoint, as its description names it: never what a caller wrote.
+    endpoint: String,
+    /// The HTTP status code.
+    status: u16,
+}
+
+/// How long an endpoint takes.
+#[derive(Clone, Debug, EncodeLabelSet, Eq, Hash, PartialEq)]
+struct Endpoint {
+    endpoint: String,
+}
+
+/// What is measured.
+#[derive(Debug)]
+pub struct Measures {
+    pub(crate) registry: Registry,
+    requests: Family<Labels, Counter>,
+    seconds: Family<Endpoint, Histogram, fn() -> Histogram>,
+    watchers: Gauge,
+}
+
+impl Default for Measures {
+    /// Nothing was measured yet.
+    fn default() -> Self {
+        let mut registry = Registry::with_prefix("midships_console");
+        let requests = Family::default();
+        let constructor: fn() -> Histogram = || Histogram::new(exponential_buckets(0.001, 2.0, 15));
+        let seconds = Family::new_with_constructor(constructor);
+        let watchers = Gauge::default();
+        registry.register(
+            "requests",
+            "Number of HTTP requests handled",
+            requests.clone(),
+        );
+        registry.register(
+            "request_duration_seconds",
+            "Time until the response starts",
+            seconds.clone(),
+        );
+        registry.register(
+            "watchers",
+            "Number of open watch and log streams",
+            watchers.clone(),
+        );
+        Self {
+            registry,
+            requests,
+            seconds,
+            watchers,
+        }
+    }
+}
+
+impl Measures {
+    /// Records a handled request.
+    pub(crate) fn record(&self, endpoint: String, status: u16, took: Duration) {
+        let labels = Labels { endpoint, status };
+        self.requests.get_or_create(&labels).inc();
+        let endpoint = labels.endpoint;
+        let seconds = self.seconds.get_or_create(&Endpoint { endpoint });
+        seconds.observe(took.as_secs_f64());
+    }
+
+    /// The number of callers who watch or follow.
+    #[must_use]
+    pub fn watchers(&self) -> &Gauge {
+        &self.watchers
+    }
+}
