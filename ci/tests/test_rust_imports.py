@@ -1,0 +1,55 @@
+"""The listed crates have no import cycle between their files."""
+
+import tempfile
+import unittest
+from pathlib import Path
+
+from runner.rust_imports import dependencies, find_cycle
+
+HOOKS = Path(__file__).resolve().parents[2] / "hooks"
+ACYCLIC = [*sorted(HOOKS.glob("operations/*/src")), HOOKS / "console/src"]
+
+
+class Crates(unittest.TestCase):
+    def test_no_import_cycles(self):
+        self.assertGreater(len(ACYCLIC), 1)
+        for sources in ACYCLIC:
+            with self.subTest(crate=sources.parent.name):
+                self.assertTrue((sources / "lib.rs").is_file())
+                cycle = find_cycle(sources)
+                self.assertFalse(cycle, f"import cycle: {' -> '.join(cycle)}; move the shared items to a file that imports none of these")
+
+
+class Detection(unittest.TestCase):
+    def crate(self, files):
+        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name, source in {"lib.rs": "", **files}.items():
+            (root / name).parent.mkdir(exist_ok=True)
+            (root / name).write_text(source)
+        return root
+
+    def test_every_form_of_import_counts(self):
+        for source in [
+            "use crate::b::B;",
+            "use super::b::*;",
+            "use crate::{a::{X, Y}, b::{self as other}};",
+            "pub use crate::b::B;",
+            "use crate::Exported;",
+            "fn f<'a>(_: &'a str) { let _ = '\"'; crate::b::g(\"\") }",
+            "const R: Range<u8> = 0..crate::b::END;",
+            "mod tests { use super::super::b::B; }",
+        ]:
+            with self.subTest(source):
+                crate = self.crate({"lib.rs": "pub use b::B as Exported;", "a.rs": source, "b.rs": "use crate::a::A;"})
+                self.assertEqual(set(find_cycle(crate)), {"a.rs", "b.rs"})
+
+    def test_comments_literals_and_inline_modules_import_nothing(self):
+        source = '/// [`crate::b::B`]\nconst S: [&str; 2] = ["crate::b::B {", r#"" crate::b::B"#];\nmod tests { use super::*; }'
+        self.assertEqual(dependencies(self.crate({"a.rs": source, "b.rs": ""}))["a.rs"], set())
+
+    def test_a_parent_may_export_a_child_that_imports_it_but_not_use_it(self):
+        for parent in ["a.rs", "a/mod.rs"]:
+            for code, is_cyclic in [("", False), ("fn f(_: C) {}", True), ("fn f() { C::new() }", True), ("fn f() { child::g() }", True)]:
+                with self.subTest(parent=parent, code=code):
+                    crate = self.crate({parent: f"mod child; pub use child::C; {code}", "a/child.rs": "use super::A;"})
+                    self.assertEqual(bool(find_cycle(crate)), is_cyclic)
