@@ -1,13 +1,5 @@
 {{/* What the schema cannot say: each rule writes a line `path|found` for what it refuses. */}}
 
-{{- define "redis.ownedConfiguration" -}}
-acl-pubsub-default aclfile activedefrag always-show-logo aof-load-truncated aof-use-rdb-preamble appenddirname appendfilename appendfsync appendonly auto-aof-rewrite-min-size auto-aof-rewrite-percentage bind bind-source-addr daemonize databases dbfilename dir enable-protected-configs include io-threads latency-monitor-threshold logfile masterauth masteruser maxclients maxmemory maxmemory-policy min-replicas-max-lag min-replicas-to-write min-slaves-max-lag min-slaves-to-write notify-keyspace-events pidfile port primaryauth primaryuser protected-mode rename-command replica-priority replicaof requirepass save shutdown-on-sigint shutdown-on-sigterm slaveof slowlog-log-slower-than slowlog-max-len supervised tcp-keepalive timeout unixsocket unixsocketgroup unixsocketperm user watchdog-period
-{{- end }}
-
-{{- define "redis.ownedPrefixes" -}}
-cluster- hash-max- lazyfree- loadmodule rdma- replica-announce replica-lazy- sentinel slave- syslog- tls- zset-max-
-{{- end }}
-
 {{- define "redis.rule.memory-fits" -}}
 {{- if (or (lt (include "redis.dataMegabytes" $ | int) 16) (gt (add (include "redis.dataMegabytes" $ | int) 24) (include "redis.mebibytes" $.Values.server.resources.limits.memory | int))) }}
 {{- if (ne (int $.Values.memory.percent) 0) }}

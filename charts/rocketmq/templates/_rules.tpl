@@ -1,17 +1,5 @@
 {{/* What the schema cannot say: each rule writes a line `path|found` for what it refuses. */}}
 
-{{- define "rocketmq.ownedConfiguration" -}}
-allAckInSyncStateSet bindAddress brokerClusterName brokerId brokerIP1 brokerIP2 brokerName brokerPermission brokerRole controllerAddr enableControllerMode enableDLegerCommitLog enableShutdownGracefully fastListenPort fetchNamesrvAddrByAddressServer fetchNameSrvAddrByDnsLookup flushDiskType haListenPort haMasterAddress listenPort mappedFileSizeCommitLog mappedFileSizeTimerLog maxHashSlotNum maxIndexNum namesrvAddr registerNameServerPeriod rocketmqHome shutdownWaitTimeSeconds timerWheelEnable updateNameServerAddrPeriod useTLS
-{{- end }}
-
-{{- define "rocketmq.ownedProxyConfiguration" -}}
-brokerConfigPath enableAclRpcHookForClusterMode grpcServerPort grpcShutdownTimeSeconds heartbeatSyncerTopicClusterName localServeAddr namesrvAddr namesrvDomain namesrvDomainSubgroup proxyClusterName proxyMode proxyName remotingAccessAddr remotingListenPort rocketMQClusterName rocketmqHome tlsCertPath tlsKeyPath tlsTestModeEnable useEndpointPortFromRequest
-{{- end }}
-
-{{- define "rocketmq.accessConfiguration" -}}
-aclEnable authConfigPath authenticationEnabled authenticationMetadataProvider authenticationProvider authorizationEnabled authorizationMetadataProvider authorizationProvider enableACL initAuthenticationUser innerClientAuthenticationCredentials migrateAuthFromV1Enabled
-{{- end }}
-
 {{/* The Java type of a key of brokers.configuration. Empty if RocketMQ has no such property. */}}
 {{- define "rocketmq.propertyType.brokers" -}}
 {{- regexFind (printf "(?m)^%s [a-z]+" (regexQuoteMeta .)) `

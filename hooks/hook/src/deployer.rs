@@ -1,4 +1,4 @@
-//! The tool that deploys the release. Remedies are written for Helm, and translated for GitOps tools on output.
+//! The tool that deploys the release. Remedies are written for Helm, and translated for `GitOps` tools on output.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 pub const SYNC_ADVICE: &str = "Argo CD applies no new commit during a sync, and can wait for unhealthy pods indefinitely. End it with \
                                `argocd app terminate-op APP`, or set controller.sync.timeout.seconds in argocd-cmd-params-cm";
 
-/// Helm phrases and their GitOps equivalents, longest first.
+/// Helm phrases and their `GitOps` equivalents, longest first.
 const PHRASES: [(&str, &str); 13] = [
     (
         "`helm upgrade --reuse-values` (add --no-hooks only if that is refused too)",

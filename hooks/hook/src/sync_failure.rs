@@ -1,4 +1,4 @@
-//! `report-failure`: repeats the reason of a failed Job in Argo CD's SyncFail phase.
+//! `report-failure`: repeats the reason of a failed Job in Argo CD's `SyncFail` phase.
 //!
 //! For a Job, the Application's status shows only the exit code. For a pod, it shows the termination message.
 

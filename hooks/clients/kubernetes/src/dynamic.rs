@@ -15,7 +15,7 @@ pub struct Kind {
 }
 
 impl Kind {
-    /// PersistentVolumeClaims.
+    /// `PersistentVolumeClaims`.
     pub const CLAIM: Self = Self::new("api/v1", "PersistentVolumeClaim");
     /// ConfigMaps.
     pub const CONFIG_MAP: Self = Self::new("api/v1", "ConfigMap");
@@ -23,11 +23,11 @@ impl Kind {
     pub const JOB: Self = Self::new("apis/batch/v1", "Job");
     /// Pods.
     pub const POD: Self = Self::new("api/v1", "Pod");
-    /// ControllerRevisions.
+    /// `ControllerRevisions`.
     pub const REVISION: Self = Self::new("apis/apps/v1", "ControllerRevision");
     /// Roles.
     pub const ROLE: Self = Self::new("apis/rbac.authorization.k8s.io/v1", "Role");
-    /// RoleBindings.
+    /// `RoleBindings`.
     pub const ROLE_BINDING: Self = Self::new("apis/rbac.authorization.k8s.io/v1", "RoleBinding");
     /// Services.
     pub const SERVICE: Self = Self::new("api/v1", "Service");

@@ -1,6 +1,6 @@
 //! The pre-upgrade backup to a PVC under Argo CD.
 //!
-//! The same sync may create the PVC, and a PreSync pod that mounted it would never start. The hook Job therefore has no volume, and
+//! The same sync may create the PVC, and a `PreSync` pod that mounted it would never start. The hook Job therefore has no volume, and
 //! starts a second Job if the PVC exists.
 
 use std::time::Duration;

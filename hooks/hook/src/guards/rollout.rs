@@ -34,7 +34,7 @@ pub struct Rendering {
 pub struct Legacy {
     /// The fields that `global` has changed, by JSON pointer, with their own values.
     pub values: BTreeMap<String, Value>,
-    /// Whether user IDs are now left to OpenShift.
+    /// Whether user IDs are now left to `OpenShift`.
     pub omits_ids: bool,
 }
 

@@ -88,10 +88,6 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
             "user": USER,
             "mnesiaVersions": mnesia_versions,
             "maxReplicas": rabbitmq::MAX_REPLICAS,
-            "reservedKeys": alternation(configuration::RESERVED),
-            "knownKeys": alternation(configuration::SECTIONS),
-            "bundledPlugins": alternation(plugins::BUNDLED),
-            "reservedVariables": rabbitmq::RESERVED_VARIABLES.join(" "),
             "integerArguments": arguments::INTEGER_KEYS.join(" "),
             "deprecatedFeatures": configuration::DEPRECATED_FEATURES,
             "passwordKey": PASSWORD_KEY,
@@ -109,11 +105,6 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
             "deadlineMargin": DEADLINE_MARGIN_SECONDS,
         }),
     })
-}
-
-/// A regular expression that matches any of the space-separated names.
-fn alternation(names: &str) -> String {
-    names.replace('.', "[.]").replace(' ', "|")
 }
 
 fn server_image(values: &Values) -> Image {

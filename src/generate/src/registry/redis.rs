@@ -5,9 +5,7 @@ use midships_model::model::Model;
 use midships_model::redis::servers::{Groups, Servers};
 use midships_model::redis::tuning::BundledModules;
 use midships_model::redis::version::Version;
-use midships_model::redis::{
-    self, Values, authentication, haproxy, metrics, rules_of_servers, server, settings,
-};
+use midships_model::redis::{self, Values, authentication, haproxy, metrics, server, settings};
 use serde_json::{Value, json};
 
 use super::{Entry, Facts, reference, requested, secret_of_tls, sources, version};
@@ -155,8 +153,6 @@ impl Family<'_> {
             "serverImage": reference(self.registry, image),
             "hookImage": reference(self.registry, &self.groups.hook.image),
             "versions": Version::ALL.map(implied),
-            "ownedConfiguration": rules_of_servers::OWNED_CONFIGURATION.join(" "),
-            "ownedPrefixes": rules_of_servers::OWNED_PREFIXES.join(" "),
             "onlineConfiguration": settings::online_keys(),
             "passwordKey": authentication::PASSWORD_KEY,
             "previousPrefix": authentication::PREVIOUS_PREFIX,

@@ -3,9 +3,6 @@
 use midships_model::fields::Resources;
 use midships_model::model::Model;
 use midships_model::rocketmq::controllers;
-use midships_model::rocketmq::rules::{
-    ACCESS_CONFIGURATION, OWNED_CONFIGURATION, OWNED_PROXY_CONFIGURATION,
-};
 use midships_model::rocketmq::{
     self, NameServerSource, Proxy, Values, access_control, console, settings,
 };
@@ -101,9 +98,6 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         own: json!({
             "rocketmqImage": reference(registry, server),
             "hookImage": reference(registry, &values.hook.image),
-            "ownedConfiguration": OWNED_CONFIGURATION.join(" "),
-            "ownedProxyConfiguration": OWNED_PROXY_CONFIGURATION.join(" "),
-            "accessConfiguration": ACCESS_CONFIGURATION.join(" "),
             "authentication": "org.apache.rocketmq.auth.authentication",
             "authorization": "org.apache.rocketmq.auth.authorization",
             "accessKey": access_control::ACCESS_KEY,

@@ -64,7 +64,7 @@ pub fn exceeds_quota(message: &str, freed: impl Fn(&str) -> Amounts) -> bool {
     .any(|resource| exceeds(resource) == Some(true))
 }
 
-/// `None` until the scheduler has tried. `may_preempt` says that the real pod has a PriorityClass.
+/// `None` until the scheduler has tried. `may_preempt` says that the real pod has a `PriorityClass`.
 pub fn scheduling(pod: &Value, events: &[Value], may_preempt: bool) -> Option<Evidence> {
     if pod["spec"]["nodeName"].is_string() || is_scaling_up(events) {
         return Some(Evidence::Yes);

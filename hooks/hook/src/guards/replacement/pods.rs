@@ -147,7 +147,7 @@ impl Replacement<'_> {
             .any(|secret| !items(&self.old["spec"]["imagePullSecrets"]).contains(secret))
     }
 
-    /// A pod that no Service or PodDisruptionBudget of the release selects. It has no PriorityClass, so it preempts no server.
+    /// A pod that no Service or PodDisruptionBudget of the release selects. It has no `PriorityClass`, so it preempts no server.
     fn probe(&self, images: &[&Value], requests: &Amounts, is_pinned: bool) -> Value {
         let source = &self.template["spec"];
         let mut spec = pick(

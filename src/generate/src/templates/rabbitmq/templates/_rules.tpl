@@ -1,14 +1,6 @@
 {{/* Cross-field validation. Each rule writes a line `path|found` per violation. */}}
-<% for name, text in [
-  ("reservedKeys", "^(" ~ reservedKeys ~ ")([.]|$)"),
-  ("knownKeys", "^(" ~ knownKeys ~ ")([.]|$)"),
-  ("bundledPlugins", "^rabbitmq_(" ~ bundledPlugins ~ ")$"),
-  ("reservedVariables", reservedVariables),
-  ("integerArguments", integerArguments),
-] %>
 
-{{- define "rabbitmq.<< name >>" -}}
-<< text >>
+{{- define "rabbitmq.integerArguments" -}}
+<< integerArguments >>
 {{- end }}
-<% endfor %>
 <% include "shared/rules" %>

@@ -1,16 +1,4 @@
 {{/* What the schema cannot say: each rule writes a line `path|found` for what it refuses. */}}
-
-{{- define "rocketmq.ownedConfiguration" -}}
-<< ownedConfiguration >>
-{{- end }}
-
-{{- define "rocketmq.ownedProxyConfiguration" -}}
-<< ownedProxyConfiguration >>
-{{- end }}
-
-{{- define "rocketmq.accessConfiguration" -}}
-<< accessConfiguration >>
-{{- end }}
 <% for section in ["brokers", "nameServers", "proxy"] %>
 
 {{/* The Java type of a key of << section >>.configuration. Empty if RocketMQ has no such property. */}}
