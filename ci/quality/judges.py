@@ -77,9 +77,9 @@ def scored(item: Rendered, objects: list[dict]) -> Iterator[Finding]:
 
 
 def checkov(rendered: list[Rendered]) -> list[Finding]:
-    """What checkov finds. It takes seconds to start and has one thread, so each processor gets its share of the files."""
+    """What checkov finds. It takes seconds to start, and compares all pairs of objects, so it gets batches of files."""
     count = os.cpu_count() or 1
-    shares = [share for share in (rendered[number::count] for number in range(count)) if share]
+    shares = [rendered[start : start + 16] for start in range(0, len(rendered), 16)]
     with ThreadPoolExecutor(count) as lanes:
         return [finding for found in lanes.map(check, shares) for finding in found]
 

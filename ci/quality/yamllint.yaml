@@ -7,3 +7,5 @@ rules:
   document-start: disable
   # Helm ends what it renders with an empty line.
   empty-lines: {max-end: 1}
+  # Helm's toYaml, which renders the backup Jobs and users' pod fields, does not indent sequences.
+  indentation: {indent-sequences: whatever}

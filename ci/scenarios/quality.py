@@ -39,6 +39,8 @@ def charts_quality(trial: Trial) -> None:
                     succeed(trial, [*helm, *dry])
         # A pod of its own, as that of `helm test` is, needs its account even for a dry run.
         trial.bed.api.create("serviceaccounts", NAMESPACE, {"metadata": {"name": "trial-rocketmq"}})
+        for base in {subject.base for subject in looked_at}:
+            trial.bed.api.create("serviceaccounts", NAMESPACE, {"metadata": {"name": f"trial-{base}-failure"}})
         files = []
         for subject in looked_at:
             repeats(trial, subject)
