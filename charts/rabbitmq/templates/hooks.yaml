@@ -654,7 +654,7 @@ rules:
       - {{ $name }}-server-{{ . }}
       {{- end }}
     verbs: [create]
-  {{- if eq "Delete" $.Values.persistence.storage.onScaleIn }}
+  {{- if and true (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:

@@ -725,7 +725,7 @@ rules:
     resources: [serviceaccounts]
     resourceNames: ["{{ $name }}-after"]
     verbs: [get]
-  {{- if eq "Delete" $.Values.persistence.storage.onScaleIn }}
+  {{- if and true (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:

@@ -716,7 +716,19 @@ rules:
       {{- end }}
     verbs: [patch]
   {{- end }}
-  {{- if eq "Delete" $.Values.persistence.storage.onScaleIn $.Values.sentinels.storage.onScaleIn }}
+  {{- if and true (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      {{- range $server := until 9 }}
+      - data-{{ $name }}-server-{{ $server }}
+      {{- end }}
+      {{- range $sentinel := until 9 }}
+      - data-{{ $name }}-sentinel-{{ $sentinel }}
+      {{- end }}
+    verbs: [delete]
+  {{- end }}
+  {{- if and true (eq $.Values.sentinels.storage.mode "StorageClass") (eq $.Values.sentinels.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:

@@ -39,6 +39,7 @@ metadata:
     argocd.argoproj.io/hook: SyncFail
     argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookFailed
     helm.sh/hook: test
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -56,6 +57,7 @@ metadata:
     argocd.argoproj.io/hook: SyncFail
     argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookFailed
     helm.sh/hook: test
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -76,6 +78,7 @@ metadata:
     argocd.argoproj.io/hook: SyncFail
     argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookFailed
     helm.sh/hook: test
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- with $.Values.commonAnnotations }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -101,6 +104,13 @@ metadata:
     argocd.argoproj.io/hook: SyncFail
     argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookFailed
     helm.sh/hook: test
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
+    {{- if eq $logs "Always" }}
+    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+    {{- else if or (eq $logs "OnFailure") (and (eq $logs "Auto") (not $.midships.hasFlux)) }}
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- end }}
     {{- with include "rocketmq-topic-transfer.jobAnnotations" (dict "root" . "annotations" (merge (dict) .Values.hook.annotations .Values.commonAnnotations)) }}
     {{- . | nindent 4 }}
     {{- end }}

@@ -940,13 +940,19 @@ rules:
       {{- end }}
     verbs: [delete]
   {{- end }}
-  {{- if eq "Delete" $.Values.nameServers.storage.onScaleIn $.Values.controllers.storage.onScaleIn }}
+  {{- if and (eq $.Values.nameServers.source "Own") (eq $.Values.nameServers.storage.mode "StorageClass") (eq $.Values.nameServers.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
       {{- range $number := until 9 }}
       - data-{{ $name }}-name-server-{{ $number }}
       {{- end }}
+    verbs: [delete]
+  {{- end }}
+  {{- if and $.Values.controllers.enabled (eq $.Values.controllers.storage.mode "StorageClass") (eq $.Values.controllers.storage.onScaleIn "Delete") }}
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
       {{- range $number := until 7 }}
       - data-{{ $name }}-controller-{{ $number }}
       {{- end }}

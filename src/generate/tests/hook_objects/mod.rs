@@ -33,7 +33,10 @@ pub(super) fn objects(rendered: &str) -> (Vec<Hook>, Vec<(String, String)>) {
     let (mut hooks, mut templates) = (Vec::new(), Vec::new());
     for document in rendered
         .split("---\n")
-        .filter(|document| document.contains("kind:"))
+        // With a cluster, Helm does not render the hooks that are only for Argo CD.
+        .filter(|document| {
+            document.contains("kind:") && !document.contains("argocd.argoproj.io/hook: SyncFail")
+        })
     {
         let name = (line(document, "kind:"), line(document, "name:"));
         if document.contains("helm.sh/hook:") {

@@ -35,7 +35,7 @@ rules:
     resourceNames:
 << pods() >>
     verbs: [create]
-<< claim_rules(["persistence"], pods("data-")) >>
+<< claim_rules("persistence", pods("data-")) >>
 <% endif %>
   # For the CLI commands that have no HTTP equivalent. A WebSocket exec needs get, and from Kubernetes 1.35 also create.
   - apiGroups: [""]

@@ -110,7 +110,10 @@ rules:
 << pruning_rules(phase, sets()) >>
 <% endif %>
 <% if phase == "after" and (isCluster or isSentinel) %>
-<< claim_rules(["persistence", "sentinels"] if isSentinel else ["persistence"], pods("data-", "(int $.Values.shards.count)")) >>
+<< claim_rules("persistence", pods("data-", "(int $.Values.shards.count)")) >>
+<% if isSentinel %>
+<< claim_rules("sentinels", pods("data-")) >>
+<% endif %>
 <% endif %>
 << guard_rules(phase, pods("", "(int $.Values.shards.count)")) >>
 << bound(phase, needs) >>

@@ -135,7 +135,8 @@ rules:
 << brokers("", "") >>
     verbs: [delete]
   {{- end }}
-<< claim_rules(["nameServers", "controllers"], counted("data-", "name-server", mostNameServers) ~ "\n" ~ counted("data-", "controller", controller.most)) >>
+<< claim_rules("nameServers", counted("data-", "name-server", mostNameServers), '(eq $.Values.nameServers.source "Own")') >>
+<< claim_rules("controllers", counted("data-", "controller", controller.most), "$.Values.controllers.enabled") >>
 <% endif %>
   {{- if and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "HostPath") }}
 << pinning_rules(brokers("", ""), brokers("", "-0")) >>
