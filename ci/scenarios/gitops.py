@@ -184,6 +184,8 @@ def gitops_from_released(trial: Trial) -> None:
             release = RedisRelease(trial, namespace, "Redis 7.0", values=values)
             trial.bed.images(release.image)
             application = Application(release, chart=released_chart(release, commit))
+            if commit == "b7b359a":  # its pre-upgrade Job fails until the lease has been applied
+                application.sync_without_hooks({})
             application.sync()
             write_keys(release)
             before, application.chart = lives(release.pods()), None
