@@ -15,6 +15,8 @@ use crate::objects::{annotation, is_terminating, items, label, reference, text};
 const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 const NO_PRUNE: &str = "Prune=false";
 const RESOURCE_POLICY: &str = "helm.sh/resource-policy";
+/// Marks a resource policy as the hook's own.
+const KEPT: &str = "midships/kept-until-drained";
 
 fn objects(snapshot: &Snapshot) -> impl Iterator<Item = (Kind, &Value)> {
     let sets = snapshot.sets.iter().map(|set| (Kind::STATEFUL_SET, set));
@@ -39,6 +41,11 @@ fn is_from_helm(object: &Value) -> bool {
         && annotation(object, "argocd.argoproj.io/tracking-id").is_empty()
 }
 
+/// A post-renderer can add the policy so that an object outlives the release. It must then get no owner.
+fn is_kept_by_user(object: &Value) -> bool {
+    annotation(object, RESOURCE_POLICY) == "keep" && annotation(object, KEPT).is_empty()
+}
+
 /// The object's sync options, with or without the protection.
 fn sync_options(object: &Value, is_protected: bool) -> Option<String> {
     let others = annotation(object, SYNC_OPTIONS)
@@ -50,15 +57,16 @@ fn sync_options(object: &Value, is_protected: bool) -> Option<String> {
 
 /// The metadata that an object lacks to be protected.
 fn protection(object: &Value, owners: &[Value]) -> Option<Value> {
-    let is_kept = annotation(object, RESOURCE_POLICY) == "keep";
+    let is_kept = !annotation(object, KEPT).is_empty();
     let present = items(&object["metadata"]["ownerReferences"]);
     if is_from_helm(object) {
-        (!is_kept || owners.iter().any(|owner| !present.contains(owner)))
-            .then(|| json!({"annotations": {RESOURCE_POLICY: "keep"}, "ownerReferences": owners}))
-    } else if is_kept && !present.is_empty() {
+        let is_complete = is_kept && owners.iter().all(|owner| present.contains(owner));
+        (!is_complete && !is_kept_by_user(object))
+            .then(|| json!({"annotations": {RESOURCE_POLICY: "keep", KEPT: "true"}, "ownerReferences": owners}))
+    } else if is_kept {
         // Argo CD neither prunes nor deletes an object that has Helm's protection.
         Some(
-            json!({"annotations": {RESOURCE_POLICY: null, SYNC_OPTIONS: sync_options(object, true)}, "ownerReferences": null}),
+            json!({"annotations": {RESOURCE_POLICY: null, KEPT: null, SYNC_OPTIONS: sync_options(object, true)}, "ownerReferences": null}),
         )
     } else {
         (!annotation(object, SYNC_OPTIONS).contains(NO_PRUNE))
@@ -107,13 +115,14 @@ pub async fn release(client: &Client, rollout: &Rollout, snapshot: &Snapshot) ->
     for (kind, object) in objects(snapshot).filter(|(_, object)| rollout.workload(object).is_none())
     {
         if is_member(object) || annotation(object, SYNC_OPTIONS).contains(NO_PRUNE) {
+            let policy = is_kept_by_user(object).then_some("keep");
             // A changed value would conflict with Helm's server-side apply if the member came back.
             let options = sync_options(object, user_keeps).filter(|_| !is_from_helm(object));
             client
                 .objects(kind)
                 .patch_metadata(
                     object,
-                    json!({"annotations": {RESOURCE_POLICY: null, SYNC_OPTIONS: options}}),
+                    json!({"annotations": {RESOURCE_POLICY: policy, KEPT: null, SYNC_OPTIONS: options}}),
                 )
                 .await?;
         }
@@ -161,6 +170,12 @@ mod tests {
     use super::*;
 
     #[test]
+    fn an_object_that_the_user_keeps_gets_no_owner() {
+        let object = json!({"metadata": {"annotations": {"meta.helm.sh/release-name": "r", RESOURCE_POLICY: "keep"}}});
+        assert_eq!(protection(&object, &[json!({"uid": "a"})]), None);
+    }
+
+    #[test]
     fn the_users_sync_options_are_kept() {
         let object = |options| json!({"metadata": {"annotations": {SYNC_OPTIONS: options}}});
         assert_eq!(
@@ -189,7 +204,7 @@ mod tests {
             ("keep", None)
         );
         object["metadata"]["annotations"]["argocd.argoproj.io/tracking-id"] = json!("shop");
-        let expected = json!({"annotations": {RESOURCE_POLICY: null, SYNC_OPTIONS: NO_PRUNE}, "ownerReferences": null});
+        let expected = json!({"annotations": {RESOURCE_POLICY: null, KEPT: null, SYNC_OPTIONS: NO_PRUNE}, "ownerReferences": null});
         assert_eq!(protection(&object, &[]), Some(expected));
     }
 }
