@@ -51,6 +51,12 @@ questions:
     description: "滚动重启前，用一个临时 Pod 检查新 Pod 能否通过准入、完成调度并拉取镜像。更改随升级生效，不重启任何 Pod。"
     group: "常规 – 专家"
     type: "boolean"
+  - variable: nameLabel
+    label: "名称标签"
+    description: "替换 Pod 标签 app.kubernetes.io/name 中的 Chart 名。其他系统的 Service 按该标签选择 Pod 时请设置。更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    group: "常规 – 专家"
+    type: "string"
+    max_length: 63
   - variable: shards.count
     label: "分片数"
     description: "分片数量，每个分片一个主节点。缩容时先迁出编号最大的分片的槽，再移除这些分片。更改会在线迁移槽：迁入新分片（rebalance_slots），或迁出将被移除的分片（drain_shards）。"

@@ -58,6 +58,12 @@ questions:
     description: "滚动重启前，用一个临时 Pod 检查新 Pod 能否通过准入、完成调度并拉取镜像。更改随升级生效，不重启任何 Pod。"
     group: "常规 – 专家"
     type: "boolean"
+  - variable: nameLabel
+    label: "名称标签"
+    description: "替换 Pod 标签 app.kubernetes.io/name 中的 Chart 名。其他系统的 Service 按该标签选择 Pod 时请设置。更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    group: "常规 – 专家"
+    type: "string"
+    max_length: 63
   - variable: servers.replicas
     label: "副本数"
     description: "主节点之外的副本数量。只有一个副本时，除非 minReplicas 为 0，否则它重启期间拒绝写入。更改会增加或移除副本（change_replicas）；被移除的 Pod 若为主节点，会先进行主从切换。"
@@ -1071,6 +1077,39 @@ questions:
     group: "跨站点复制 – 专家"
     type: "boolean"
     if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
+  - variable: takeover.enabled
+    label: "接管主节点"
+    description: "将 replication.primaryHost 视为非 midships 管理的主节点。先以 Standby 角色安装，再将角色改为 Primary 完成切换。更改随升级生效，不重启任何 Pod。"
+    group: "接管 – 高级"
+    type: "boolean"
+  - variable: takeover.sourceWrites
+    label: "源端写入"
+    description: "提升本 Release 之前如何结束对源端的写入。更改随升级生效，不重启任何 Pod。"
+    group: "接管 – 高级"
+    type: "enum"
+    options: ["Continue", "Stop", "AlreadyStopped"]
+    show_if: "takeover.enabled=true"
+  - variable: takeover.authentication.secretName
+    label: "源端身份验证：密码 Secret"
+    description: "本命名空间中存有源端密码的 Secret。源端没有密码时留空。更改随升级生效，不重启任何 Pod。"
+    group: "接管 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "takeover.enabled=true"
+  - variable: takeover.authentication.secretKey
+    label: "源端身份验证：密码键名"
+    description: "Secret 中存有密码的键。Bitnami 使用 redis-password 或 valkey-password。更改随升级生效，不重启任何 Pod。"
+    group: "接管 – 高级"
+    type: "string"
+    max_length: 244
+    show_if: "takeover.enabled=true"
+  - variable: takeover.authentication.username
+    label: "源端身份验证：用户名"
+    description: "在源端拥有管理命令权限的 ACL 用户。留空表示默认用户。更改随升级生效，不重启任何 Pod。"
+    group: "接管 – 专家"
+    type: "string"
+    max_length: 128
+    show_if: "takeover.enabled=true"
   - variable: selfHealing.enabled
     label: "启用自愈"
     description: "按计划自动修复，无需执行 Helm 命令。定时任务只执行不丢数据的修复，会让位于 Helm，且不改动健康的 Release。更改随升级生效，不重启任何 Pod。"

@@ -2,11 +2,10 @@
 questions:
   - variable: topic
     label: "主题"
-    description: "要迁移的主题。更改会重新规划迁移。未完成的迁移会先完成或回滚。"
+    description: "要迁移的主题。未设置 topics 时必填。更改会重新规划迁移。未完成的迁移会先完成或回滚。"
     group: "常规"
     type: "string"
     max_length: 127
-    required: true
   - variable: afterwards
     label: "源主题清理"
     description: "迁移完成后删除源主题，还是保留为只读。更改会重新规划迁移。未完成的迁移会先完成或回滚。"
@@ -32,6 +31,11 @@ questions:
     group: "常规 – 高级"
     type: "enum"
     options: ["Transfer", "TakeBack"]
+  - variable: topics
+    label: "主题列表"
+    description: "依次迁移的多个主题。迁移第一个之前会先检查全部主题。更改会重新规划迁移。未完成的迁移会先完成或回滚。"
+    group: "常规 – 高级"
+    type: "array[string]"
   - variable: discardUnreadMessages
     label: "丢弃未读消息"
     description: "允许迁移时删除没有在线消费组读取的消息。关闭时，此类消息会阻止迁移。更改会重新规划迁移。未完成的迁移会先完成或回滚。"

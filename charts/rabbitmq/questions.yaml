@@ -62,6 +62,12 @@ questions:
     description: "Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and pulled. Changes apply without a restart."
     group: "General – Expert"
     type: "boolean"
+  - variable: nameLabel
+    label: "Name label"
+    description: "Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service selects that label. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    group: "General – Expert"
+    type: "string"
+    max_length: 63
   - variable: server.resources.requests.cpu
     label: "Resources: Requests: CPU request"
     description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."

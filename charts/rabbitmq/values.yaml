@@ -657,3 +657,7 @@ platform:
 # Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and
 # pulled. Allowed: true, false.
 checkReplacements: true
+
+# Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service
+# selects that label. Allowed: lower-case letters, digits and dashes, or empty.
+nameLabel: ""

@@ -51,6 +51,12 @@ questions:
     description: "Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and pulled. Changes apply without a restart."
     group: "General – Expert"
     type: "boolean"
+  - variable: nameLabel
+    label: "Name label"
+    description: "Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service selects that label. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    group: "General – Expert"
+    type: "string"
+    max_length: 63
   - variable: shards.count
     label: "Shards"
     description: "Number of shards, each with one master. Scale-in migrates slots off the highest-numbered shards, then removes them. Changing this migrates slots online: to new shards (rebalance_slots), or off the shards being removed (drain_shards)."

@@ -13,11 +13,13 @@ questions:
     group: "General"
     type: "string"
     max_length: 127
+    show_if: "liveSource.enabled=false"
   - variable: backup
     label: "Backup ID"
     description: "ID from `midships-hook backup list`, or `latest`. Changing this starts another restore, which replaces data if `overwrite` allows it."
     group: "General"
     type: "string"
+    show_if: "liveSource.enabled=false"
   - variable: overwrite
     label: "Overwrite existing data"
     description: "What happens to data in the target. Only a backup brings overwritten data back; `helm rollback` and `helm uninstall` do not. Changes apply without a restart."
@@ -35,12 +37,14 @@ questions:
     description: "Files to restore instead of a backup, relative to the source's prefix, such as `dump.rdb` for Redis. They may be compressed with gzip or zstd and encrypted with age. Changing this starts another restore, which replaces data if `overwrite` allows it."
     group: "General – Advanced"
     type: "array[string]"
+    show_if: "liveSource.enabled=false"
   - variable: identitySecretName
     label: "Private key Secret"
     description: "Secret whose key `identity` holds the age private key. Required for an encrypted backup. Changes apply without a restart."
     group: "General – Advanced"
     type: "string"
     max_length: 253
+    show_if: "liveSource.enabled=false"
   - variable: backupFirst
     label: "Back up first"
     description: "Back up the target before overwriting it, if it has backups enabled. If that fails, nothing is overwritten. Changes apply without a restart."
@@ -78,12 +82,68 @@ questions:
     group: "General – Expert"
     type: "string"
     max_length: 63
+  - variable: liveSource.enabled
+    label: "Copy from running servers"
+    description: "Copy from running servers instead of a backup. They are not changed. Changing this starts another restore, which replaces data if `overwrite` allows it."
+    group: "Live source"
+    type: "boolean"
+  - variable: liveSource.host
+    label: "Host"
+    description: "DNS name or IP address of any server of the source, or of its Service, without a port. Changing this starts another restore, which replaces data if `overwrite` allows it."
+    group: "Live source"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "liveSource.enabled=true"
+  - variable: liveSource.port
+    label: "Port"
+    description: "Port of the source's servers, not of its Sentinels. Changing this starts another restore, which replaces data if `overwrite` allows it."
+    group: "Live source"
+    type: "int"
+    min: 1
+    max: 65535
+    show_if: "liveSource.enabled=true"
+  - variable: liveSource.authentication.secretName
+    label: "Source authentication: Password Secret"
+    description: "Secret in this namespace with the source's password. Leave empty if the source has no password. Changes apply without a restart."
+    group: "Live source – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "liveSource.enabled=true"
+  - variable: liveSource.authentication.secretKey
+    label: "Source authentication: Password key"
+    description: "Key of the password in the Secret. Bitnami uses `redis-password` or `valkey-password`. Changes apply without a restart."
+    group: "Live source – Advanced"
+    type: "string"
+    max_length: 244
+    show_if: "liveSource.enabled=true"
+  - variable: liveSource.tlsSecretName
+    label: "Source TLS Secret"
+    description: "Secret with the source's `ca.crt`, plus `tls.crt` and `tls.key` if it requires client certificates. Leave empty for plaintext. Changes apply without a restart."
+    group: "Live source – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "liveSource.enabled=true"
+  - variable: liveSource.allowWrites
+    label: "Allow writes during the copy"
+    description: "Succeed even if clients still write to the source. The copy lacks those writes. Changes apply without a restart."
+    group: "Live source – Advanced"
+    type: "boolean"
+    show_if: "liveSource.enabled=true"
+  - variable: liveSource.authentication.username
+    label: "Source authentication: Username"
+    description: "ACL user with administrative commands at the source. Leave empty for the default user. Changes apply without a restart."
+    group: "Live source – Expert"
+    type: "string"
+    max_length: 128
+    show_if: "liveSource.enabled=true"
   - variable: source.type
     label: "Storage type"
     description: "Kind of storage that holds the backups. Changes apply without a restart."
     group: "Source"
     type: "enum"
     options: ["S3", "PVC"]
+    show_if: "liveSource.enabled=false"
   - variable: source.s3.bucket
     label: "S3: Bucket"
     description: "Name of an existing bucket. Changes apply without a restart."
@@ -91,14 +151,14 @@ questions:
     type: "string"
     max_length: 255
     required: true
-    show_if: "source.type=S3"
+    show_if: "liveSource.enabled=false&&source.type=S3"
   - variable: source.s3.endpoint
     label: "S3: Endpoint"
     description: "URL of the S3 API, without the bucket. Leave empty for Amazon S3. Changes apply without a restart."
     group: "Source"
     type: "string"
     max_length: 255
-    show_if: "source.type=S3"
+    show_if: "liveSource.enabled=false&&source.type=S3"
   - variable: source.s3.region
     label: "S3: Region"
     description: "Region of the bucket. Changes apply without a restart."
@@ -106,14 +166,14 @@ questions:
     type: "string"
     min_length: 1
     max_length: 64
-    show_if: "source.type=S3"
+    show_if: "liveSource.enabled=false&&source.type=S3"
   - variable: source.s3.authentication
     label: "S3: Credentials source"
     description: "Source of the credentials. Node credentials from an instance metadata service are never used. Changes apply without a restart."
     group: "Source"
     type: "enum"
     options: ["Secret", "WebIdentity"]
-    show_if: "source.type=S3"
+    show_if: "liveSource.enabled=false&&source.type=S3"
   - variable: source.s3.secretName
     label: "S3: Credentials Secret"
     description: "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Changes apply without a restart."
@@ -121,7 +181,7 @@ questions:
     type: "string"
     max_length: 253
     required: true
-    show_if: "source.type=S3&&source.s3.authentication=Secret"
+    show_if: "liveSource.enabled=false&&source.type=S3&&source.s3.authentication=Secret"
   - variable: source.s3.roleArn
     label: "S3: Role ARN"
     description: "Role to assume. It must trust the Job's ServiceAccount. Changes apply without a restart."
@@ -129,7 +189,7 @@ questions:
     type: "string"
     max_length: 2048
     required: true
-    show_if: "source.type=S3&&source.s3.authentication=WebIdentity"
+    show_if: "liveSource.enabled=false&&source.type=S3&&source.s3.authentication=WebIdentity"
   - variable: source.claimName
     label: "PVC name"
     description: "Name of an existing PVC in the release's namespace. The chart never deletes it. Changes apply without a restart."
@@ -137,34 +197,35 @@ questions:
     type: "string"
     max_length: 253
     required: true
-    show_if: "source.type=PVC"
+    show_if: "liveSource.enabled=false&&source.type=PVC"
   - variable: source.s3.addressing
     label: "S3: Addressing style"
     description: "Whether the bucket is part of the path or of the host name. Changes apply without a restart."
     group: "Source – Advanced"
     type: "enum"
     options: ["Path", "VirtualHost"]
-    show_if: "source.type=S3"
+    show_if: "liveSource.enabled=false&&source.type=S3"
   - variable: source.s3.caSecretName
     label: "S3: CA Secret"
     description: "Secret whose `ca.crt` is trusted in addition to the public CAs. Changes apply without a restart."
     group: "Source – Advanced"
     type: "string"
     max_length: 253
-    show_if: "source.type=S3"
+    show_if: "liveSource.enabled=false&&source.type=S3"
   - variable: source.prefix
     label: "Path prefix"
     description: "Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Changes apply without a restart."
     group: "Source – Advanced"
     type: "string"
     max_length: 255
+    show_if: "liveSource.enabled=false"
   - variable: source.s3.stsEndpoint
     label: "S3: STS endpoint"
     description: "URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region. Changes apply without a restart."
     group: "Source – Expert"
     type: "string"
     max_length: 255
-    show_if: "source.type=S3&&source.s3.authentication=WebIdentity"
+    show_if: "liveSource.enabled=false&&source.type=S3&&source.s3.authentication=WebIdentity"
   - variable: source.s3.audience
     label: "S3: Token audience"
     description: "Audience of the projected ServiceAccount token. Changes apply without a restart."
@@ -172,21 +233,21 @@ questions:
     type: "string"
     min_length: 1
     max_length: 255
-    show_if: "source.type=S3&&source.s3.authentication=WebIdentity"
+    show_if: "liveSource.enabled=false&&source.type=S3&&source.s3.authentication=WebIdentity"
   - variable: source.s3.proxyUrl
     label: "S3: Proxy URL"
     description: "URL of an HTTP proxy for S3 and STS requests, without credentials. Changes apply without a restart."
     group: "Source – Expert"
     type: "string"
     max_length: 255
-    show_if: "source.type=S3"
+    show_if: "liveSource.enabled=false&&source.type=S3"
   - variable: source.s3.checksum
     label: "S3: Upload checksum"
     description: "Checksum header of uploads. Buckets with Object Lock require one, and some services reject it. Changes apply without a restart."
     group: "Source – Expert"
     type: "enum"
     options: ["Auto", "SHA256", "None"]
-    show_if: "source.type=S3"
+    show_if: "liveSource.enabled=false&&source.type=S3"
   - variable: authentication.secretName
     label: "Password Secret"
     description: "The target's `authentication.secretName`. Leave empty if its password is generated or it has none. Changes apply without a restart."

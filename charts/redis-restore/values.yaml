@@ -4,6 +4,32 @@
 # `orders-redis-cluster`. Allowed: a name in lower-case letters, digits, dashes and dots, or empty.
 target: ""
 
+# Running servers to copy, for a migration.
+liveSource:
+  # Copy from running servers instead of a backup. They are not changed. Allowed: true, false.
+  enabled: false
+  # DNS name or IP address of any server of the source, or of its Service, without a port. Allowed: a DNS name
+  # or an IP address, without a scheme, port or brackets.
+  host: ""
+  # Port of the source's servers, not of its Sentinels. Allowed: 1 to 65535.
+  port: 6379
+  # Password of the source.
+  authentication:
+    # Secret in this namespace with the source's password. Leave empty if the source has no password. Allowed:
+    # a name in lower-case letters, digits, dashes and dots, or empty.
+    secretName: ""
+    # Key of the password in the Secret. Bitnami uses `redis-password` or `valkey-password`. Allowed: letters,
+    # digits, dashes, underscores and dots.
+    secretKey: password
+    # ACL user with administrative commands at the source. Leave empty for the default user. Allowed: letters,
+    # digits, dashes, underscores and dots.
+    username: ""
+  # Secret with the source's `ca.crt`, plus `tls.crt` and `tls.key` if it requires client certificates. Leave
+  # empty for plaintext. Allowed: a name in lower-case letters, digits, dashes and dots, or empty.
+  tlsSecretName: ""
+  # Succeed even if clients still write to the source. The copy lacks those writes. Allowed: true, false.
+  allowWrites: false
+
 # Storage that holds the backup.
 source:
   # Kind of storage that holds the backups. Allowed: S3, PVC.

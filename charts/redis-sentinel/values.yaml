@@ -605,6 +605,25 @@ replication:
   # promotion. It confirms one sync. Allowed: true, false.
   discardLocalData: false
 
+# Migrate the data of a master from another chart or an operator.
+takeover:
+  # Treat `replication.primaryHost` as a master that midships does not manage. Install with the role Standby,
+  # then change the role to Primary to cut over. Allowed: true, false.
+  enabled: false
+  # How writes to the source end before this release is promoted. Allowed: Continue, Stop, AlreadyStopped.
+  sourceWrites: Continue
+  # Password of the source, which can differ from this release's.
+  authentication:
+    # Secret in this namespace with the source's password. Leave empty if the source has no password. Allowed:
+    # a name in lower-case letters, digits, dashes and dots, or empty.
+    secretName: ""
+    # Key of the password in the Secret. Bitnami uses `redis-password` or `valkey-password`. Allowed: letters,
+    # digits, dashes, underscores and dots.
+    secretKey: password
+    # ACL user with administrative commands at the source. Leave empty for the default user. Allowed: letters,
+    # digits, dashes, underscores and dots.
+    username: ""
+
 # Scheduled repairs that need no Helm command.
 selfHealing:
   # Run repairs on a schedule, without a Helm command. A scheduled run makes only repairs that lose no data,
@@ -855,3 +874,7 @@ platform:
 # Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and
 # pulled. Allowed: true, false.
 checkReplacements: true
+
+# Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service
+# selects that label. Allowed: lower-case letters, digits and dashes, or empty.
+nameLabel: ""

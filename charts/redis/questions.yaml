@@ -45,6 +45,12 @@ questions:
     description: "Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and pulled. Changes apply without a restart."
     group: "General – Expert"
     type: "boolean"
+  - variable: nameLabel
+    label: "Name label"
+    description: "Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service selects that label. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    group: "General – Expert"
+    type: "string"
+    max_length: 63
   - variable: server.resources.requests.cpu
     label: "Resources: Requests: CPU request"
     description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
@@ -848,6 +854,39 @@ questions:
     group: "Cross-site replication – Expert"
     type: "boolean"
     if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
+  - variable: takeover.enabled
+    label: "Take over a master"
+    description: "Treat `replication.primaryHost` as a master that midships does not manage. Install with the role Standby, then change the role to Primary to cut over. Changes apply without a restart."
+    group: "Takeover – Advanced"
+    type: "boolean"
+  - variable: takeover.sourceWrites
+    label: "Writes to the source"
+    description: "How writes to the source end before this release is promoted. Changes apply without a restart."
+    group: "Takeover – Advanced"
+    type: "enum"
+    options: ["Continue", "Stop", "AlreadyStopped"]
+    show_if: "takeover.enabled=true"
+  - variable: takeover.authentication.secretName
+    label: "Source authentication: Password Secret"
+    description: "Secret in this namespace with the source's password. Leave empty if the source has no password. Changes apply without a restart."
+    group: "Takeover – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "takeover.enabled=true"
+  - variable: takeover.authentication.secretKey
+    label: "Source authentication: Password key"
+    description: "Key of the password in the Secret. Bitnami uses `redis-password` or `valkey-password`. Changes apply without a restart."
+    group: "Takeover – Advanced"
+    type: "string"
+    max_length: 244
+    show_if: "takeover.enabled=true"
+  - variable: takeover.authentication.username
+    label: "Source authentication: Username"
+    description: "ACL user with administrative commands at the source. Leave empty for the default user. Changes apply without a restart."
+    group: "Takeover – Expert"
+    type: "string"
+    max_length: 128
+    show_if: "takeover.enabled=true"
   - variable: selfHealing.enabled
     label: "Enable self-healing"
     description: "Run repairs on a schedule, without a Helm command. A scheduled run makes only repairs that lose no data, yields to Helm, and changes nothing in a healthy release. Changes apply without a restart."

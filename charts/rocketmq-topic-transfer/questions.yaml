@@ -2,11 +2,10 @@
 questions:
   - variable: topic
     label: "Topic"
-    description: "Name of the topic to transfer. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
+    description: "Name of the topic to transfer. Required unless `topics` is set. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
     group: "General"
     type: "string"
     max_length: 127
-    required: true
   - variable: afterwards
     label: "Source topic cleanup"
     description: "Whether to delete the source topic after the transfer or keep it read-only. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
@@ -32,6 +31,11 @@ questions:
     group: "General – Advanced"
     type: "enum"
     options: ["Transfer", "TakeBack"]
+  - variable: topics
+    label: "Topics"
+    description: "Several topics to transfer, one after another. All are checked before the first one moves. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
+    group: "General – Advanced"
+    type: "array[string]"
   - variable: discardUnreadMessages
     label: "Discard unread messages"
     description: "Allow the transfer to delete messages that no connected consumer group is reading. When false, such messages block the transfer. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."

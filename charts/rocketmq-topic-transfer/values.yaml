@@ -3,8 +3,12 @@
 # Run the transfer, or roll back an unfinished one. Allowed: Transfer, TakeBack.
 action: Transfer
 
-# Name of the topic to transfer. Allowed: letters, digits, dashes and underscores.
+# Name of the topic to transfer. Required unless `topics` is set. Allowed: letters, digits, dashes and
+# underscores.
 topic: ""
+
+# Several topics to transfer, one after another. All are checked before the first one moves.
+topics: []
 
 # Broker groups that currently host the topic.
 source:

@@ -44,6 +44,12 @@ questions:
     description: "Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and pulled. Changes apply without a restart."
     group: "General – Expert"
     type: "boolean"
+  - variable: nameLabel
+    label: "Name label"
+    description: "Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service selects that label. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    group: "General – Expert"
+    type: "string"
+    max_length: 63
   - variable: networkPolicy.enabled
     label: "Enable network policies"
     description: "Allow connections only from pods in the cluster, except to servers with external access. Only pods of this release can reach the replication port. Changes apply without a restart."

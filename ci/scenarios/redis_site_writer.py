@@ -26,8 +26,10 @@ def write(address: str, numbers: Iterator[int]) -> None:
     """Writes to one site until a write is rejected."""
     host, _, port = address.rpartition(":")
     with socket.create_connection((host, int(port)), timeout=2) as connection, connection.makefile("rb") as responses:
-        connection.sendall(f"AUTH {os.environ['REDISCLI_AUTH']}\r\n".encode())
-        responses.readline()
+        # The sites of a migration have different passwords, and a failed AUTH does not undo a successful one.
+        for password in os.environ["REDISCLI_AUTH"].split():
+            connection.sendall(f"AUTH {password}\r\n".encode())
+            responses.readline()
         for number in numbers:
             connection.sendall(f"RPUSH {KEY} {number}\r\n".encode())
             if not responses.readline().startswith(b":"):

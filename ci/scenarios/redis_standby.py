@@ -85,7 +85,7 @@ class Site(Set):
 class Writer:
     """An external client that writes to whichever site accepts writes."""
 
-    def __init__(self, *sites: Site) -> None:
+    def __init__(self, *sites: Site, passwords: str = PASSWORD) -> None:
         self.trial = sites[0].trial
         self._directory = tempfile.TemporaryDirectory(prefix="midships-sites-")
         self._log = Path(self._directory.name, "acknowledged")
@@ -94,7 +94,7 @@ class Writer:
         # -I keeps the scenario modules from shadowing those of the standard library.
         command = [str(TESTBED), "client", sys.executable, "-I", redis_site_writer.__file__, *addresses]
         with self._log.open("w") as log:
-            self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, env={**os.environ, "REDISCLI_AUTH": PASSWORD})
+            self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, env={**os.environ, "REDISCLI_AUTH": passwords})
         self.trial.bed.leave_to_end(self.stop)
         self.await_progress()
 

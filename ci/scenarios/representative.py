@@ -32,6 +32,7 @@ SAMPLES: dict[str, list[object]] = {
     "backup.destination": BACKUP_LOCATIONS,
     "restore.source": BACKUP_LOCATIONS,
     "source.claimName": ["backups"],
+    "liveSource.host": ["old-redis"],
     "s3.roleArn": ["role"],
     "tls.secretName": ["", "certificates"],
     "console.usersSecretName": ["people"],

@@ -9,6 +9,10 @@
 {{/* Labels of pods, the same for the life of a release. Argo CD rewrites the instance on objects, so no selector uses it. */}}
 {{- define "midships-console.podLabels" -}}
 app.kubernetes.io/name: midships-console
+{{ include "midships-console.releaseLabels" . }}
+{{- end }}
+
+{{- define "midships-console.releaseLabels" -}}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 midships/cluster: {{ include "midships-console.fullName" . }}
@@ -16,7 +20,8 @@ midships/cluster: {{ include "midships-console.fullName" . }}
 
 {{/* Labels of objects. */}}
 {{- define "midships-console.labels" -}}
-{{ include "midships-console.podLabels" . }}
+app.kubernetes.io/name: midships-console
+{{ include "midships-console.releaseLabels" . }}
 {{- with .Values.commonLabels }}
 {{ toYaml . }}
 {{- end }}

@@ -9,6 +9,10 @@
 {{/* Labels of pods, the same for the life of a release. Argo CD rewrites the instance on objects, so no selector uses it. */}}
 {{- define "nfs-storage.podLabels" -}}
 app.kubernetes.io/name: nfs-storage
+{{ include "nfs-storage.releaseLabels" . }}
+{{- end }}
+
+{{- define "nfs-storage.releaseLabels" -}}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 midships/cluster: {{ include "nfs-storage.fullName" . }}
@@ -16,7 +20,8 @@ midships/cluster: {{ include "nfs-storage.fullName" . }}
 
 {{/* Labels of objects. */}}
 {{- define "nfs-storage.labels" -}}
-{{ include "nfs-storage.podLabels" . }}
+app.kubernetes.io/name: nfs-storage
+{{ include "nfs-storage.releaseLabels" . }}
 {{- with .Values.commonLabels }}
 {{ toYaml . }}
 {{- end }}

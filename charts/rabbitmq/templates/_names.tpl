@@ -8,7 +8,11 @@
 
 {{/* Labels of pods, the same for the life of a release. Argo CD rewrites the instance on objects, so no selector uses it. */}}
 {{- define "rabbitmq.podLabels" -}}
-app.kubernetes.io/name: rabbitmq
+app.kubernetes.io/name: {{ with .Values.nameLabel }}{{ quote . }}{{ else }}rabbitmq{{ end }}
+{{ include "rabbitmq.releaseLabels" . }}
+{{- end }}
+
+{{- define "rabbitmq.releaseLabels" -}}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 midships/cluster: {{ include "rabbitmq.fullName" . }}
@@ -16,7 +20,8 @@ midships/cluster: {{ include "rabbitmq.fullName" . }}
 
 {{/* Labels of objects. */}}
 {{- define "rabbitmq.labels" -}}
-{{ include "rabbitmq.podLabels" . }}
+app.kubernetes.io/name: rabbitmq
+{{ include "rabbitmq.releaseLabels" . }}
 {{- with .Values.commonLabels }}
 {{ toYaml . }}
 {{- end }}

@@ -192,7 +192,7 @@ age:
 {{- $_ := set $hook "env" (append $hook.env (dict "name" "MIDSHIPS_BACKUP_JOB" "value" (toJson . | replace "$" "$$"))) }}
 {{- end }}
 {{- range $name, $source := ternary (include "rabbitmq.storeVolumes" . | fromYaml) (dict) (empty .delegate) }}
-{{- $isWritten := and (eq $name "volume") (eq $.command "create") }}
+{{- $isWritten := and (eq $name "volume") (or (eq $.command "create") (hasKey $source "emptyDir")) }}
 {{- $_ := set $pod "volumes" (append $pod.volumes (set $source "name" (print "backup-" $name))) }}
 {{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" $source.name "mountPath" (print "/backup/" $name) "readOnly" (not $isWritten))) }}
 {{- if and $isWritten $pod.securityContext.runAsGroup }}

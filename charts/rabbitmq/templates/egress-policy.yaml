@@ -17,8 +17,10 @@ spec:
   policyTypes:
     - Egress
   podSelector:
+    # Not the chart's name, because nameLabel can change while pods with the old label still run.
+    matchExpressions:
+      - {key: app.kubernetes.io/name, operator: NotIn, values: [redis-restore]}
     matchLabels:
-      app.kubernetes.io/name: rabbitmq
       midships/cluster: {{ $name | quote }}
   egress:
     # A node-local DNS cache is not a pod, so DNS is allowed to any address.
@@ -54,8 +56,10 @@ spec:
   policyTypes:
     - Egress
   podSelector:
+    # Not the chart's name, because nameLabel can change while pods with the old label still run.
+    matchExpressions:
+      - {key: app.kubernetes.io/name, operator: NotIn, values: [redis-restore]}
     matchLabels:
-      app.kubernetes.io/name: rabbitmq
       midships/cluster: {{ $name | quote }}
       midships/component: hook
   egress:
@@ -102,8 +106,10 @@ spec:
   policyTypes:
     - Egress
   podSelector:
+    # Not the chart's name, because nameLabel can change while pods with the old label still run.
+    matchExpressions:
+      - {key: app.kubernetes.io/name, operator: NotIn, values: [redis-restore]}
     matchLabels:
-      app.kubernetes.io/name: rabbitmq
       midships/cluster: {{ $name | quote }}
       midships/component: hook
   egress:

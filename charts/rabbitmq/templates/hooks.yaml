@@ -358,6 +358,39 @@ rules:
     resourceNames: ["{{ $name }}-probe"]
     verbs: [get, create, patch, delete]
   {{- end }}
+  {{- if not $.midships.installed }}
+  {{- $labels := list }}
+  {{- range $pods }}
+  {{- $labels = append $labels (fromYaml .).metadata.labels }}
+  {{- end }}
+  {{- if $isOffline }}
+  {{- $_ := set $rendering "podLabels" $labels }}
+  # To find other systems' Services that would select the new pods.
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [list]
+  {{- else }}
+  {{- range $service := (lookup "v1" "Service" $.Release.Namespace "").items }}
+  {{- $selector := $service.spec.selector | default (dict) }}
+  {{- $matches := false }}
+  {{- range $labels }}
+  {{- $matches = or $matches (deepEqual . (mergeOverwrite (deepCopy .) $selector)) }}
+  {{- end }}
+  {{- if and $selector $matches (ne (dig "metadata" "annotations" "midships/shared" "" $service) "true") }}
+  {{- $owners := list }}
+  {{- range (lookup "v1" "Pod" $.Release.Namespace "").items }}
+  {{- $own := .metadata.labels | default (dict) }}
+  {{- if and (deepEqual $own (mergeOverwrite (deepCopy $own) $selector)) (ne (get $own "midships/component") "hook") }}
+  {{- $owners = append $owners (get $own "midships/cluster") }}
+  {{- end }}
+  {{- end }}
+  {{- if and (not (has $name $owners)) (or (has "" $owners) (not (or $owners (omit $selector "app.kubernetes.io/name" "app.kubernetes.io/managed-by")))) }}
+  {{- fail (printf "nameLabel: Service %s belongs to another system, but its selector %s matches this release's pods, so its clients would be split between both. Set nameLabel to midships-rabbitmq, remove any matching pod.labels, or use another namespace. If this is intended, annotate the Service with midships/shared=true." $service.metadata.name (toJson $selector)) }}
+  {{- end }}
+  {{- end }}
+  {{- end }}
+  {{- end }}
+  {{- end }}
   {{- $_ := set $rendering "siblings" (keys (default (dict) $.Release.midshipsNames) | sortAlpha) }}
   {{- if and $.midships.isLive $.midships.uniqueObjects }}
   {{- $_ := set $rendering "ownsHookObjects" true }}

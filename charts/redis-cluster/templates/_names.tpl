@@ -8,7 +8,11 @@
 
 {{/* Labels of pods, the same for the life of a release. Argo CD rewrites the instance on objects, so no selector uses it. */}}
 {{- define "redis-cluster.podLabels" -}}
-app.kubernetes.io/name: redis-cluster
+app.kubernetes.io/name: {{ with .Values.nameLabel }}{{ quote . }}{{ else }}redis-cluster{{ end }}
+{{ include "redis-cluster.releaseLabels" . }}
+{{- end }}
+
+{{- define "redis-cluster.releaseLabels" -}}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 midships/cluster: {{ include "redis-cluster.fullName" . }}
@@ -16,7 +20,8 @@ midships/cluster: {{ include "redis-cluster.fullName" . }}
 
 {{/* Labels of objects. */}}
 {{- define "redis-cluster.labels" -}}
-{{ include "redis-cluster.podLabels" . }}
+app.kubernetes.io/name: redis-cluster
+{{ include "redis-cluster.releaseLabels" . }}
 {{- with .Values.commonLabels }}
 {{ toYaml . }}
 {{- end }}

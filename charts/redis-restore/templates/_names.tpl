@@ -9,6 +9,10 @@
 {{/* Labels of pods, the same for the life of a release. Argo CD rewrites the instance on objects, so no selector uses it. */}}
 {{- define "redis-restore.podLabels" -}}
 app.kubernetes.io/name: redis-restore
+{{ include "redis-restore.releaseLabels" . }}
+{{- end }}
+
+{{- define "redis-restore.releaseLabels" -}}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 midships/cluster: {{ include "redis-restore.fullName" . }}
@@ -16,7 +20,8 @@ midships/cluster: {{ include "redis-restore.fullName" . }}
 
 {{/* Labels of objects. */}}
 {{- define "redis-restore.labels" -}}
-{{ include "redis-restore.podLabels" . }}
+app.kubernetes.io/name: redis-restore
+{{ include "redis-restore.releaseLabels" . }}
 {{- with .Values.commonLabels }}
 {{ toYaml . }}
 {{- end }}
@@ -77,4 +82,19 @@ limits:
 {{/* The Secret with the target's password. The generated one does not exist if the target has no password. */}}
 {{- define "redis-restore.passwordSecret" -}}
 {{ .Values.authentication.secretName | default (print .Values.target "-password") }}
+{{- end }}
+
+{{/* The Secret volumes for the source of a migration, by directory. */}}
+{{- define "redis-restore.sourceSecrets" -}}
+{{- if .Values.liveSource.enabled }}
+{{- with .Values.liveSource.authentication.secretName }}
+credentials:
+  secretName: {{ quote . }}
+  items: [{key: {{ quote $.Values.liveSource.authentication.secretKey }}, path: password}]
+{{- end }}
+{{- with .Values.liveSource.tlsSecretName }}
+tls:
+  secretName: {{ quote . }}
+{{- end }}
+{{- end }}
 {{- end }}

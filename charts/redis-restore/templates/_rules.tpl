@@ -85,38 +85,71 @@ Release.Name|{{ (printf "%v with %v characters" (include "redis-restore.fullName
 {{- define "redis-restore.refuse" -}}
 {{- $findings := list }}
 {{- $hidden := list }}
-{{- if not (and true (has (toString (.Values.source).type) (list "S3"))) }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "liveSource.host" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "liveSource.port" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "liveSource.authentication" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "liveSource.tlsSecretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "liveSource.allowWrites" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false"))) }}
+{{- $hidden = append $hidden "source" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3"))) }}
 {{- $hidden = append $hidden "source.s3" }}
 {{- end }}
-{{- if not (and true (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "Secret"))) }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "Secret"))) }}
 {{- $hidden = append $hidden "source.s3.secretName" }}
 {{- end }}
-{{- if not (and true (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "WebIdentity"))) }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "WebIdentity"))) }}
 {{- $hidden = append $hidden "source.s3.roleArn" }}
 {{- end }}
-{{- if not (and true (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "WebIdentity"))) }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "WebIdentity"))) }}
 {{- $hidden = append $hidden "source.s3.stsEndpoint" }}
 {{- end }}
-{{- if not (and true (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "WebIdentity"))) }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "WebIdentity"))) }}
 {{- $hidden = append $hidden "source.s3.audience" }}
 {{- end }}
-{{- if not (and true (has (toString (.Values.source).type) (list "PVC"))) }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "PVC"))) }}
 {{- $hidden = append $hidden "source.claimName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false"))) }}
+{{- $hidden = append $hidden "release" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false"))) }}
+{{- $hidden = append $hidden "backup" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false"))) }}
+{{- $hidden = append $hidden "files" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.liveSource).enabled) (list "false"))) }}
+{{- $hidden = append $hidden "identitySecretName" }}
 {{- end }}
 {{- if and (and true ) (empty .Values.target) }}
 {{- $findings = append $findings "target: found no value; allowed: a value; set the field" }}
 {{- end }}
-{{- if and (and true (has (toString (.Values.source).type) (list "S3"))) (empty .Values.source.s3.bucket) }}
-{{- $findings = append $findings "source.s3.bucket: found no value; allowed: a value when source.type == S3; set the field, or change source.type" }}
+{{- if and (and true (has (toString (.Values.liveSource).enabled) (list "true"))) (empty .Values.liveSource.host) }}
+{{- $findings = append $findings "liveSource.host: found no value; allowed: a value when liveSource.enabled == true; set the field, or change liveSource.enabled" }}
 {{- end }}
-{{- if and (and true (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "Secret"))) (empty .Values.source.s3.secretName) }}
-{{- $findings = append $findings "source.s3.secretName: found no value; allowed: a value when source.type == S3 && source.s3.authentication == Secret; set the field, or change source.s3.authentication" }}
+{{- if and (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3"))) (empty .Values.source.s3.bucket) }}
+{{- $findings = append $findings "source.s3.bucket: found no value; allowed: a value when liveSource.enabled == false && source.type == S3; set the field, or change source.type" }}
 {{- end }}
-{{- if and (and true (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "WebIdentity"))) (empty .Values.source.s3.roleArn) }}
-{{- $findings = append $findings "source.s3.roleArn: found no value; allowed: a value when source.type == S3 && source.s3.authentication == WebIdentity; set the field, or change source.s3.authentication" }}
+{{- if and (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "Secret"))) (empty .Values.source.s3.secretName) }}
+{{- $findings = append $findings "source.s3.secretName: found no value; allowed: a value when liveSource.enabled == false && source.type == S3 && source.s3.authentication == Secret; set the field, or change source.s3.authentication" }}
 {{- end }}
-{{- if and (and true (has (toString (.Values.source).type) (list "PVC"))) (empty .Values.source.claimName) }}
-{{- $findings = append $findings "source.claimName: found no value; allowed: a value when source.type == PVC; set the field, or change source.type" }}
+{{- if and (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "S3")) (has (toString (.Values.source).s3.authentication) (list "WebIdentity"))) (empty .Values.source.s3.roleArn) }}
+{{- $findings = append $findings "source.s3.roleArn: found no value; allowed: a value when liveSource.enabled == false && source.type == S3 && source.s3.authentication == WebIdentity; set the field, or change source.s3.authentication" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.liveSource).enabled) (list "false")) (has (toString (.Values.source).type) (list "PVC"))) (empty .Values.source.claimName) }}
+{{- $findings = append $findings "source.claimName: found no value; allowed: a value when liveSource.enabled == false && source.type == PVC; set the field, or change source.type" }}
 {{- end }}
 {{- $violations := list }}
 {{- $taken := list }}

@@ -116,10 +116,20 @@ spec:
               mountPath: /etc/midships-tls
               readOnly: true
             {{- end }}
+            {{- range $part, $_ := include "redis-restore.sourceSecrets" $ | fromYaml }}
+            - name: source-{{ $part }}
+              mountPath: /etc/midships-source/{{ $part }}
+              readOnly: true
+            {{- end }}
       volumes:
         - name: desired
           configMap:
             name: {{ include "redis-restore.fullName" $ }}-after
+      {{- range $part, $secret := include "redis-restore.sourceSecrets" $ | fromYaml }}
+        - name: source-{{ $part }}
+          secret:
+            {{- set $secret "optional" true | toYaml | nindent 12 }}
+      {{- end }}
       {{- with (include "redis-restore.passwordSecret" $) }}
         # Optional, so that the hook starts and reports a missing Secret.
         - name: credentials
@@ -151,6 +161,9 @@ volume:
   persistentVolumeClaim:
     claimName: {{ .location.claimName | quote }}
     readOnly: {{ ne .command "create" }}
+{{- else if eq .location.type "EmptyDir" }}
+volume:
+  emptyDir: {}
 {{- else }}
 {{- $s3 := .location.s3 }}
 credentials:
@@ -197,7 +210,7 @@ age:
 {{- $_ := set $hook "env" (append $hook.env (dict "name" "MIDSHIPS_BACKUP_JOB" "value" (toJson . | replace "$" "$$"))) }}
 {{- end }}
 {{- range $name, $source := ternary (include "redis-restore.storeVolumes" . | fromYaml) (dict) (empty .delegate) }}
-{{- $isWritten := and (eq $name "volume") (eq $.command "create") }}
+{{- $isWritten := and (eq $name "volume") (or (eq $.command "create") (hasKey $source "emptyDir")) }}
 {{- $_ := set $pod "volumes" (append $pod.volumes (set $source "name" (print "backup-" $name))) }}
 {{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" $source.name "mountPath" (print "/backup/" $name) "readOnly" (not $isWritten))) }}
 {{- if and $isWritten $pod.securityContext.runAsGroup }}
@@ -215,6 +228,9 @@ age:
 {{- end }}
 {{- $name := include "redis-restore.fullName" . }}
 {{- $load := dict "root" $ "command" "restore" "account" (print $name "-run") "desired" (print $name "-desired") "location" .Values.source "identity" .Values.identitySecretName }}
+{{- if .Values.liveSource.enabled }}
+{{- $load = set (omit $load "identity") "location" (dict "type" "EmptyDir") }}
+{{- end }}
 {{- $job := include "redis-restore.storeJob" $load | fromYaml }}
 {{- /* The target's network policy admits pods with its own label. */}}
 {{- $_ := set $job.template.metadata.labels "midships/cluster" .Values.target }}

@@ -467,6 +467,12 @@ replication.discardLocalData|{{ (printf "true with role %v" $.Values.replication
 {{- end }}
 {{- end }}
 
+{{- define "redis-sentinel.rule.takeover-has-role" -}}
+{{- if (and $.Values.takeover.enabled (eq $.Values.replication.role "None")) }}
+replication.role|{{ $.Values.replication.role }}
+{{- end }}
+{{- end }}
+
 {{- define "redis-sentinel.rule.majority-survives-zone-loss.sentinels.count" -}}
 {{- if (and $.Values.zones.enabled (ge (mul (div (add (int $.Values.sentinels.count) (int $.Values.zones.count) -1) (int $.Values.zones.count)) 2) (int $.Values.sentinels.count))) }}
 sentinels.count|{{ (printf "%v of %v members in one of %v zones" (div (add (int $.Values.sentinels.count) (int $.Values.zones.count) -1) (int $.Values.zones.count)) (int $.Values.sentinels.count) (int $.Values.zones.count)) }}
@@ -801,6 +807,12 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- end }}
 {{- if not (and true (has (toString (.Values.replication).role) (list "Primary" "Standby"))) }}
 {{- $hidden = append $hidden "replication.discardLocalData" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.takeover).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "takeover.sourceWrites" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.takeover).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "takeover.authentication" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "selfHealing.schedule" }}
@@ -1396,6 +1408,13 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: forcePromotion only on a primary, and discardLocalData only on a standby; set the field to false; it confirms a single role change" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.takeover-has-role" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: Standby or Primary while takeover.enabled is true; set replication.role to Standby and replication.primaryHost to the source; after the cutover, set takeover.enabled to false" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

@@ -166,6 +166,9 @@ data:
   {{- if include "redis-sentinel.hasAgent" . }}
   agent: "true"
   {{- end }}
+  {{- if .Values.takeover.enabled }}
+  takeover: "true"
+  {{- end }}
   # What Sentinels read, but for what they remember and their password.
   sentinel.conf: |
     port {{ ternary 0 26379 .Values.tls.enforced }}

@@ -51,7 +51,7 @@ if [ -e "$password" ]; then
   # The Secret may change while the server runs; the server's password does not.
   (umask 077 && printf '%s' "$secret" >"$used_password")
 fi
-if [ -n "$upstream" ] && [ -e /config/server/agent ]; then
+if [ -n "$upstream" ] && { [ -e /config/server/agent ] || [ -e /config/server/takeover ]; }; then
   sync_lock_lines >>"$configuration"
 fi
 user_lines >>"$configuration"

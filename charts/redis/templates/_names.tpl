@@ -8,7 +8,11 @@
 
 {{/* Labels of pods, the same for the life of a release. Argo CD rewrites the instance on objects, so no selector uses it. */}}
 {{- define "redis.podLabels" -}}
-app.kubernetes.io/name: redis
+app.kubernetes.io/name: {{ with .Values.nameLabel }}{{ quote . }}{{ else }}redis{{ end }}
+{{ include "redis.releaseLabels" . }}
+{{- end }}
+
+{{- define "redis.releaseLabels" -}}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 midships/cluster: {{ include "redis.fullName" . }}
@@ -16,7 +20,8 @@ midships/cluster: {{ include "redis.fullName" . }}
 
 {{/* Labels of objects. */}}
 {{- define "redis.labels" -}}
-{{ include "redis.podLabels" . }}
+app.kubernetes.io/name: redis
+{{ include "redis.releaseLabels" . }}
 {{- with .Values.commonLabels }}
 {{ toYaml . }}
 {{- end }}
@@ -314,6 +319,21 @@ rename-command {{ . }} ""
 # user {{ .name }} {{ trim .rules }}
 {{- end }}
 {{- end }}
+{{/* The Secret volumes for the source of a migration, by directory. */}}
+{{- define "redis.sourceSecrets" -}}
+{{- if .Values.takeover.enabled }}
+{{- with .Values.takeover.authentication.secretName }}
+credentials:
+  secretName: {{ quote . }}
+  items: [{key: {{ quote $.Values.takeover.authentication.secretKey }}, path: password}]
+{{- end }}
+{{- with .Values.tls.secretName }}
+tls:
+  secretName: {{ quote . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* Primary or Standby; empty without another site. */}}
 {{- define "redis.siteRole" -}}
 {{- (.Values.replication).role | default "None" | replace "None" "" }}

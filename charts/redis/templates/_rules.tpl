@@ -402,6 +402,12 @@ replication.discardLocalData|{{ (printf "true with role %v" $.Values.replication
 {{- end }}
 {{- end }}
 
+{{- define "redis.rule.takeover-has-role" -}}
+{{- if (and $.Values.takeover.enabled (eq $.Values.replication.role "None")) }}
+replication.role|{{ $.Values.replication.role }}
+{{- end }}
+{{- end }}
+
 {{- define "redis.rule.schedule-ranges-ascend" -}}
 {{- $schedule := (.Values.selfHealing).schedule | default "" }}
 {{- $numbers := dict "sun" 0 "mon" 1 "tue" 2 "wed" 3 "thu" 4 "fri" 5 "sat" 6 "jan" 1 "feb" 2 "mar" 3 "apr" 4 "may" 5 "jun" 6 "jul" 7 "aug" 8 "sep" 9 "oct" 10 "nov" 11 "dec" 12 }}
@@ -680,6 +686,12 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- end }}
 {{- if not (and true (has (toString (.Values.replication).role) (list "Primary" "Standby"))) }}
 {{- $hidden = append $hidden "replication.discardLocalData" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.takeover).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "takeover.sourceWrites" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.takeover).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "takeover.authentication" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "selfHealing.schedule" }}
@@ -1181,6 +1193,13 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: forcePromotion only on a primary, and discardLocalData only on a standby; set the field to false; it confirms a single role change" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis.rule.takeover-has-role" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: Standby or Primary while takeover.enabled is true; set replication.role to Standby and replication.primaryHost to the source; after the cutover, set takeover.enabled to false" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

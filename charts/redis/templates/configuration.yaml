@@ -139,3 +139,6 @@ data:
   {{- if include "redis.hasAgent" . }}
   agent: "true"
   {{- end }}
+  {{- if .Values.takeover.enabled }}
+  takeover: "true"
+  {{- end }}

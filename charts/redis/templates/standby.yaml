@@ -189,10 +189,20 @@ spec:
               mountPath: /etc/midships-tls
               readOnly: true
             {{- end }}
+            {{- range $part, $_ := include "redis.sourceSecrets" $ | fromYaml }}
+            - name: source-{{ $part }}
+              mountPath: /etc/midships-source/{{ $part }}
+              readOnly: true
+            {{- end }}
       volumes:
         - name: desired
           configMap:
             name: {{ include "redis.fullName" $ }}-after
+      {{- range $part, $secret := include "redis.sourceSecrets" $ | fromYaml }}
+        - name: source-{{ $part }}
+          secret:
+            {{- set $secret "optional" true | toYaml | nindent 12 }}
+      {{- end }}
       {{- with (include "redis.passwordSecret" $) }}
         # Optional, so that the hook starts and reports a missing Secret.
         - name: credentials

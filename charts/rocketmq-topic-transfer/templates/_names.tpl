@@ -9,6 +9,10 @@
 {{/* Labels of pods, the same for the life of a release. Argo CD rewrites the instance on objects, so no selector uses it. */}}
 {{- define "rocketmq-topic-transfer.podLabels" -}}
 app.kubernetes.io/name: rocketmq-topic-transfer
+{{ include "rocketmq-topic-transfer.releaseLabels" . }}
+{{- end }}
+
+{{- define "rocketmq-topic-transfer.releaseLabels" -}}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 midships/cluster: {{ include "rocketmq-topic-transfer.fullName" . }}
@@ -16,7 +20,8 @@ midships/cluster: {{ include "rocketmq-topic-transfer.fullName" . }}
 
 {{/* Labels of objects. */}}
 {{- define "rocketmq-topic-transfer.labels" -}}
-{{ include "rocketmq-topic-transfer.podLabels" . }}
+app.kubernetes.io/name: rocketmq-topic-transfer
+{{ include "rocketmq-topic-transfer.releaseLabels" . }}
 {{- with .Values.commonLabels }}
 {{ toYaml . }}
 {{- end }}
@@ -71,11 +76,16 @@ limits:
 
 {{/* Seconds that a transfer takes at most, or one that fails with its undoing, as an estimate. */}}
 {{- define "rocketmq-topic-transfer.estimateSeconds" -}}
-{{ add 1200 (mul 10 (int .Values.clientRouteRefreshSeconds)) (mul 120 (int .Values.drainMinutes)) }}
+{{ add 1200 (mul 10 (int .Values.clientRouteRefreshSeconds)) (mul 120 (int .Values.drainMinutes)) | mul (include "rocketmq-topic-transfer.topics" . | splitList "," | len) }}
 {{- end }}
 
 {{/* Seconds that the Job may run. */}}
 {{- define "rocketmq-topic-transfer.deadlineSeconds" -}}
 {{- $set := int .Values.hook.deadlineSeconds }}
 {{- if $set }}{{ $set }}{{ else }}{{ add (include "rocketmq-topic-transfer.estimateSeconds" . | int) 600 }}{{ end }}
+{{- end }}
+
+{{/* The topics to transfer, separated by commas. */}}
+{{- define "rocketmq-topic-transfer.topics" -}}
+{{ prepend .Values.topics .Values.topic | compact | uniq | join ", " }}
 {{- end }}

@@ -1,5 +1,11 @@
 {{/* What the schema cannot say: each rule writes a line `path|found` for what it refuses. */}}
 
+{{- define "rocketmq-topic-transfer.rule.topic-is-named" -}}
+{{- if (not (or $.Values.topic $.Values.topics)) }}
+topic|{{ "no value" }}
+{{- end }}
+{{- end }}
+
 {{- define "rocketmq-topic-transfer.rule.sides-are-named.source" -}}
 {{- if (not (or $.Values.source.release $.Values.source.cluster)) }}
 source.release|{{ "no value" }}
@@ -115,11 +121,15 @@ Release.Name|{{ (printf "%v with %v characters" (include "rocketmq-topic-transfe
 {{- define "rocketmq-topic-transfer.refuse" -}}
 {{- $findings := list }}
 {{- $hidden := list }}
-{{- if and (and true ) (empty .Values.topic) }}
-{{- $findings = append $findings "topic: found no value; allowed: a value; set the field" }}
-{{- end }}
 {{- $violations := list }}
 {{- $taken := list }}
+{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.topic-is-named" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a topic name; set topic, or list several in topics" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
 {{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.sides-are-named.source" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}

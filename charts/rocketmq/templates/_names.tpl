@@ -8,7 +8,11 @@
 
 {{/* Labels of pods, the same for the life of a release. Argo CD rewrites the instance on objects, so no selector uses it. */}}
 {{- define "rocketmq.podLabels" -}}
-app.kubernetes.io/name: rocketmq
+app.kubernetes.io/name: {{ with .Values.nameLabel }}{{ quote . }}{{ else }}rocketmq{{ end }}
+{{ include "rocketmq.releaseLabels" . }}
+{{- end }}
+
+{{- define "rocketmq.releaseLabels" -}}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 midships/cluster: {{ include "rocketmq.fullName" . }}
@@ -16,7 +20,8 @@ midships/cluster: {{ include "rocketmq.fullName" . }}
 
 {{/* Labels of objects. */}}
 {{- define "rocketmq.labels" -}}
-{{ include "rocketmq.podLabels" . }}
+app.kubernetes.io/name: rocketmq
+{{ include "rocketmq.releaseLabels" . }}
 {{- with .Values.commonLabels }}
 {{ toYaml . }}
 {{- end }}

@@ -451,9 +451,14 @@ impl<'a> Work<'a> {
             spec.active_deadline_seconds = Some(seconds.into());
             let metadata = spec.template.metadata.get_or_insert_default();
             let annotations = metadata.annotations.get_or_insert_default();
-            // Text alone always becomes JSON.
-            let text = serde_json::to_string(&desired).unwrap_or_default();
-            annotations.insert(ANNOTATION.to_owned(), text);
+            let mut document = json!(desired);
+            // The release may run a hook image that predates this field.
+            if let (Some(values), []) =
+                (document["values"].as_object_mut(), &*desired.values.topics)
+            {
+                values.shift_remove("topics");
+            }
+            annotations.insert(ANNOTATION.to_owned(), document.to_string());
         }
         job
     }

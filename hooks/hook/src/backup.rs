@@ -8,6 +8,7 @@ mod delegate;
 mod gate;
 mod inspect;
 mod job;
+mod live_copy;
 mod receipt;
 mod remote;
 mod restore;

@@ -4,6 +4,7 @@
 
 mod chart_update;
 mod claims;
+mod foreign_services;
 mod pruning;
 mod rename;
 mod replacement;
@@ -51,6 +52,9 @@ impl Guards {
         revisions::keep_pods(client, &rollout, &mut snapshot).await?;
         if rollout.applied.is_some() && deployer::is_offline() {
             rename::check(client, &rollout, &snapshot).await?;
+        }
+        if snapshot.sets.is_empty() && snapshot.pods.is_empty() {
+            foreign_services::check(client, &rollout).await?;
         }
         chart_update::prepare(client, &mut rollout, &snapshot, file).await?;
         Ok(Self { rollout, snapshot })

@@ -27,6 +27,7 @@ mod plan;
 mod pod;
 mod questions;
 mod redis;
+mod redis_source;
 mod registration;
 mod releases;
 mod reporter;

@@ -74,7 +74,17 @@ pub fn client(access: &arguments::Access) -> Result<client::Client, Problem> {
 #[derive(Debug)]
 pub struct Redis {
     client: client::Client,
+    source: Option<Source>,
     progress: Mutex<Option<Progress>>,
+}
+
+/// The source of a takeover.
+#[derive(Debug)]
+struct Source {
+    /// An error counts only when the source is queried, because its Secret may be deleted after the cutover.
+    client: Result<client::Client, Problem>,
+    /// What follows the pod name in the addresses of the release's own servers and Sentinels.
+    own_suffixes: Vec<String>,
 }
 
 impl Redis {
@@ -94,7 +104,40 @@ impl Redis {
                 most_bytes: None,
                 database: 0,
             },
+            source: None,
             progress: Mutex::default(),
+        }
+    }
+
+    /// Uses the credentials of the takeover's source, if there is one, for servers outside the release.
+    pub fn with_source(mut self, desired: &Desired) -> Self {
+        let sentinels = desired
+            .watch()
+            .into_iter()
+            .flat_map(|watch| &watch.sentinels);
+        let own = desired.servers().chain(sentinels);
+        let timeouts = self.client.timeouts;
+        self.source = crate::redis_source::of_takeover(desired).map(|client| Source {
+            client: client.map(|client| client::Client { timeouts, ..client }),
+            own_suffixes: own
+                .map(|server| server.address.replacen(&server.pod, "", 1))
+                .collect(),
+        });
+        self
+    }
+
+    fn client_for(&self, address: &str) -> Result<&client::Client, Unanswered> {
+        match &self.source {
+            Some(Source {
+                client,
+                own_suffixes,
+            }) if !own_suffixes.iter().any(|own| address.ends_with(own)) => {
+                client.as_ref().map_err(|problem| Unanswered {
+                    object: address.to_owned(),
+                    why: format!("cannot be queried: {}", problem.why),
+                })
+            }
+            _ => Ok(&self.client),
         }
     }
 
@@ -190,7 +233,7 @@ impl Family for Redis {
                 .map(Answer::Inventory)
                 .map_err(|error| error.unanswered()),
             Query::Redis { address, request } => self
-                .client
+                .client_for(address)?
                 .call(address, request)
                 .await
                 .map(Answer::Redis)
@@ -212,7 +255,12 @@ impl Family for Redis {
             Command::Change(change) => kubernetes.change(change).await,
             Command::Move(tasks) => self.carry(tasks).await,
             Command::Import(tasks) => self.import(tasks).await,
-            Command::Redis { address, request } => match self.client.call(address, request).await {
+            Command::Redis { address, request } => match self
+                .client_for(address)
+                .map_err(CommandFault::Declined)?
+                .call(address, request)
+                .await
+            {
                 Ok(_) => Ok(()),
                 Err(error) => Err(match request {
                     client::Request::Configure { name, .. } => {

@@ -114,8 +114,8 @@ pub enum RocketmqWork {
         /// When Helm runs it.
         phase: Phase,
     },
-    /// On a topic that is moved.
-    Transfer(Box<Wish>),
+    /// On the topics of a transfer.
+    Transfer(Vec<Wish>),
     /// Nothing: the chart has nothing to do then.
     Nothing,
 }
@@ -129,9 +129,9 @@ impl RocketmqWork {
                 phase,
             },
             (Wanted::TopicTransfer(file), Some(Phase::After)) => {
-                Self::Transfer(Box::new(Wish::of(file, false)))
+                Self::Transfer(Wish::each(file, false))
             }
-            (Wanted::TopicTransfer(file), None) => Self::Transfer(Box::new(Wish::of(file, true))),
+            (Wanted::TopicTransfer(file), None) => Self::Transfer(Wish::each(file, true)),
             (Wanted::Rocketmq { .. }, None) | (Wanted::TopicTransfer(_), Some(Phase::Before)) => {
                 Self::Nothing
             }
@@ -145,7 +145,10 @@ impl Work for RocketmqWork {
     fn operations(&self) -> Vec<Box<dyn Operation<Step = RocketmqStep>>> {
         match self {
             Self::Cluster { desired, phase } => release::operations(desired, *phase),
-            Self::Transfer(wish) => vec![Box::new(TransferTopic::new(Wish::clone(wish)))],
+            Self::Transfer(wishes) => wishes
+                .iter()
+                .map(|wish| Box::new(TransferTopic::new(wish.clone())) as _)
+                .collect(),
             Self::Nothing => Vec::new(),
         }
     }
@@ -160,6 +163,7 @@ impl Work for RocketmqWork {
     fn surveys(&self) -> Surveys {
         match self {
             Self::Cluster { phase, .. } => release::surveys(*phase),
+            Self::Transfer(wishes) if wishes.len() > 1 => Surveys::First,
             Self::Transfer(_) | Self::Nothing => Surveys::InTurn,
         }
     }

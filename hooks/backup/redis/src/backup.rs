@@ -40,7 +40,9 @@ pub fn create(
         } else {
             let shards = servers.shards(control)?;
             destination.create(control, &|draft| {
-                capture(control, servers, &shards, draft, write_pause)
+                capture(control, servers, &shards, draft, write_pause, &|shard| {
+                    request(control, servers, shard)
+                })
             })
         };
         match created {
@@ -56,15 +58,15 @@ pub fn create(
     }
 }
 
-fn capture(
+pub(crate) fn capture(
     control: &Control,
     servers: &Servers,
     shards: &[Shard],
     draft: &Draft,
     write_pause: Duration,
+    request: &(dyn Fn(&Shard) -> Result<Request> + Sync),
 ) -> Result<Contents> {
     control.begin("streaming snapshots", 0);
-    let request = |shard| request(control, servers, shard);
     let store = |index: usize, snapshot| store(control, draft, index, &shards[index], snapshot);
     let (objects, consistent) = if write_pause.is_zero() || shards.len() == 1 {
         let objects = threads::map(shards, STREAMS, |index, shard| {

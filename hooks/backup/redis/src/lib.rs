@@ -7,6 +7,7 @@ pub mod backup;
 pub mod connection;
 pub mod drill;
 pub mod gate;
+pub mod live;
 mod pause;
 pub mod restore;
 mod scan;

@@ -57,6 +57,8 @@ pub struct Position {
     overwrites: bool,
     /// The limits that may still be raised.
     raised: Vec<Raise>,
+    /// The checksum of each file, which names its unfinished large values.
+    checksums: Vec<u64>,
 }
 
 /// Further choices for a restore.
@@ -65,6 +67,8 @@ pub struct Position {
 pub struct Options<'a> {
     /// Write even if the source does not seem to fit.
     pub skip_memory_check: bool,
+    /// The files are new snapshots of what the interrupted run restored, so its keys do not count as other data.
+    pub is_retaken: bool,
     /// Called after all checks, if data is about to be overwritten. An error refuses the restore.
     pub before_overwrite: Option<&'a dyn Fn() -> Result<()>>,
 }
@@ -170,7 +174,8 @@ impl Restore<'_> {
         let inspection = Inspection::of(self.control, self.source, &target)?;
         dry_run::functions(&target, &inspection.functions)?;
         // A plain file may have been replaced since the interrupted run.
-        let resumed = resumed.filter(|position| position.files == inspection.digest);
+        let resumed =
+            resumed.filter(|position| position.files == inspection.digest || options.is_retaken);
         if is_protected && resumed.is_none() {
             target.require_empty()?;
         }
@@ -213,10 +218,9 @@ impl Restore<'_> {
     }
 
     fn discard_pieces(&self, target: &Target, inspection: &Inspection) -> Result<()> {
-        inspection
-            .files
-            .iter()
-            .try_for_each(|file| replay::discard_pieces(self.control, target, file))
+        inspection.files.iter().try_for_each(|file| {
+            replay::discard_pieces(self.control, target, file, file.checksum.unwrap_or(0))
+        })
     }
 
     /// The second pass.
@@ -273,6 +277,19 @@ impl Restore<'_> {
         let is_same_source =
             position.files == inspection.digest && position.keys.len() == inspection.files.len();
         position.flushed &= is_same_source;
+        for (file, earlier) in inspection
+            .files
+            .iter()
+            .zip(&position.checksums)
+            .filter(|_| !is_same_source)
+        {
+            replay::discard_pieces(self.control, target, file, *earlier)?;
+        }
+        position.checksums = inspection
+            .files
+            .iter()
+            .map(|file| file.checksum.unwrap_or(0))
+            .collect();
         let must_flush = self.overwrite == Overwrite::Everything && !position.flushed;
         if is_same_source && position.masters == target.digest() && !must_flush {
             self.control.log(&format!(

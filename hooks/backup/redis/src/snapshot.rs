@@ -34,7 +34,23 @@ impl Drop for Admin {
 
 impl Request {
     pub fn prepare(servers: &Servers, server: &Server) -> Result<Self> {
+        let mut request = Self::read_only(servers, server)?;
+        let Admin { connection, delay } = &mut request.admin;
+        *delay = connection.setting(DELAY).filter(|delay| *delay > 0);
+        if delay.is_some() {
+            let _ = connection.try_call(&["CONFIG", "SET", DELAY, "0"])?;
+        }
+        Ok(request)
+    }
+
+    /// A request that changes no setting, so the server may delay its fork.
+    pub fn read_only(servers: &Servers, server: &Server) -> Result<Self> {
         let mut stream = servers.connect(server)?;
+        if stream.info()?.text("run_id") != server.info.text("run_id") {
+            return Err(
+                stream.problem("the server restarted, or this address leads to several servers")
+            );
+        }
         // Older servers reject some options. Valkey 9 needs the version to send its own format. The invalid port keeps
         // Sentinel from recording this connection as a replica.
         for (option, value) in [
@@ -45,13 +61,11 @@ impl Request {
         ] {
             let _ = stream.try_call(&["REPLCONF", option, value])?;
         }
-        let mut connection = servers.connect(server)?;
-        let delay = connection.setting(DELAY).filter(|delay| *delay > 0);
-        if delay.is_some() {
-            let _ = connection.try_call(&["CONFIG", "SET", DELAY, "0"])?;
-        }
         Ok(Self {
-            admin: Admin { connection, delay },
+            admin: Admin {
+                connection: servers.connect(server)?,
+                delay: None,
+            },
             stream,
             server: server.clone(),
         })

@@ -126,6 +126,24 @@ impl Servers {
             .max_by_key(Server::offset)
     }
 
+    /// An address that always leads to the same server of a deployment, given that of a Service. Outside a cluster, it is the master's.
+    pub(crate) fn pinned(&self, address: &str) -> Result<String> {
+        let server = self.probe(address)?;
+        let peers = server.info.replication_peers();
+        let own = match (&server.nodes, peers.first()) {
+            (Some(Nodes { myself, .. }), _) => Some(format!("{}:{}", myself.host, myself.port)),
+            (None, Some(master)) if !server.is_master() => return Ok(master.clone()),
+            (None, replica) => {
+                replica.and_then(|replica| self.probe(replica).ok()?.info.replication_peers().pop())
+            }
+        };
+        let is_same = |own: &String| {
+            self.probe(own)
+                .is_ok_and(|it| it.text("run_id") == server.text("run_id"))
+        };
+        Ok(own.filter(is_same).unwrap_or_else(|| address.to_owned()))
+    }
+
     fn probe(&self, address: &str) -> Result<Server> {
         let mut connection = Connection::open(&self.client, address)?;
         let info = connection.info()?;

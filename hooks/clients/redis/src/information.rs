@@ -42,6 +42,30 @@ impl Information {
             .map(|(name, value)| (name.as_str(), value.as_str()))
     }
 
+    /// The addresses of the master that the server replicates from, or of its replicas if it is a master. Standbys and backups announce
+    /// no usable port, and are left out.
+    #[must_use]
+    pub fn replication_peers(&self) -> Vec<String> {
+        let address = |host: &str, port: &str| {
+            let port = port.parse::<u16>().ok().filter(|port| *port > 1)?;
+            Some(if host.contains(':') {
+                format!("[{host}]:{port}")
+            } else {
+                format!("{host}:{port}")
+            })
+        };
+        if let Some((host, port)) = self.text("master_host").zip(self.text("master_port")) {
+            return address(host, port).into_iter().collect();
+        }
+        let replicas = (0..=u16::MAX).map_while(|index| self.text(&format!("slave{index}")));
+        replicas
+            .filter_map(|line| {
+                let (host, rest) = line.strip_prefix("ip=")?.split_once(",port=")?;
+                address(host, rest.split(',').next()?)
+            })
+            .collect()
+    }
+
     /// A value that is written as `1` or `0`.
     #[must_use]
     pub fn truth(&self, name: &str) -> Option<bool> {

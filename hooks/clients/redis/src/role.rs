@@ -13,6 +13,9 @@ pub const ANNOUNCED_IP: &str = "replica-announce-ip";
 /// The setting that makes a master reject writes while it has fewer replicas.
 pub const MIN_REPLICAS: &str = "min-replicas-to-write";
 
+/// The setting that disables [`MIN_REPLICAS`] when it is 0.
+pub const MAX_LAG: &str = "min-replicas-max-lag";
+
 /// A new role, with the settings that belong to it.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct RoleChange {
@@ -22,10 +25,10 @@ pub struct RoleChange {
     pub settings: BTreeMap<&'static str, String>,
 }
 
-/// `INFO` with [`ANNOUNCED_IP`] and [`MIN_REPLICAS`]. One connection reads them all, because a proxy may route another one elsewhere.
+/// `INFO` with the settings above. One connection reads them all, because a proxy may route another one elsewhere.
 pub(crate) async fn status(server: &mut Connection) -> Result<Information, CallError> {
     let mut commands = Pipeline::new();
-    for setting in [ANNOUNCED_IP, MIN_REPLICAS] {
+    for setting in [ANNOUNCED_IP, MIN_REPLICAS, MAX_LAG] {
         add(&mut commands, &["CONFIG", "GET", setting]);
     }
     // The settings come first, so that an offset reported together with a write fence was read after the fence.

@@ -25,20 +25,57 @@ pub async fn set(
 ) -> Result<(), CallError> {
     let mut commands = Pipeline::new();
     add_changes(server, is_locked, credentials, &mut commands).await?;
+    send(server, &commands).await
+}
+
+/// Like [`set`], for a master with credentials of its own. The replica has those only while it is unlocked, so that a password rotation
+/// and a promotion find the release's password.
+///
+/// # Errors
+/// When the server does not respond or rejects a setting.
+pub async fn set_foreign(
+    server: &Connection,
+    is_locked: bool,
+    own: Option<&Credentials>,
+    master: Option<&Credentials>,
+) -> Result<(), CallError> {
+    let current = login(server).await?;
+    let (user, password) = match (is_locked, own.filter(|_| current.has_users), master) {
+        (true, Some(_), _) if current.user == LOCKED => return Ok(()),
+        (true, Some(own), _) => (LOCKED, own.password.expose_secret()),
+        (true, None, _) => (LOCKED, LOCKED),
+        (false, _, Some(master)) => (
+            master.user.as_deref().unwrap_or_default(),
+            master.password.expose_secret(),
+        ),
+        (false, _, None) => ("", ""),
+    };
+    let mut commands = Pipeline::new();
+    if current.has_users && current.user != user {
+        add(&mut commands, &["CONFIG", "SET", USER, user]);
+    }
+    if current.password != password {
+        add(&mut commands, &["CONFIG", "SET", PASSWORD, password]);
+    }
+    send(server, &commands).await
+}
+
+async fn send(server: &Connection, commands: &Pipeline) -> Result<(), CallError> {
     // The server's error could quote the password.
-    if server.send(&commands).await?.iter().any(Result::is_err) {
+    if server.send(commands).await?.iter().any(Result::is_err) {
         return Err(server.malformed("OK for CONFIG SET"));
     }
     Ok(())
 }
 
-/// Adds the commands that lock or unlock a replica, if it needs any.
-pub(crate) async fn add_changes(
-    server: &Connection,
-    is_locked: bool,
-    credentials: Option<&Credentials>,
-    commands: &mut Pipeline,
-) -> Result<(), CallError> {
+/// What a replica authenticates with.
+struct Login {
+    has_users: bool,
+    user: String,
+    password: String,
+}
+
+async fn login(server: &Connection) -> Result<Login, CallError> {
     let mut queries = Pipeline::new();
     for name in [USER, PASSWORD] {
         add(&mut queries, &["CONFIG", "GET", name]);
@@ -57,7 +94,25 @@ pub(crate) async fn add_changes(
             .find_map(|(key, value)| (key == name).then_some(value))
             .unwrap_or_default()
     };
-    let (user, password) = (value(USER), value(PASSWORD));
+    Ok(Login {
+        has_users,
+        user: value(USER),
+        password: value(PASSWORD),
+    })
+}
+
+/// Adds the commands that lock or unlock a replica, if it needs any.
+pub(crate) async fn add_changes(
+    server: &Connection,
+    is_locked: bool,
+    credentials: Option<&Credentials>,
+    commands: &mut Pipeline,
+) -> Result<(), CallError> {
+    let Login {
+        has_users,
+        user,
+        password,
+    } = login(server).await?;
     let wanted = if is_locked { LOCKED } else { "" };
     if has_users && user != wanted {
         add(commands, &["CONFIG", "SET", USER, wanted]);

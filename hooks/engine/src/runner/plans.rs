@@ -60,9 +60,11 @@ where
     ) -> Result<Outcome, Stop> {
         let mut changed = false;
         if let Some(open) = self.journal.open().cloned() {
+            // Several operations can have one name, such as the transfers of a list of topics.
             let maker = operations
                 .iter()
-                .find(|operation| operation.name() == open.plan.operation);
+                .filter(|operation| operation.name() == open.plan.operation)
+                .min_by_key(|operation| operation.fingerprint() != open.plan.fingerprint);
             self.operation = maker.copied().unwrap_or(self.operation);
             match self.settle(&open)? {
                 // Its own wish is fulfilled; those of the others may not be.

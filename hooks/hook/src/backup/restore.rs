@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::job::{Release, Settings, note, succeeded};
 use super::restore_request::{Checkpoint, Request, directory};
-use super::{gate, receipt};
+use super::{gate, live_copy, receipt};
 use crate::arguments::{Access, backup as flags};
 use crate::backup_subject::Subject;
 use crate::clock::Clock;
@@ -147,7 +147,8 @@ fn on_demand(settings: &Settings, access: &Access) -> Result<(), Failure> {
         full_name: values.target,
         ..own.clone()
     };
-    let wanted = values::Restore {
+    let live = Some(&values.live_source).filter(|it| it.enabled);
+    let stored = values::Restore {
         source: values.source,
         release: values.release,
         backup: values.backup,
@@ -155,6 +156,15 @@ fn on_demand(settings: &Settings, access: &Access) -> Result<(), Failure> {
         identity_secret_name: values.identity_secret_name,
         ..values::Restore::default()
     };
+    // The chart mounts scratch space in place of a PVC, and the address identifies the request.
+    let wanted = live.map_or(stored, |live| values::Restore {
+        source: values::Location {
+            kind: StoreType::Pvc,
+            ..values::Location::default()
+        },
+        backup: live_copy::address(live),
+        ..values::Restore::default()
+    });
     let overwrite = match values.overwrite {
         redis_restore::Overwrite::Never => Overwrite::Never,
         redis_restore::Overwrite::MatchingKeys => Overwrite::MatchingKeys,
@@ -191,6 +201,7 @@ fn on_demand(settings: &Settings, access: &Access) -> Result<(), Failure> {
     let began = Clock::start().now();
     target.run(&ON_DEMAND, &|control| {
         let mut request = Request::of_release(&target, &wanted, overwrite, access)?;
+        request.live = live;
         request.skip_memory_check = values.skip_memory_check;
         request.backup_first = values.backup_first.then_some(&target);
         request.run(control, fresh.clone())

@@ -9,13 +9,16 @@ use midships_backup::metadata::{self, Metadata};
 use midships_backup::source::Source;
 use midships_backup::store::Store;
 use midships_backup_redis::Servers;
+use midships_backup_redis::live::Activity;
 use midships_backup_redis::restore::{Options, Overwrite, Position, Restore, Restored};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_model::backup as values;
+use midships_model::redis_restore::LiveSource;
 use serde::{Deserialize, Serialize};
 
 use super::job::{LOCAL_PATIENCE, Release};
+use super::live_copy::{self, LiveCopy};
 use super::{receipt, storage, undo};
 use crate::arguments::{Access, backup as flags};
 use crate::backup_subject::Subject;
@@ -35,6 +38,9 @@ pub struct Checkpoint {
     pub position: Option<Position>,
     /// How to get the overwritten data back.
     pub undo: Option<String>,
+    /// The write counters of a live source before the snapshot that `position` belongs to.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub activity: Option<Activity>,
     /// The summary, once finished.
     pub result: Option<String>,
 }
@@ -56,6 +62,8 @@ pub struct Request<'a> {
     identities: Identities,
     overwrite: Overwrite,
     pub skip_memory_check: bool,
+    /// The servers to copy instead of a backup. The store is then scratch space.
+    pub live: Option<&'a LiveSource>,
     /// The release to back up before an overwrite.
     pub backup_first: Option<&'a Release>,
     /// The release whose record of an earlier restore ends with the first write.
@@ -77,6 +85,7 @@ impl<'a> Request<'a> {
             )?,
             store: storage::local(place, None)?,
             skip_memory_check: arguments.skip_memory_check,
+            live: None,
             backup_first: None,
             revokes: None,
             backup,
@@ -97,7 +106,9 @@ impl<'a> Request<'a> {
         access: &Access,
     ) -> Result<Self, Problem> {
         if crate::deployer::is_offline() {
-            crate::late_secrets::wait(storage::missing_secret);
+            crate::late_secrets::wait(|| {
+                storage::missing_secret().or_else(crate::redis_source::missing_secret)
+            });
         }
         Ok(Self {
             subject: target.subject(access)?,
@@ -107,6 +118,7 @@ impl<'a> Request<'a> {
             identities: storage::mounted_identities(&wanted.identity_secret_name)?,
             overwrite,
             skip_memory_check: false,
+            live: None,
             backup_first: None,
             revokes: None,
         })
@@ -124,6 +136,22 @@ impl<'a> Request<'a> {
         if state.location != fresh.location {
             (state.location, state.backup) = (fresh.location, None);
         }
+        let summary = match (self.live, &self.subject) {
+            (Some(live), Subject::Redis(target)) => {
+                self.copy_live(control, live, target, &mut state)?
+            }
+            _ => self.restore_stored(control, &mut state)?,
+        };
+        let undo = state.undo.as_ref().map(|advice| format!("; {advice}"));
+        let result = format!("{summary}{}", undo.unwrap_or_default());
+        control.save(&Checkpoint {
+            result: Some(result.clone()),
+            ..state
+        })?;
+        Ok(result)
+    }
+
+    fn restore_stored(&self, control: &Control, state: &mut Checkpoint) -> Result<String, Problem> {
         let id = state.backup.as_deref().unwrap_or(self.backup);
         if id == "latest" && self.files.is_empty() {
             Catalog::read(&self.store)?.check_latest()?;
@@ -134,20 +162,44 @@ impl<'a> Request<'a> {
         };
         state.backup = source.manifest.as_ref().map(|manifest| manifest.id.clone());
         let summary = match &self.subject {
-            Subject::Redis(servers) => self.restore_keys(control, servers, &source, &mut state)?,
-            Subject::Metadata(family) => import(control, &**family, &source, &state)?,
+            Subject::Redis(servers) => self.restore_keys(control, servers, &source, state)?,
+            Subject::Metadata(family) => import(control, &**family, &source, state)?,
         };
-        let undo = state.undo.as_ref().map(|advice| format!("; {advice}"));
-        let result = format!(
-            "restored {}: {summary}{}",
-            source.name(),
-            undo.unwrap_or_default()
-        );
-        control.save(&Checkpoint {
-            result: Some(result.clone()),
-            ..state
-        })?;
-        Ok(result)
+        Ok(format!("restored {}: {summary}", source.name()))
+    }
+
+    fn copy_live(
+        &self,
+        control: &Control,
+        live: &LiveSource,
+        target: &Servers,
+        state: &mut Checkpoint,
+    ) -> Result<String, Problem> {
+        let copy = LiveCopy::start(control, live, target)?;
+        // Keys of the interrupted attempt may be outdated, and only `overwrite` allows replacing them.
+        if let Some(change) = state
+            .activity
+            .as_ref()
+            .and_then(|earlier| copy.activity.since(earlier))
+            && self.overwrite == Overwrite::Never
+            && target.keys(control)? > 0
+        {
+            return Err(Problem::new(
+                "overwrite",
+                format!(
+                    "the target has keys from an earlier attempt, and since then the source {change}"
+                ),
+                "set it to Everything to copy again",
+            ));
+        }
+        let source = copy.capture(&self.store)?;
+        state.activity = Some(copy.activity.clone());
+        let summary = self.restore_keys(control, target, &source, state)?;
+        Ok(format!(
+            "copied {}: {summary}; {}",
+            live_copy::address(live),
+            copy.conclude()?
+        ))
     }
 
     fn restore_keys(
@@ -179,6 +231,7 @@ impl<'a> Request<'a> {
         };
         let mut options = Options::default();
         options.skip_memory_check = self.skip_memory_check;
+        options.is_retaken = self.live.is_some();
         options.before_overwrite = Some(&back_up);
         let result = Restore {
             control,

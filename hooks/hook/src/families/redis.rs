@@ -25,7 +25,7 @@ use crate::registration::{
 };
 use crate::secrets::{SecretReference, text_at};
 use crate::session::{self, Session};
-use crate::{arguments, certificates, questions, signing};
+use crate::{arguments, certificates, late_secrets, questions, redis_source, signing};
 
 /// The registry entry.
 pub const FAMILY: Registration = Registration {
@@ -124,9 +124,17 @@ impl Release for Desired {
             .collect()
     }
 
+    fn missing_secret(&self, access: &arguments::Access) -> Option<String> {
+        let is_standby = self.requirements.replication.role == Role::Standby;
+        late_secrets::missing(access)
+            .or_else(|| redis_source::missing_secret().filter(|_| is_standby))
+    }
+
     fn preflight(&self, values: &Value, access: &arguments::Access) -> Result<(), Failure> {
         // A parent chart may create the Secrets in the same install.
-        let Ok(client) = crate::redis::client(access) else {
+        let Ok(client) =
+            redis_source::of_takeover(self).unwrap_or_else(|| crate::redis::client(access))
+        else {
             return Ok(());
         };
         let disabled: Vec<String> =
@@ -167,7 +175,7 @@ impl Release for Desired {
             runtime().map_err(Failure::Crash)?,
             context.clock,
             (&*desired.namespace, &*desired.full_name),
-            Redis::new(credentials, encryption),
+            Redis::new(credentials, encryption).with_source(&desired),
         )?;
         Ok(session::new(world, move |phase| {
             RedisWork::new(desired.clone(), phase)

@@ -20,6 +20,8 @@ pub struct Rendering {
     pub legacy: Option<Legacy>,
     /// The new pod template of each component; empty after the apply. Absent if replacements are not checked.
     pub pods: Option<BTreeMap<String, Value>>,
+    /// The labels of each pod template, if the templates could not check them against existing Services.
+    pub pod_labels: Vec<Value>,
     /// Whether the Role allows relabeling pods, which it does only where a chart update could restart them.
     pub keeps_pods: bool,
     /// Whether no post-delete hook removes the objects of the pre-upgrade Job.

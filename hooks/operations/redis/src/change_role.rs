@@ -4,10 +4,11 @@
 
 use midships_client_kubernetes::growth;
 use midships_engine::step::{Planning, Problem, Verdict};
+use midships_model::redis::takeover::SourceWrites;
 
 use crate::planner::{Job, Planner};
 use crate::query::Observation;
-use crate::standby::{self, Site};
+use crate::standby::{self, Site, Takeover};
 use crate::steps::RedisStep;
 use crate::survey::{Run, absent, nothing};
 use crate::view::{View, ask_config_map, told};
@@ -27,6 +28,9 @@ fn observe(job: &Job, seen: &Observation) -> Vec<Query> {
     } else {
         site.local_queries()
     };
+    if cutover(job, &site, seen).is_some() {
+        queries.extend(standby::source::queries(&site, seen));
+    }
     if job.run == Run::Before {
         queries.push(ask_config_map(&job.desired.after_config_map()));
     }
@@ -41,6 +45,9 @@ fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
     if job.run == Run::Before {
         return validate(job, &site, seen);
     }
+    if let Some(writes) = cutover(job, &site, seen) {
+        return take_over(job, &site, writes, seen);
+    }
     // Self-healing only attaches servers that missed a promotion.
     let is_allowed = job.run == Run::After || (!site.is_standby() && site.has_master(seen));
     match (is_allowed && site.is_involved(seen)).then(|| standby::assess(&site, seen)) {
@@ -48,6 +55,36 @@ fn plan(job: &Job, seen: &Observation) -> Planning<RedisStep> {
         Some(Verdict::Fail(problem)) => Planning::Refused(problem),
         Some(Verdict::Wait { why, memory, .. }) if memory.is_empty() => absent(&why),
         Some(_) => Planning::Steps(vec![RedisStep::RoleChanged { site }]),
+    }
+}
+
+/// How the source's writes end, if this run promotes the standby of a master that midships does not manage.
+fn cutover(job: &Job, site: &Site, seen: &Observation) -> Option<SourceWrites> {
+    let promotes = !site.is_standby() && site.is_involved(seen) && !site.has_master(seen);
+    let takeover = job.desired.requirements.takeover.as_ref()?;
+    (promotes && job.run != Run::Scheduled && !site.replication.force_promotion)
+        .then_some(takeover.source_writes)
+}
+
+fn take_over(
+    job: &Job,
+    site: &Site,
+    writes: SourceWrites,
+    seen: &Observation,
+) -> Planning<RedisStep> {
+    if let Some(why) = site.unknown(seen, |_| false) {
+        return absent(&why);
+    }
+    match Takeover::plan(site, writes, seen) {
+        Err(problem) => Planning::Refused(problem),
+        Ok(_) if job.run == Run::Before => nothing("the source can be taken over"),
+        Ok(takeover) => Planning::Steps(vec![
+            RedisStep::SourceFenced {
+                takeover: takeover.clone(),
+            },
+            RedisStep::StandbyPromoted { takeover },
+            RedisStep::RoleChanged { site: site.clone() },
+        ]),
     }
 }
 
@@ -74,6 +111,9 @@ fn validate(job: &Job, site: &Site, seen: &Observation) -> Planning<RedisStep> {
     let changes = (applied.as_deref() == Some("Standby")) != site.is_standby();
     if changes && let Some(problem) = obstacle(job, site, applied.as_deref(), seen) {
         return Planning::Refused(problem);
+    }
+    if let Some(writes) = cutover(job, site, seen) {
+        return take_over(job, site, writes, seen);
     }
     match site.is_involved(seen).then(|| standby::assess(site, seen)) {
         Some(Verdict::Fail(problem)) => Planning::Refused(problem),

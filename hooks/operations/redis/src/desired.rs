@@ -138,6 +138,7 @@ impl Desired {
         let mut desired = Self::without_servers(file, Kind::Single, revision);
         desired.shards = vec![desired.shard(0, 1)];
         desired.requirements.replication = file.values.replication.effective();
+        desired.requirements.takeover = file.values.takeover.effective();
         desired.digested(&file.templates)
     }
 
@@ -172,6 +173,7 @@ impl Desired {
         let mut desired = Self::without_servers(file, Kind::Watched(watch), revision);
         desired.has_haproxy = values.haproxy.enabled;
         desired.requirements.replication = values.replication.effective();
+        desired.requirements.takeover = values.takeover.effective();
         desired.requirements.sentinel_storage = Some(values.sentinels.storage.clone());
         desired.sentinel_mebibytes = claimed(&values.sentinels.storage);
         desired.domain.clone_from(&values.cluster_domain);
@@ -238,6 +240,9 @@ impl Desired {
         let replication = &self.requirements.replication;
         if replication.role != Role::None {
             self.digest = hash(&format!("{} {replication:?}", self.digest));
+        }
+        if let Some(takeover) = &self.requirements.takeover {
+            self.digest = hash(&format!("{} {:?}", self.digest, takeover.source_writes));
         }
         if self.requirements.discards_lost_slots {
             // A plan that is stuck at a lost shard must not be resumed.

@@ -6,6 +6,7 @@ use midships_model::fields::{Storage, StorageMode};
 use midships_model::redis::persistence::PersistenceMode;
 use midships_model::redis::replication::Replication;
 use midships_model::redis::servers::Groups;
+use midships_model::redis::takeover::Takeover;
 use midships_model::zones::Zones;
 
 /// What a release requires of its servers. A missing value is not checked.
@@ -33,6 +34,8 @@ pub struct Requirements {
     pub discards_lost_slots: bool,
     /// `replication`.
     pub replication: Replication,
+    /// `takeover`, if it is enabled.
+    pub takeover: Option<Takeover>,
     /// `zones`, of a cluster.
     pub zones: Zones,
 }

@@ -8,11 +8,14 @@ pub mod agent;
 mod demotion;
 mod promotion;
 mod site;
+pub(crate) mod source;
 mod status;
+mod takeover;
 
 use midships_engine::step::Verdict;
 
 pub use self::site::Site;
+pub use self::takeover::Takeover;
 use crate::query::Observation;
 use crate::vocabulary::Command;
 

@@ -15,6 +15,7 @@ mod renewal;
 pub(crate) mod restart;
 mod role;
 pub(crate) mod settings;
+mod takeover;
 mod volumes;
 pub(crate) mod workloads;
 
@@ -38,7 +39,7 @@ use crate::desired::{Server, Shard, Shown, Watch};
 use crate::flushing::Flushing;
 pub use crate::query::Observation;
 pub use crate::shard_slots::ShardSlots;
-use crate::standby::Site;
+use crate::standby::{Site, Takeover};
 use crate::view::{View, ask_nodes};
 use crate::vocabulary::{Answer, Command, Query};
 
@@ -232,6 +233,16 @@ steps! {
             /// The shards of the cluster.
             shards: Vec<Shard>,
         } as "cluster_serving" => &formation::ClusterServing(shards),
+        /// The source of a takeover accepts no writes, and the standby has all of its data.
+        SourceFenced {
+            /// The standby and its source.
+            takeover: Takeover,
+        } as "source_fenced" => &takeover::SourceFenced(takeover),
+        /// The standby has replaced its source.
+        StandbyPromoted {
+            /// The standby and its source.
+            takeover: Takeover,
+        } as "standby_promoted" => &takeover::StandbyPromoted(takeover),
     }
 }
 

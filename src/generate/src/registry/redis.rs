@@ -63,7 +63,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/server.yaml",
         "templates/service-account.yaml",
     ),
-    read_by_the_hook: &[],
+    read_by_the_hook: &["takeover.authentication.username"],
     facts,
 };
 

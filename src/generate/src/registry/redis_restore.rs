@@ -25,7 +25,14 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/operations.yaml",
         "templates/restore.yaml",
     ),
-    read_by_the_hook: &["backup", "files", "release", "skipMemoryCheck"],
+    read_by_the_hook: &[
+        "backup",
+        "files",
+        "liveSource.authentication.username",
+        "liveSource.port",
+        "release",
+        "skipMemoryCheck",
+    ],
     facts,
 };
 

@@ -73,7 +73,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/preflight.yaml",
         "templates/service-account.yaml",
     ),
-    read_by_the_hook: &[],
+    read_by_the_hook: &["takeover.authentication.username"],
     facts,
 };
 

@@ -105,7 +105,7 @@ fn the_chart_refuses_what_the_schema_refuses() {
             "outside: {firstNodePort: 29999}",
             "/outside/firstNodePort",
         ),
-        ("rocketmq-topic-transfer", "", "/topic"),
+        ("rocketmq-topic-transfer", "topics: ['']", "/topics/0"),
         (
             "rocketmq-topic-transfer",
             "{topic: '%RETRY%billing', source: {release: a}, target: {release: b}}",

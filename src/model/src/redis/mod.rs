@@ -20,6 +20,7 @@ pub mod servers;
 pub mod settings;
 pub(crate) mod shared_rules;
 pub(crate) mod shared_values;
+pub mod takeover;
 pub mod tls;
 pub mod tuning;
 pub mod version;
@@ -46,6 +47,7 @@ use crate::fields::{
     StorageMode, reword,
 };
 use crate::redis::replication::Replication;
+use crate::redis::takeover::Takeover;
 
 /// The chart's name.
 pub const CHART: &str = "redis";
@@ -89,6 +91,10 @@ redis_values! {
             #[serde(default)]
             #[schemars(title = "Cross-site replication", extend("x-title-zh" = "跨站点复制", "x-help-zh" = "用于容灾的异地备站点。"))]
             replication: Replication = Replication::default(),
+            /// Migrate the data of a master from another chart or an operator.
+            #[serde(default)]
+            #[schemars(title = "Takeover", extend("x-title-zh" = "接管", "x-help-zh" = "从其他 Chart 或 Operator 的主节点迁移数据。"))]
+            takeover: Takeover = Takeover::default(),
         }
     }
     chart: CHART,

@@ -4,7 +4,7 @@ pub(super) const USER: &str = "^[A-Za-z0-9_][A-Za-z0-9_.@-]*$";
 pub(super) const ACL_RULES: &str = r#"^[^"'\\\r\n\t]+$"#;
 pub(super) const MODULE: &str = "^/[A-Za-z0-9_./+-]+( [A-Za-z0-9_./:=,+-]+)*$";
 pub(super) const COMMAND: &str = "^[A-Za-z_]+$";
-pub(super) const HOST: &str =
+pub(crate) const HOST: &str =
     "^([A-Za-z0-9][A-Za-z0-9.-]*|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]+)?$";
 
 /// Describes one of these patterns.

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::patterns;
+use super::takeover::{SourceWrites, Takeover};
 use crate::risk::{Assessment, RiskKind};
 use crate::rules::prelude::*;
 
@@ -78,7 +79,13 @@ impl Replication {
     }
 
     /// Adds the consequences of a role change. With Sentinel, leaving or returning to `None` changes the pods.
-    pub(crate) fn assess(&self, new: &Self, has_sentinels: bool, assessment: &mut Assessment) {
+    pub(crate) fn assess(
+        &self,
+        new: &Self,
+        takeover: &Takeover,
+        has_sentinels: bool,
+        assessment: &mut Assessment,
+    ) {
         let role = ["replication.role"];
         if has_sentinels && self.role == Role::None && new.role == Role::Standby {
             let reason = (
@@ -111,6 +118,22 @@ impl Replication {
                 "尚未复制到本备站点的写入将丢失。",
             );
             assessment.warn(RiskKind::DataLoss, &all, text);
+        } else if self.role == Role::Standby && takeover.enabled {
+            if takeover.source_writes == SourceWrites::Continue {
+                assessment.refuse(
+                    &role,
+                    (
+                        "Set takeover.sourceWrites to Stop or AlreadyStopped.",
+                        "请将 takeover.sourceWrites 设为 Stop 或 AlreadyStopped。",
+                    ),
+                );
+            } else {
+                let text = (
+                    "Clients cannot write until they connect to this release.",
+                    "客户端连接到本 Release 之前无法写入。",
+                );
+                assessment.warn(RiskKind::Downtime, &role, text);
+            }
         } else if self.role == Role::Standby {
             let text = (
                 "The old primary must already be a standby.",

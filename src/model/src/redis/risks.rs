@@ -168,7 +168,8 @@ fn memory<V: Servers>(old: &V, new: &V, assessment: &mut Assessment) {
 
 /// Assesses a standalone server.
 pub(super) fn standalone(old: &Values, new: &Values, assessment: &mut Assessment) {
-    old.replication.assess(&new.replication, false, assessment);
+    old.replication
+        .assess(&new.replication, &new.takeover, false, assessment);
     servers(old, new, 0, assessment);
     let changes_login = old.authentication != new.authentication || old.tls != new.tls;
     let shrinks =

@@ -208,6 +208,7 @@ pub const RULES: &[Rule<Values>] = &[
     rule!(access_rules::DISABLED_COMMANDS_ARE_OPTIONAL),
     rule!(access_rules::USERS_ARE_VALID),
     rule!(replication::CONFIRMATIONS_MATCH_ROLE),
+    rule!(crate::redis::takeover::TAKEOVER_HAS_ROLE),
     schedule::ranges_ascend(),
     backup_rules::schedules_ascend(),
     rule!(backup::DRILL_CAN_DECRYPT),

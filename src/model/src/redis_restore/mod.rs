@@ -1,5 +1,6 @@
 //! The values of the operation chart `redis-restore`, which restores a backup into a running Redis release.
 
+mod live_source;
 pub mod rules;
 
 use std::collections::BTreeMap;
@@ -7,6 +8,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use self::live_source::LiveSource;
 use crate::backup::location::PATH_PATTERN;
 use crate::backup::{ID_PATTERN, Location, RELEASE_PATTERN, Restore};
 use crate::fields::hook::Hook;
@@ -81,30 +83,40 @@ pub struct Values {
     #[schemars(extend("x-title-zh" = "目标", "x-help-zh" = "本命名空间中 redis、redis-sentinel 或 redis-cluster Release 的全名，如 orders-redis-cluster。"))]
     #[schemars(extend("x-required" = true, "x-level" = "basic", "x-mutability" = "restore_backup"))]
     pub target: String,
+    /// Running servers to copy, for a migration.
+    #[serde(default)]
+    #[schemars(title = "Live source")]
+    #[schemars(extend("x-title-zh" = "在线来源", "x-help-zh" = "迁移时要复制的运行中的服务器。"))]
+    pub live_source: LiveSource,
     /// Storage that holds the backup.
     #[schemars(title = "Source")]
     #[schemars(extend("x-title-zh" = "来源", "x-help-zh" = "存放备份的存储。"))]
+    #[schemars(extend("x-visible-if" = "liveSource.enabled == false"))]
     pub source: Location,
     /// Release that was backed up, as `NAMESPACE/FULLNAME`, such as `shop/orders-redis`. Leave empty for the target.
     #[schemars(title = "Backed-up release", regex(pattern = RELEASE_PATTERN), length(max = 127))]
     #[schemars(extend("x-title-zh" = "被备份的 Release", "x-help-zh" = "被备份的 Release，格式为 NAMESPACE/FULLNAME，如 shop/orders-redis。留空表示目标本身。"))]
     #[schemars(extend("x-level" = "basic", "x-mutability" = "restore_backup"))]
+    #[schemars(extend("x-visible-if" = "liveSource.enabled == false"))]
     pub release: String,
     /// ID from `midships-hook backup list`, or `latest`.
     #[schemars(title = "Backup ID", regex(pattern = ID_PATTERN))]
     #[schemars(extend("x-title-zh" = "备份 ID", "x-help-zh" = "midships-hook backup list 列出的 ID，或 latest。"))]
     #[schemars(extend("x-level" = "basic", "x-mutability" = "restore_backup"))]
+    #[schemars(extend("x-visible-if" = "liveSource.enabled == false"))]
     pub backup: String,
     /// Files to restore instead of a backup, relative to the source's prefix, such as `dump.rdb` for Redis. They may be compressed with
     /// gzip or zstd and encrypted with age.
     #[schemars(title = "Plain files", inner(regex(pattern = PATH_PATTERN), length(min = 1, max = 255)), length(max = 256), extend("uniqueItems" = true))]
     #[schemars(extend("x-title-zh" = "普通文件", "x-help-zh" = "不使用备份而恢复这些文件，路径相对于来源的前缀，如 Redis 的 dump.rdb。可经 gzip 或 zstd 压缩及 age 加密。"))]
     #[schemars(extend("x-level" = "advanced", "x-mutability" = "restore_backup"))]
+    #[schemars(extend("x-visible-if" = "liveSource.enabled == false"))]
     pub files: Vec<String>,
     /// Secret whose key `identity` holds the age private key. Required for an encrypted backup.
     #[schemars(title = "Private key Secret", regex(pattern = NAME_OR_EMPTY_PATTERN), length(max = 253))]
     #[schemars(extend("x-title-zh" = "私钥 Secret", "x-help-zh" = "键 identity 中存有 age 私钥的 Secret。恢复加密的备份时必填。"))]
     #[schemars(extend("x-widget" = "secret", "x-level" = "advanced", "x-mutability" = "online"))]
+    #[schemars(extend("x-visible-if" = "liveSource.enabled == false"))]
     pub identity_secret_name: String,
     /// What happens to data in the target. Only a backup brings overwritten data back; `helm rollback` and `helm uninstall` do not.
     #[schemars(title = "Overwrite existing data")]
@@ -165,6 +177,7 @@ impl Default for Values {
     fn default() -> Self {
         Self {
             target: String::new(),
+            live_source: LiveSource::default(),
             source: Location::default(),
             release: String::new(),
             backup: Restore::default().backup,
@@ -196,6 +209,7 @@ impl ChartValues for Values {
             );
             let paths = [
                 "target",
+                "liveSource",
                 "release",
                 "backup",
                 "files",

@@ -24,6 +24,7 @@ use crate::redis::replication::Replication;
 use crate::redis::server::Server;
 use crate::redis::servers::Servers;
 use crate::redis::shared_values::{self, redis_values};
+use crate::redis::takeover::Takeover;
 use crate::redis::tuning::Tuning;
 use crate::redis::{OPERATION_SECONDS, settings};
 use crate::zones::Zones;
@@ -88,6 +89,10 @@ redis_values! {
             #[serde(default)]
             #[schemars(title = "Cross-site replication", extend("x-title-zh" = "跨站点复制", "x-help-zh" = "用于容灾的异地备站点。"))]
             replication: Replication = Replication::default(),
+            /// Migrate the data of a master from another chart or an operator.
+            #[serde(default)]
+            #[schemars(title = "Takeover", extend("x-title-zh" = "接管", "x-help-zh" = "从其他 Chart 或 Operator 的主节点迁移数据。"))]
+            takeover: Takeover = Takeover::default(),
         }
     }
     chart: CHART,

@@ -5,7 +5,8 @@ use crate::redis::risks;
 use crate::risk::{Assessment, RiskKind};
 
 pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
-    old.replication.assess(&new.replication, true, assessment);
+    old.replication
+        .assess(&new.replication, &new.takeover, true, assessment);
     risks::shared_password(
         &old.authentication,
         &new.authentication,

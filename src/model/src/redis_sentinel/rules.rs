@@ -295,6 +295,7 @@ pub const RULES: &[Rule<Values>] = &[
     rule!(access_rules::DISABLED_COMMANDS_ARE_OPTIONAL),
     rule!(access_rules::USERS_ARE_VALID),
     rule!(replication::CONFIRMATIONS_MATCH_ROLE),
+    rule!(crate::redis::takeover::TAKEOVER_HAS_ROLE),
     rule!(super::site_rules::MAJORITY_SURVIVES),
     rule!(super::site_rules::WRITES_SURVIVE),
     rule!(super::site_rules::SITES_NEED_HOST_NAMES),

@@ -228,10 +228,15 @@ pub struct Values {
     #[schemars(title = "Action")]
     #[schemars(extend("x-title-zh" = "动作", "x-help-zh" = "执行迁移，或回滚尚未完成的迁移。", "x-level" = "advanced", "x-mutability" = "transfer_topic"))]
     pub action: Action,
-    /// Name of the topic to transfer.
+    /// Name of the topic to transfer. Required unless `topics` is set.
     #[schemars(title = "Topic", regex(pattern = TOPIC_PATTERN), length(max = 127))]
-    #[schemars(extend("x-required" = true, "x-title-zh" = "主题", "x-help-zh" = "要迁移的主题。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
+    #[schemars(extend("x-title-zh" = "主题", "x-help-zh" = "要迁移的主题。未设置 topics 时必填。", "x-level" = "basic", "x-mutability" = "transfer_topic"))]
     pub topic: String,
+    /// Several topics to transfer, one after another. All are checked before the first one moves.
+    #[serde(default)]
+    #[schemars(title = "Topics", inner(regex(pattern = TOPIC_PATTERN), length(min = 1, max = 127)), length(max = 500), extend("uniqueItems" = true))]
+    #[schemars(extend("x-title-zh" = "主题列表", "x-help-zh" = "依次迁移的多个主题。迁移第一个之前会先检查全部主题。", "x-level" = "advanced", "x-mutability" = "transfer_topic", "x-since" = "0.2.0"))]
+    pub topics: Vec<String>,
     /// Broker groups that currently host the topic.
     #[schemars(title = "Source", extend("x-title-zh" = "源", "x-help-zh" = "当前承载该主题的 Broker 组。"))]
     pub source: Side,
@@ -327,6 +332,7 @@ impl Default for Values {
         Self {
             action: Action::Transfer,
             topic: String::new(),
+            topics: Vec::new(),
             source: Side::default(),
             target: Side::default(),
             name_servers: NameServers::default(),
@@ -380,6 +386,15 @@ impl Side {
 }
 
 impl Values {
+    /// The topics in `topic` and `topics`, each once, in the order of their transfer.
+    pub fn all_topics(&self) -> impl Iterator<Item = &String> {
+        let others = self.topics.iter().filter(|name| **name != self.topic);
+        [&self.topic]
+            .into_iter()
+            .chain(others)
+            .filter(|name| !name.is_empty())
+    }
+
     /// The addresses of the name servers that are asked first.
     #[must_use]
     pub fn name_server_addresses(&self, own_namespace: &str) -> Vec<String> {
@@ -397,9 +412,10 @@ impl Values {
     /// How many seconds a transfer, or a failed one with its undoing, takes at most: an estimate.
     #[must_use]
     pub fn estimate_seconds(&self) -> u32 {
-        TRANSFER_SECONDS
+        let each = TRANSFER_SECONDS
             + LOOKS_AT_ROUTES * self.client_route_refresh_seconds
-            + 2 * 60 * self.drain_minutes
+            + 2 * 60 * self.drain_minutes;
+        each.saturating_mul(u32::try_from(self.all_topics().count().max(1)).unwrap_or(u32::MAX))
     }
 
     /// How long the Job may run, in seconds.

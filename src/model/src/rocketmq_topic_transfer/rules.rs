@@ -30,6 +30,25 @@ fn helpers(values: &Values, name: &str) -> Option<u64> {
 /// The rules.
 pub const RULES: &[Rule<Values>] = &[
     rule!(Spec {
+        id: "topic-is-named",
+        allowed: "a topic name",
+        hint: "set topic, or list several in topics",
+        check: report("topic", literal("no value"))
+            .when(&[any(&[is_set("topic"), is_set("topics")]).not()])
+            .because(&["topics"]),
+        sections: &[""],
+        examples: &[
+            accepted(with_sides!()),
+            accepted(
+                r#"{"topics":["a","b"],"source":{"release":"old"},"target":{"release":"new"}}"#
+            ),
+            refused(
+                r#"{"topic":"","source":{"release":"old"},"target":{"release":"new"}}"#,
+                &["topic"]
+            ),
+        ],
+    }),
+    rule!(Spec {
         id: "sides-are-named",
         allowed: "a release name or a cluster name",
         hint: "set release to a release of the rocketmq chart, or set cluster to a brokerClusterName",

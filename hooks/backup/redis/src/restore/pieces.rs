@@ -31,11 +31,10 @@ static TAGS: LazyLock<Vec<u32>> = LazyLock::new(|| {
 });
 
 /// The temporary name, which is the same in every run. A file writes one value at a time.
-pub(super) fn temporary_name(file: &File, slot: u16) -> Vec<u8> {
+pub(super) fn temporary_name(checksum: u64, slot: u16) -> Vec<u8> {
     format!(
-        "midships:restoring:{{{}}}:{:x}",
+        "midships:restoring:{{{}}}:{checksum:x}",
         TAGS[usize::from(slot)],
-        file.checksum.unwrap_or(0)
     )
     .into_bytes()
 }
@@ -63,7 +62,7 @@ impl<'p, 'a> Pieces<'p, 'a> {
             pipeline,
             file,
             shape,
-            temporary: temporary_name(file, slot),
+            temporary: temporary_name(file.checksum.unwrap_or(0), slot),
             words: Vec::new(),
             count: 0,
             is_open: false,

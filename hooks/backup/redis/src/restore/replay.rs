@@ -75,13 +75,18 @@ pub(super) fn file(
 }
 
 /// Deletes the unfinished values of an interrupted run, whose keys may since have expired.
-pub(super) fn discard_pieces(control: &Control, target: &Target, file: &File) -> Result<()> {
+pub(super) fn discard_pieces(
+    control: &Control,
+    target: &Target,
+    file: &File,
+    checksum: u64,
+) -> Result<()> {
     let mut places = file.large_places.iter().peekable();
     while let Some(&&(master, ..)) = places.peek() {
         let mut pipeline = Pipeline::open(control, target, master)?;
         while let Some(&(_, database, slot)) = places.next_if(|place| place.0 == master) {
             pipeline.select(database)?;
-            pipeline.delete(&temporary_name(file, slot))?;
+            pipeline.delete(&temporary_name(checksum, slot))?;
         }
     }
     Ok(())

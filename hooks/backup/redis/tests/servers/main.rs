@@ -4,6 +4,7 @@
 
 mod guards;
 mod large_values;
+mod live;
 mod property;
 mod standby;
 mod support;

@@ -7,8 +7,9 @@ use clap::Args;
 use futures::future::join_all;
 use midships_client_kubernetes::{self as kubernetes, Store};
 use midships_client_redis::{Answer, Client, Information, Request, sync_lock};
+use midships_engine::step::Problem;
 use midships_operations_redis::Desired;
-use midships_operations_redis::standby::agent::{State, config_map, primary_to_query};
+use midships_operations_redis::standby::agent::{State, config_map, is_standby, primary_to_query};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::arguments::Access;
@@ -17,6 +18,7 @@ use crate::failure::Failure;
 use crate::log;
 use crate::operate::{identity, runtime};
 use crate::redis::client;
+use crate::redis_source;
 
 /// A server is unlocked for at most this long after its link is up.
 const TICK: Duration = Duration::from_millis(500);
@@ -55,9 +57,12 @@ pub fn run(desired: &Desired, access: &Access) -> Result<(), Failure> {
             (State::read(&stored.data), None, Instant::now());
         loop {
             // The kubelet updates the password and the CA in place.
-            let client = client(access)?;
+            let clients = Clients {
+                own: client(access)?,
+                source: redis_source::of_takeover(desired),
+            };
             let problem = guard(
-                &client,
+                &clients,
                 &addresses,
                 &mut state,
                 desired.requirements.replication.discard_local_data,
@@ -89,7 +94,7 @@ pub fn run(desired: &Desired, access: &Access) -> Result<(), Failure> {
                         })
                 );
                 if is_removed {
-                    unlock_linked(&client, &addresses).await;
+                    unlock_linked(&clients, &addresses).await;
                 }
                 return Ok(());
             }
@@ -127,34 +132,61 @@ async fn status(client: &Client, address: &str) -> Result<Information, String> {
     }
 }
 
-async fn set_lock(
-    client: &Client,
-    address: &str,
-    is_locked: bool,
-) -> Result<(), midships_client_redis::CallError> {
-    sync_lock::set(
-        &client.connect(address).await?,
-        is_locked,
-        client.credentials.as_ref(),
-    )
-    .await
+/// The clients for the standby, and for the source of a takeover.
+struct Clients {
+    own: Client,
+    source: Option<Result<Client, Problem>>,
+}
+
+impl Clients {
+    async fn primary_status(&self, address: &str) -> Result<Information, String> {
+        match &self.source {
+            None => status(&self.own, address).await,
+            Some(Ok(source)) => status(source, address).await,
+            Some(Err(problem)) => Err(format!("cannot be queried: {}", problem.why)),
+        }
+    }
+
+    async fn set_lock(
+        &self,
+        address: &str,
+        server: &Information,
+        is_locked: bool,
+    ) -> Result<(), midships_client_redis::CallError> {
+        let (connection, own) = (
+            self.own.connect(address).await?,
+            self.own.credentials.as_ref(),
+        );
+        match self.source.as_ref().filter(|_| is_standby(server)) {
+            Some(source) => {
+                let source = source.as_ref().ok().and_then(|it| it.credentials.as_ref());
+                sync_lock::set_foreign(&connection, is_locked, own, source).await
+            }
+            None => sync_lock::set(&connection, is_locked, own).await,
+        }
+    }
 }
 
 /// Observes once, locks or unlocks each server, and returns the problem to report.
 async fn guard(
-    client: &Client,
+    clients: &Clients,
     addresses: &[String],
     state: &mut State,
     discards: bool,
 ) -> Option<String> {
-    let responses = join_all(addresses.iter().map(|address| status(client, address))).await;
+    let responses = join_all(
+        addresses
+            .iter()
+            .map(|address| status(&clients.own, address)),
+    )
+    .await;
     let (responding, servers): (Vec<_>, Vec<_>) = addresses
         .iter()
         .zip(responses)
         .filter_map(|(address, status)| Some((address, status.ok()?)))
         .unzip();
     let primary = match primary_to_query(&servers) {
-        Some(address) => status(client, &address).await,
+        Some(address) => clients.primary_status(&address).await,
         None => Err(String::new()),
     };
     let decision = state.decide(
@@ -166,19 +198,21 @@ async fn guard(
     let changes = responding
         .into_iter()
         .zip(&servers)
-        .map(|(address, server)| set_lock(client, address, decision.locks(server)));
+        .map(|(address, server)| clients.set_lock(address, server, decision.locks(server)));
     let failure = join_all(changes).await.into_iter().find_map(Result::err);
     decision.problem.or(failure.map(|error| error.to_string()))
 }
 
 /// After a promotion, or a rollback to a chart without an agent, servers have to reconnect by themselves. Disconnected standbys stay protected.
-async fn unlock_linked(client: &Client, addresses: &[String]) {
+async fn unlock_linked(clients: &Clients, addresses: &[String]) {
     for address in addresses {
-        let Ok(server) = status(client, address).await else {
+        let Ok(server) = status(&clients.own, address).await else {
             continue;
         };
-        if primary_to_query(&[server]).is_none()
-            && let Err(error) = set_lock(client, address, false).await
+        // A takeover can still fail, and its promotion unlocks the servers.
+        let is_locked = clients.source.is_some() && is_standby(&server);
+        if (is_locked || primary_to_query(std::slice::from_ref(&server)).is_none())
+            && let Err(error) = clients.set_lock(address, &server, is_locked).await
         {
             log::complain(&error.to_string());
         }

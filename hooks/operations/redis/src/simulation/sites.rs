@@ -1,5 +1,7 @@
 //! A Sentinel release and one remote server, for role changes. Clients write to every master that accepts writes.
 
+mod takeover;
+
 use std::sync::{Arc, Mutex};
 
 use midships_client_kubernetes::{self as kubernetes, ConfigMap};
@@ -31,6 +33,8 @@ struct Member {
     max_memory: u64,
     link: &'static str,
     rejected: u64,
+    /// Lines that override its status.
+    extra: &'static str,
 }
 
 #[derive(Clone, Debug)]
@@ -39,9 +43,19 @@ struct Sites {
     applied: Role,
     members: BTreeMap<String, Member>,
     monitoring: BTreeSet<String>,
-    /// Whether the remote server receives nothing.
+    /// Whether standbys receive nothing.
     is_stalled: bool,
     breach: Option<String>,
+}
+
+/// The remote servers have a setting of their own, which a fence must preserve.
+fn min_replicas(address: &str, is_fenced: bool) -> &'static str {
+    match (address.starts_with("remote"), is_fenced) {
+        (true, true) => "900001",
+        (true, false) => "1",
+        (false, true) => "999999",
+        (false, false) => "0",
+    }
 }
 
 fn local(index: usize) -> String {
@@ -60,6 +74,7 @@ impl Sites {
             max_memory: 0,
             link: "up",
             rejected: 0,
+            extra: "",
         };
         let first = local(0);
         let mut members = BTreeMap::from([(REMOTE.to_owned(), member(Some(&first), true))]);
@@ -124,11 +139,11 @@ impl Sites {
             format!("slave\nmaster_host:{host}\nmaster_port:6379\nmaster_link_status:{}\nunexpected_error_replies:{}", one.link, one.rejected)
         });
         let announced = if one.is_standby { "127.0.0.1" } else { "" };
-        let min_replicas = if one.is_fenced { 999_999 } else { 0 };
+        let min_replicas = min_replicas(address, one.is_fenced);
         Some(format!(
             "run_id:{address}\nrole:{role}\nmaster_replid:{}\nmaster_repl_offset:{}\ndb0:keys=5\n\
-             {ANNOUNCED_IP}:{announced}\n{MIN_REPLICAS}:{min_replicas}\nused_memory:2000000\nmaxmemory:{}",
-            one.history, one.offset, one.max_memory
+             {ANNOUNCED_IP}:{announced}\n{MIN_REPLICAS}:{min_replicas}\nused_memory:2000000\nmaxmemory:{}\nrdb_changes_since_last_save:{1}\n{}",
+            one.history, one.offset, one.max_memory, one.extra
         ))
     }
 }
@@ -186,7 +201,10 @@ impl Simulation for Sites {
             (Request::StopMonitoring(_), None) => {
                 self.monitoring.remove(address);
             }
-            (Request::Configure { value, .. }, Some(one)) => one.is_fenced = value == "999999",
+            (Request::Configure { value, .. }, Some(one)) => {
+                one.is_fenced = value == min_replicas(address, true);
+                assert_eq!(value, min_replicas(address, one.is_fenced));
+            }
             (Request::ChangeRole(role), Some(one)) => {
                 let loses_writes = match (&one.master, &role.master) {
                     (None, Some(_)) => remote < one.offset,
@@ -195,6 +213,9 @@ impl Simulation for Sites {
                 };
                 if loses_writes {
                     self.breach = Some(format!("the role change of {address} lost writes"));
+                }
+                if role.master.is_none() {
+                    one.extra = "master_replid2:first";
                 }
                 one.master = role.master.clone().map(|(host, _)| host);
                 (one.is_standby, one.is_fenced) =
@@ -223,7 +244,7 @@ impl Simulation for Sites {
                 // Replicas are one tick behind a master, and get nothing from another replica.
                 if let Some(master) = before.get(&format!("{host}:6379"))
                     && master.master.is_none()
-                    && !(self.is_stalled && address == REMOTE)
+                    && !(self.is_stalled && one.is_standby)
                 {
                     (one.history, one.offset) = (master.history, master.offset);
                 }
@@ -235,7 +256,7 @@ impl Simulation for Sites {
         let roles: Vec<_> = self
             .members
             .values()
-            .map(|one| (&one.master, one.is_standby))
+            .map(|one| (&one.master, one.is_standby, one.is_fenced))
             .collect();
         format!("{roles:?} {:?} {:?}", self.writable(), self.monitoring)
     }

@@ -48,6 +48,12 @@ impl Decision {
     }
 }
 
+/// Whether a role status is that of a standby's server.
+#[must_use]
+pub fn is_standby(server: &Information) -> bool {
+    Status(server).is_standby()
+}
+
 /// Whether a server has no link, and is neither loading nor receiving data.
 fn is_waiting(server: Status<'_>) -> bool {
     !server.is_linked()

@@ -187,7 +187,7 @@ fn check_peer(site: &Site, peer: Status<'_>, members: &[Member<'_>]) -> Result<(
         return Err(problem(
             "version",
             why,
-            "upgrade this release to that version first",
+            "upgrade this release to that version first; to convert the data instead, copy it with liveSource of the redis-restore chart",
         ));
     }
     if let Some((number, _)) = peer.databases().max()
@@ -270,7 +270,8 @@ fn unreachable(primary: &str, why: &str) -> Problem {
         HOST,
         format!("{primary} {why}"),
         "check the host and port; both sites need the same password and TLS settings, and a \
-         Sentinel site needs HAProxy",
+         Sentinel site needs HAProxy. For a master that midships does not manage, set \
+         takeover.enabled and takeover.authentication",
     )
 }
 

@@ -28,6 +28,7 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
             object: "replication.role".to_owned(),
             why: format!("this standby cannot be promoted safely: {why}"),
             remedy: "for a switchover, first set replication.role to Standby at the other site. \
+                     If it is not a midships release, set takeover.enabled instead. \
                      If that site is lost, cut it off from clients and set replication.role to \
                      Primary and replication.forcePromotion to true, which loses the writes that \
                      were not replicated"

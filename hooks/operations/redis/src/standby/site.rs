@@ -161,7 +161,7 @@ impl Site {
     }
 
     /// Why the state of a server is unknown, for the first one that is loading, or is silent without an excuse.
-    pub(super) fn unknown(
+    pub(crate) fn unknown(
         &self,
         seen: &Observation,
         is_excused: impl Fn(&Server) -> bool,

@@ -75,16 +75,20 @@ impl<'a> Status<'a> {
 
     /// The number of keys without an expiry.
     pub fn permanent_keys(self) -> u64 {
-        let expiring = self.0.all().filter_map(|(_, value)| {
-            value
-                .strip_prefix("keys=")?
-                .split(',')
-                .nth(1)?
-                .strip_prefix("expires=")?
-                .parse::<u64>()
-                .ok()
+        self.databases()
+            .map(|(number, _)| self.counts(number).1)
+            .sum()
+    }
+
+    /// The number of all keys in a database, and of those without an expiry.
+    pub fn counts(self, database: u32) -> (u64, u64) {
+        let line = self.0.text(&format!("db{database}")).unwrap_or_default();
+        let [keys, expiring] = ["keys", "expires"].map(|name| {
+            field(line, name)
+                .and_then(|it| it.parse().ok())
+                .unwrap_or(0_u64)
         });
-        self.keys().saturating_sub(expiring.sum())
+        (keys, keys.saturating_sub(expiring))
     }
 
     /// Whether it has answered a replicated command with an error.
@@ -105,6 +109,12 @@ impl<'a> Status<'a> {
         self.0.text("master_replid2") == other.0.text("master_replid")
             && self.0.value("second_repl_offset") > Some(other.offset())
     }
+}
+
+/// A field of a value such as `keys=5,expires=0`.
+fn field<'a>(line: &'a str, name: &str) -> Option<&'a str> {
+    line.split(',')
+        .find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
 }
 
 pub(super) fn address(host: &str, port: u16) -> String {

@@ -45,7 +45,12 @@ pub fn values() -> Values {
 /// What a release `move` with these values asks for, or what its end does.
 #[must_use]
 pub fn wish(values: Values, takes_back: bool) -> Wish {
-    let file = Desired {
+    Wish::of(&file(values), takes_back)
+}
+
+/// The `desired.json` of that release.
+pub(crate) fn file(values: Values) -> Desired {
+    Desired {
         format: FORMAT,
         chart: CHART.to_owned(),
         chart_version: "0.1.0".to_owned(),
@@ -54,8 +59,7 @@ pub fn wish(values: Values, takes_back: bool) -> Wish {
         full_name: "move-rocketmq-topic-transfer".to_owned(),
         templates: BTreeMap::new(),
         values,
-    };
-    Wish::of(&file, takes_back)
+    }
 }
 
 /// How often clients look at the routes.

@@ -3,15 +3,17 @@
 use std::sync::{Arc, Mutex};
 
 use midships_client_rocketmq::TopicConfiguration;
-use midships_engine::runner::{self, Outcome};
-use midships_engine::simulation::{Ground, SimulatedWorld, Simulation, locked};
+use midships_engine::journal::{Ending, Journal};
+use midships_engine::runner::{self, Outcome, Surveys};
+use midships_engine::simulation::{Fault, Ground, SimulatedWorld, Simulation, locked};
 use midships_engine::step::{Memory, Operation, Planning, Seen, Step};
+use midships_engine::world::World;
 use midships_model::rocketmq_topic_transfer::{Afterwards, Broadcasting, Ordered, Pending, Values};
 use serde_json::json;
 
-use super::TransferTopic;
+use super::{TransferTopic, Wish};
 use crate::simulation::scenario::version;
-use crate::simulation::topics::{OTHER_TOPIC, TOPIC, Topics, values, wish};
+use crate::simulation::topics::{OTHER_TOPIC, TOPIC, Topics, file, values, wish};
 use crate::steps::RocketmqStep;
 use crate::steps::transfer::CLAIMS;
 
@@ -301,4 +303,57 @@ fn only_the_removal_cannot_be_taken_back() {
     let mut keeping = values();
     keeping.afterwards = Afterwards::KeepReadOnly;
     assert_eq!(self::steps(planned(standing(), keeping, false)).len(), 7);
+}
+
+#[test]
+fn a_list_is_checked_first_and_resumes_at_the_interrupted_topic() {
+    let start = Topics::of(&MASTERS[..2], version("5.5.0"))
+        .with_topic("old-0", TopicConfiguration::plain(TOPIC, 1))
+        .with_topic("old-0", TopicConfiguration::plain(OTHER_TOPIC, 1))
+        .with_consumer("old-0", "shared", &[TOPIC, OTHER_TOPIC], 0)
+        .at_work();
+    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let run = |name: &str, second: &str, crash_at| {
+        let listed = Values {
+            topics: vec![second.to_owned(), TOPIC.to_owned()],
+            ..values()
+        };
+        let transfers: Vec<_> = Wish::each(&file(listed), false)
+            .into_iter()
+            .map(TransferTopic::new)
+            .collect();
+        let operations: Vec<&dyn Operation<Step = RocketmqStep>> =
+            transfers.iter().map(|it| it as _).collect();
+        let mut world = SimulatedWorld::new(&ground, name).with_fault(crash_at, Fault::CrashBefore);
+        runner::run_all(&mut world, &operations, Surveys::First, name)
+    };
+    let journal = || {
+        Journal::verify(
+            &SimulatedWorld::new(&ground, "reader")
+                .read_journal()
+                .unwrap(),
+        )
+        .unwrap()
+    };
+    assert!(matches!(
+        run("typo", "missing", usize::MAX),
+        Ok(Outcome::Refused(_))
+    ));
+    assert!(journal().history().is_empty() && journal().open().is_none());
+
+    let mut second_was_interrupted = false;
+    let outcome = (1..200).find_map(|attempt| {
+        second_was_interrupted |= journal().history().len() == 1
+            && journal()
+                .open()
+                .is_some_and(|open| open.reversible() && open.effective() > 0);
+        run(&format!("job-{attempt}"), OTHER_TOPIC, 10 * attempt).ok()
+    });
+    assert!(
+        matches!(outcome, Some(Outcome::Done { .. })) && second_was_interrupted,
+        "{outcome:?}"
+    );
+    let endings: Vec<_> = journal().history().iter().map(|plan| plan.ending).collect();
+    assert_eq!(endings, [Ending::Done; 2]);
+    assert_eq!(locked(&ground).violation, None);
 }

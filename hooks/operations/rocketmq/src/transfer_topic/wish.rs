@@ -145,6 +145,19 @@ struct Essence<'a> {
 }
 
 impl Wish {
+    /// One transfer per topic. Each digest covers only its own topic, so editing the list does not roll back a running transfer.
+    #[must_use]
+    pub fn each(file: &Desired, takes_back: bool) -> Vec<Self> {
+        let mut single = file.clone();
+        let topics = file.values.all_topics();
+        topics
+            .map(|topic| {
+                single.values.topic.clone_from(topic);
+                Self::of(&single, takes_back)
+            })
+            .collect()
+    }
+
     /// What a release's values ask for; `takes_back` when the release goes.
     #[must_use]
     pub fn of(file: &Desired, takes_back: bool) -> Self {

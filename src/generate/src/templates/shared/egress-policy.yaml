@@ -6,8 +6,15 @@
   policyTypes:
     - Egress
   podSelector:
+<% if chart in ["redis", "redis-sentinel", "redis-cluster", "rocketmq", "rabbitmq"] %>
+    # Not the chart's name, because nameLabel can change while pods with the old label still run.
+    matchExpressions:
+      - {key: app.kubernetes.io/name, operator: NotIn, values: [redis-restore]}
+    matchLabels:
+<% else %>
     matchLabels:
       app.kubernetes.io/name: << chart >>
+<% endif %>
       midships/cluster: {{ << ".Values.target" if chart == "redis-restore" else "$name" >> | quote }}
 <%- endmacro %>
 <% macro rules() %>

@@ -10,3 +10,6 @@
 {{- define "<< chart >>.passwordSecret" -}}
 {{ .Values.authentication.secretName | default (print .Values.target "-password") }}
 {{- end }}
+
+<% from "shared/redis-standby" import source_secrets %>
+<< source_secrets("liveSource", "liveSource.tlsSecretName") >>

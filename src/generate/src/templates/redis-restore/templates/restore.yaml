@@ -4,6 +4,9 @@
 << store_job() >>
 {{- $name := include "<< chart >>.fullName" . }}
 {{- $load := dict "root" $ "command" "restore" "account" (print $name "-run") "desired" (print $name "-desired") "location" .Values.source "identity" .Values.identitySecretName }}
+{{- if .Values.liveSource.enabled }}
+{{- $load = set (omit $load "identity") "location" (dict "type" "EmptyDir") }}
+{{- end }}
 {{- $job := include "<< chart >>.storeJob" $load | fromYaml }}
 {{- /* The target's network policy admits pods with its own label. */}}
 {{- $_ := set $job.template.metadata.labels "midships/cluster" .Values.target }}

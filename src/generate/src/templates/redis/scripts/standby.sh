@@ -24,6 +24,9 @@ standby_upstream() {
     else
       cat /config/server/primary
     fi
+  elif [ -e /config/server/takeover ] && [ -s "$standby_marker" ]; then
+    # The source may still accept writes, so only the hook Job promotes this copy.
+    cat "$standby_marker"
   fi
 }
 

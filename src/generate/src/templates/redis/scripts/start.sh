@@ -64,7 +64,7 @@ if [ -e "$password" ]; then
   (umask 077 && printf '%s' "$secret" >"$used_password")
 fi
 <% if not isCluster %>
-if [ -n "$upstream" ] && [ -e /config/server/agent ]; then
+if [ -n "$upstream" ] && { [ -e /config/server/agent ] || [ -e /config/server/takeover ]; }; then
   sync_lock_lines >>"$configuration"
 fi
 <% endif %>

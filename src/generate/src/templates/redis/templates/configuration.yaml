@@ -147,6 +147,9 @@ data:
   {{- if include "<< chart >>.hasAgent" . }}
   agent: "true"
   {{- end }}
+  {{- if .Values.takeover.enabled }}
+  takeover: "true"
+  {{- end }}
 <% endif %>
 <% if isCluster %>
   # Whom a server looks for that has got a new address.

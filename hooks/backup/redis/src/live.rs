@@ -1,0 +1,124 @@
+//! Reads running servers as the source of a restore, without changing them, and tells whether clients write to them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use midships_backup::Result;
+use midships_backup::codec::{Encoding, Identities};
+use midships_backup::draft::Destination;
+use midships_backup::source::Source;
+use midships_backup::store::Store;
+use midships_client_redis::{Client, Information};
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use serde::{Deserialize, Serialize};
+
+use crate::backup;
+use crate::snapshot::Request;
+use crate::topology::{Server, Servers, Shard};
+
+/// Running servers to copy.
+#[derive(Debug)]
+pub struct Live(Servers);
+
+/// The calls of write commands on each master, by run ID. Offsets would not do, because pings and Sentinel messages advance them.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Activity(BTreeMap<String, u64>);
+
+impl Activity {
+    /// What happened to the source after an earlier observation, if anything.
+    #[must_use]
+    pub fn since(&self, earlier: &Self) -> Option<String> {
+        if self.0.keys().ne(earlier.0.keys()) {
+            return Some("restarted or failed over".to_owned());
+        }
+        let pairs = self.0.values().zip(earlier.0.values());
+        let writes: u64 = pairs.map(|(now, then)| now.abs_diff(*then)).sum();
+        (writes > 0).then(|| format!("was still being written to ({writes} writes)"))
+    }
+}
+
+impl Live {
+    /// Finds the source's masters from the address of any of its servers.
+    ///
+    /// # Errors
+    /// When the source is unavailable or empty, or is the target.
+    pub fn discover(
+        control: &Control,
+        client: Client,
+        address: &str,
+        target: &Servers,
+    ) -> Result<Self> {
+        let mut servers = Servers {
+            client,
+            addresses: Vec::new(),
+            patience: target.patience,
+        };
+        servers.addresses = vec![servers.pinned(address)?];
+        let (shards, targets) = (servers.shards(control)?, target.shards(control)?);
+        let why = if shards.iter().any(|shard| {
+            targets
+                .iter()
+                .any(|it| it.head.text("master_replid") == shard.head.text("master_replid"))
+        }) {
+            "this is the target itself, or its primary"
+        } else if shards.iter().map(Shard::keys).sum::<u64>() == 0 {
+            "the source has no keys"
+        } else {
+            return Ok(Self(servers));
+        };
+        Err(Problem::new(address, why, "check the address"))
+    }
+
+    /// Reads the write counters.
+    ///
+    /// # Errors
+    /// When a master is unavailable.
+    pub fn activity(&self, control: &Control) -> Result<Activity> {
+        let shards = self.0.shards(control)?;
+        let counters = shards
+            .iter()
+            .map(|Shard { head, .. }| Ok((head.text("run_id").to_owned(), self.writes(head)?)));
+        counters.collect::<Result<_>>().map(Activity)
+    }
+
+    fn writes(&self, master: &Server) -> Result<u64> {
+        let mut connection = self.0.connect(master)?;
+        let mut calls = 0;
+        for (name, figures) in Information::of(&connection.call(&["INFO", "commandstats"])?).all() {
+            let described =
+                connection.try_call(&["COMMAND", "INFO", name.trim_start_matches("cmdstat_")])?;
+            let described = described
+                .map_err(|error| connection.problem(format!("COMMAND INFO failed: {error}")))?;
+            // A renamed command has no description under its original name, and may write.
+            if described.len() == 1 || described.iter().any(|flag| flag == b"write") {
+                calls += figures
+                    .split(['=', ','])
+                    .nth(1)
+                    .and_then(|it| it.parse::<u64>().ok())
+                    .unwrap_or(0);
+            }
+        }
+        Ok(calls)
+    }
+
+    /// Streams a snapshot of each master into scratch space, because a restore checks all data before it writes any.
+    ///
+    /// # Errors
+    /// When a master or the store fails.
+    pub fn capture(&self, control: &Control, scratch: &Store) -> Result<Source> {
+        let shards = self.0.shards(control)?;
+        let destination = Destination {
+            store: scratch.clone(),
+            encoding: Encoding::default(),
+            installation: String::new(),
+            trigger: "manual",
+        };
+        let manifest = destination.create(control, &|draft| {
+            backup::capture(control, &self.0, &shards, draft, Duration::ZERO, &|shard| {
+                Request::read_only(&self.0, &shard.head)
+            })
+        })?;
+        Source::backup(scratch, &manifest.id, Identities::default())
+    }
+}

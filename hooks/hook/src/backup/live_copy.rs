@@ -1,0 +1,79 @@
+//! Decides whether a copy of running servers is complete, given the writes that they received meanwhile.
+
+use std::time::Duration;
+
+use midships_backup::source::Source;
+use midships_backup::store::Store;
+use midships_backup_redis::Servers;
+use midships_backup_redis::live::{Activity, Live};
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use midships_model::redis_restore::LiveSource;
+
+use crate::{admission, redis_source};
+
+/// How long the source is watched before its snapshot, so that a busy one is refused without a fork.
+const WATCH: Duration = Duration::from_secs(3);
+
+/// The `host:port` of a source.
+pub fn address(values: &LiveSource) -> String {
+    format!("{}:{}", values.host, values.port)
+}
+
+/// One attempt to copy running servers.
+pub struct LiveCopy<'a> {
+    control: &'a Control,
+    values: &'a LiveSource,
+    servers: Live,
+    /// The source's write counters before the snapshot.
+    pub activity: Activity,
+}
+
+impl<'a> LiveCopy<'a> {
+    pub fn start(
+        control: &'a Control,
+        values: &'a LiveSource,
+        target: &Servers,
+    ) -> Result<Self, Problem> {
+        let client = redis_source::client("liveSource", &values.authentication)?;
+        admission::wait(&[address(values)]);
+        let servers = Live::discover(control, client, &address(values), target).map_err(|Problem { object, why, .. }| Problem::new(
+            "liveSource", format!("{object}: {why}"),
+            "check its host, port, authentication and tlsSecretName, and that the Job can reach every master"))?;
+        Ok(Self {
+            control,
+            values,
+            activity: servers.activity(control)?,
+            servers,
+        })
+    }
+
+    /// Takes the snapshots, and refuses them if they already lack writes.
+    pub fn capture(&self, scratch: &Store) -> Result<Source, Problem> {
+        self.control.pause(WATCH)?;
+        self.judge("retry")?;
+        let source = self.servers.capture(self.control, scratch)?;
+        self.judge("retry").map(|_| source)
+    }
+
+    /// Says whether the finished copy has all writes.
+    pub fn conclude(&self) -> Result<String, Problem> {
+        self.judge("retry with overwrite: Everything")
+    }
+
+    fn judge(&self, retry: &str) -> Result<String, Problem> {
+        match self.servers.activity(self.control)?.since(&self.activity) {
+            None => Ok("the source received no writes during the copy".to_owned()),
+            Some(change) if self.values.allow_writes => Ok(format!(
+                "WARNING: the source {change}, so the copy lacks its latest writes"
+            )),
+            Some(change) => Err(Problem::new(
+                "liveSource",
+                format!("the source {change}, so a copy lacks its latest writes"),
+                format!(
+                    "stop its clients, or accept that with liveSource.allowWrites: true; then {retry}"
+                ),
+            )),
+        }
+    }
+}

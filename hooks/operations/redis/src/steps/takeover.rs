@@ -1,0 +1,143 @@
+//! Stops writes to a master that midships does not manage, and promotes its standby.
+
+use midships_engine::step::{Limits, Memory, Verdict};
+use midships_operations_workloads::verdict::{act, wait, wait_with};
+
+use super::condition::{Assessment, Condition, Pending, limits};
+use crate::query::Observation;
+use crate::standby::{self, Takeover};
+use crate::vocabulary::{Command, Query};
+use crate::waits::SINCE;
+
+/// How long a source without a fence must have had no write, in milliseconds.
+const QUIET: i64 = 5_000;
+const CHANGES: &str = "changes";
+
+/// Clients cannot write during these steps, so they poll often and give up early.
+fn urgent() -> Limits {
+    Limits {
+        poll_milliseconds: 250,
+        attempts: 100,
+        ..limits(30)
+    }
+}
+
+/// The source accepts no writes, and the standby has all of its data.
+pub(crate) struct SourceFenced<'a>(pub &'a Takeover);
+
+impl Condition for SourceFenced<'_> {
+    fn limits(&self) -> Limits {
+        urgent()
+    }
+
+    fn queries(&self, seen: &Observation) -> Vec<Query> {
+        self.0.queries(seen)
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        let Takeover { master, fenced, .. } = self.0;
+        match self.0.set_fence(true, seen) {
+            (_, Some(why)) => return Err(Pending(why)),
+            (commands, _) if !commands.is_empty() => {
+                return Ok(act(
+                    commands,
+                    format!(
+                        "stopping writes to {} with min-replicas-to-write",
+                        fenced.join(", ")
+                    ),
+                ));
+            }
+            _ => {}
+        }
+        if fenced.is_empty() {
+            let changes = self
+                .0
+                .changes(seen)
+                .ok_or_else(|| Pending(format!("{master} does not report its writes")))?;
+            let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
+            let since = seen
+                .memory
+                .get(SINCE)
+                .filter(|_| seen.memory.get(CHANGES) == Some(&changes))
+                .map_or(now, |it| *it);
+            if now - since < QUIET {
+                let memory =
+                    Memory::from([(SINCE.to_owned(), since), (CHANGES.to_owned(), changes)]);
+                return Ok(wait_with(
+                    format!(
+                        "{master} must have no writes for {} s; stop its clients",
+                        QUIET / 1_000
+                    ),
+                    memory,
+                ));
+            }
+        }
+        Ok(self
+            .0
+            .verify(seen)
+            .map_or_else(|why| wait_with(why, seen.memory.clone()), |_| Verdict::Done))
+    }
+
+    fn undoable(&self) -> bool {
+        true
+    }
+
+    fn undo(&self, seen: &Observation) -> Assessment {
+        Ok(match self.0.set_fence(false, seen) {
+            (commands, Some(why)) if commands.is_empty() => wait(why),
+            (commands, _) => act(
+                commands.into_iter().rev(),
+                "letting the source accept writes again",
+            ),
+        })
+    }
+
+    fn relief(&self, seen: &Observation) -> Vec<Command> {
+        self.0.set_fence(false, seen).0
+    }
+}
+
+/// One server of the standby is a master.
+pub(crate) struct StandbyPromoted<'a>(pub &'a Takeover);
+
+impl Condition for StandbyPromoted<'_> {
+    fn limits(&self) -> Limits {
+        urgent()
+    }
+
+    fn queries(&self, seen: &Observation) -> Vec<Query> {
+        self.0.queries(seen)
+    }
+
+    fn assess(&self, seen: &Observation) -> Assessment {
+        if self.0.is_promoted(seen) {
+            return Ok(Verdict::Done);
+        }
+        // An earlier run may have lifted the fence when it gave up.
+        if let (commands, None) = self.0.set_fence(true, seen)
+            && !commands.is_empty()
+            && self.0.is_unpromoted(seen)
+        {
+            return Ok(act(commands, "stopping writes to the source again"));
+        }
+        let keys = self.0.verify(seen).map_err(Pending)?;
+        // This verification replaces the one between two midships releases.
+        let mut site = self.0.site.clone();
+        site.replication.force_promotion = true;
+        Ok(match standby::assess(&site, seen) {
+            Verdict::Act { commands, why } => act(
+                commands,
+                format!("the offset and the key count ({keys}) match the source; {why}"),
+            ),
+            verdict => verdict,
+        })
+    }
+
+    fn relief(&self, seen: &Observation) -> Vec<Command> {
+        if self.0.is_unpromoted(seen) {
+            self.0.set_fence(false, seen).0
+        } else {
+            Vec::new()
+        }
+    }
+}
