@@ -6,6 +6,7 @@ use midships_client_kubernetes::growth;
 use midships_engine::step::{Planning, Problem, Verdict};
 use midships_model::redis::takeover::SourceWrites;
 
+use crate::desired::Server;
 use crate::planner::{Job, Planner};
 use crate::query::Observation;
 use crate::standby::{self, Site, Takeover};
@@ -74,6 +75,17 @@ fn take_over(
 ) -> Planning<RedisStep> {
     if let Some(why) = site.unknown(seen, |_| false) {
         return absent(&why);
+    }
+    // A pod that restarts before its next probe would come back as a standby.
+    let view = View::new(seen);
+    if job.desired.servers().any(|server| {
+        changes_template(job, server, view) == Some(true) || site.is_outdated(server, view)
+    }) {
+        return Planning::Refused(Problem::new(
+            "replication.role",
+            "the cutover cannot be combined with a rolling restart",
+            "apply the other changes while the role is still Standby, then promote",
+        ));
     }
     match Takeover::plan(site, writes, seen) {
         Err(problem) => Planning::Refused(problem),
@@ -150,17 +162,20 @@ fn check_last_copy(job: &Job, site: &Site, seen: &Observation) -> Option<Problem
             )
         });
     }
-    let sets = view
-        .stateful_sets(&job.desired.full_name)
-        .unwrap_or_default();
-    let set = sets.iter().find(|set| set.name == server.stateful_set())?;
-    let is_changed = set.template.as_ref() != required.templates.get("server");
+    let is_changed = changes_template(job, server, view)?;
     // If both differ, the upgrade may return to the template that the pod has.
     (required.is_ephemeral && is_changed != site.is_outdated(server, view)).then(|| Problem::new(
         "persistence",
         format!("pod {} is not replicating and does not persist its data, so restarting it could lose the last copy", server.pod),
         "keep the pod's settings until replication resumes, or set replication.discardLocalData to true",
     ))
+}
+
+/// Whether the values differ from the pod template of a server's StatefulSet, if that exists.
+fn changes_template(job: &Job, server: &Server, view: View<'_>) -> Option<bool> {
+    let sets = view.stateful_sets(&job.desired.full_name).ok()?;
+    let set = sets.iter().find(|set| set.name == server.stateful_set())?;
+    Some(set.template.as_ref() != job.desired.requirements.templates.get("server"))
 }
 
 /// What prevents a role change in this upgrade, whatever the state of the other site.

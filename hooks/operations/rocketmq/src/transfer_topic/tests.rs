@@ -336,7 +336,7 @@ fn a_list_is_checked_first_and_resumes_at_the_interrupted_topic() {
         .unwrap()
     };
     assert!(matches!(
-        run("typo", "missing", usize::MAX),
+        run("typo", "missing", 1_000_000),
         Ok(Outcome::Refused(_))
     ));
     assert!(journal().history().is_empty() && journal().open().is_none());

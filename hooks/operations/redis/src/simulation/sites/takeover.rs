@@ -62,6 +62,9 @@ fn a_takeover_survives_crashes_without_loss() {
 #[test]
 fn an_unsafe_takeover_is_refused_before_the_source_changes() {
     start().assert_refuses(&cutover(SourceWrites::Continue), "takeover.sourceWrites");
+    let mut restart = cutover(SourceWrites::Stop);
+    restart.requirements.templates = [("server".to_owned(), "new".to_owned())].into();
+    start().assert_refuses(&restart, "rolling restart");
     let own = local(1);
     for (address, extra, text) in [
         (own.as_str(), "maxmemory:1999999", "would evict keys"),
