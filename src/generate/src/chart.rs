@@ -403,6 +403,7 @@ fn context(renderer: &Renderer, plan: &Plan<'_>) -> Result<Value, Error> {
         "hostPathConditions": host_path_conditions(plan.base),
         "containerNames": containers::reserved_names(plan.base),
         "containerAdvice": in_quotes(&format!("; allowed: {}; {}", containers::ALLOWED, containers::HINT)),
+        "hasServers": plan.base.schema_at("extraServices").is_some(),
         "hasClients": plan.base.schema_at("networkPolicy.clients").is_some(),
         "ownImageGroups": plan.entry.own_image_groups(plan.base),
         "desiredAnnotation": ANNOTATION,

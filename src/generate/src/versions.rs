@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 /// The supported versions of each product, for the template variable `supportedVersions`.
 pub(crate) fn supported() -> Value {
     let tags = |is_valkey: bool| {
-        let versions = redis::version::Version::ALL.into_iter();
+        let versions = redis::version::Version::SUPPORTED.iter().copied();
         let versions = versions.filter(|version| version.is_valkey() == is_valkey);
         list(
             &versions

@@ -88,9 +88,11 @@ fn an_offering_gets_the_hosted_runbook_unless_it_sets_its_own() {
 fn readmes_list_every_version_of_the_model() {
     for chart in midships_generate::charts().unwrap() {
         let versions = match chart.name.as_str() {
-            "redis" | "redis-sentinel" | "redis-cluster" => redis::version::Version::ALL
+            "redis" | "redis-sentinel" | "redis-cluster" => redis::version::Version::SUPPORTED
+                .iter()
+                .copied()
                 .map(redis::version::Version::tag)
-                .to_vec(),
+                .collect::<Vec<_>>(),
             "rabbitmq" => rabbitmq::version::Version::ALL
                 .map(rabbitmq::version::Version::name)
                 .to_vec(),

@@ -99,7 +99,7 @@ impl Description {
         let root = settings.into_generator().into_root_schema_for::<V>();
         let mut defaults = serde_json::to_value(V::default()).context(DefaultsSnafu)?;
         let mut schema = root.to_value();
-        crate::manifest::extend("", &mut schema, &mut defaults);
+        crate::manifest::extend(chart, "", &mut schema, &mut defaults);
         Self::from_schema(chart, schema, defaults)
     }
 

@@ -132,7 +132,9 @@ impl Model {
     /// The chart's rules, in the order of its table.
     #[must_use]
     pub fn rules(&self) -> Vec<RuleText> {
-        (self.rules)()
+        let mut all = (self.rules)();
+        all.extend(rules::servers::of_chart(self.chart).iter().map(Rule::text));
+        all
     }
 
     /// What the rules say of values, defaults included, as [`rules::check`] does. Values that are none of this chart's are
@@ -152,12 +154,37 @@ impl Model {
             rules::manifest::attribute_to_override(field, &mut findings, with_override);
         }
         findings.extend(rules::manifest::check(&self.rules(), values, description));
+        findings.extend(self.check_server_fields(values, release, description)?);
         findings.sort();
         for finding in &mut findings {
             if let Some(hint) = self.hints(&finding.rule).remove(&finding.path) {
                 finding.hint = hint;
             }
         }
+        Ok(findings)
+    }
+
+    fn check_server_fields(
+        &self,
+        values: &Value,
+        release: Option<&Release>,
+        description: &Description,
+    ) -> Result<Vec<Finding>, serde_json::Error> {
+        let named = name_override(values, release)
+            .map(|(_, renamed)| renamed)
+            .or_else(|| {
+                release.map(|release| Release {
+                    name: format!("/{}", full_name(self.chart, &release.name)),
+                    namespace: release.namespace.clone(),
+                })
+            });
+        let subject = Subject {
+            values,
+            release: named.as_ref(),
+        };
+        let mut findings =
+            rules::check(&rules::servers::of_chart(self.chart), &subject, description)?;
+        findings.retain(|finding| finding.rule != rules::REQUIRED);
         Ok(findings)
     }
 

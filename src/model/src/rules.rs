@@ -13,6 +13,7 @@ pub mod pods;
 pub(crate) mod prelude;
 pub(crate) mod schedule;
 pub(crate) mod select;
+pub(crate) mod servers;
 pub mod shared;
 pub(crate) mod spec;
 pub mod text;

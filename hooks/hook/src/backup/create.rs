@@ -252,7 +252,7 @@ mod tests {
 
     #[test]
     fn the_format_of_every_offered_version_is_known() {
-        for version in Version::ALL {
+        for &version in Version::SUPPORTED {
             assert!(
                 Format(version.snapshot_format().try_into().unwrap()).is_known(),
                 "{version:?}"

@@ -33,8 +33,9 @@ impl Line {
     /// Whether this line reads the RDB and AOF files of `writer`. Between unlisted lines, only upgrades are assumed to work.
     pub(crate) fn reads(self, writer: Self) -> bool {
         let listed = |line| {
-            Version::ALL
-                .into_iter()
+            Version::SUPPORTED
+                .iter()
+                .copied()
                 .find(|version| Self::wanted(*version, "") == Some(line))
         };
         match (listed(self), listed(writer)) {
@@ -79,6 +80,9 @@ mod tests {
             ("redis_version:7.0.15", Version::Redis7_0, "5.0.14", false),
             ("redis_version:7.0.15", Version::Redis7_0, "1.3", true),
             ("redis_version:6.2.1", Version::Redis6_0, "", true),
+            ("valkey_version:8.0.1", Version::Valkey7_2, "", true),
+            ("valkey_version:9.0.3", Version::Valkey8_0, "", false),
+            ("redis_version:7.4.1", Version::Valkey9_0, "", false),
             ("valkey_version:9.0.0", Version::Redis8_0, "", false),
         ] {
             let writer = Line::running(&Information::of(runs)).unwrap();

@@ -22,6 +22,9 @@ pub(super) const ENTRY: Entry = Entry {
     keywords: &["rabbitmq", "amqp", "messaging", "queue", "middleware"],
     icon: include_str!("../templates/rabbitmq/icon.svg"),
     sources: sources!(
+        "servers":
+        "templates/connection.yaml",
+        "templates/extra-services.yaml";
         "rabbitmq":
         "about.md",
         "Chart.yaml",
@@ -48,7 +51,6 @@ pub(super) const ENTRY: Entry = Entry {
         "featureFlags.enableStable",
         "featureFlags.khepri",
         "queues.rebalance",
-        "queues.replicas",
         "recovery.confirmation",
         "topology.bindings",
         "topology.exchanges",

@@ -5,7 +5,9 @@ use midships_model::model::Model;
 use midships_model::redis::servers::{Groups, Servers};
 use midships_model::redis::tuning::BundledModules;
 use midships_model::redis::version::Version;
-use midships_model::redis::{self, Values, authentication, haproxy, metrics, server, settings};
+use midships_model::redis::{
+    self, Values, authentication, haproxy, metrics, server, settings, small_volume,
+};
 use serde_json::{Value, json};
 
 use super::{Entry, Facts, reference, requested, secret_of_tls, sources, version};
@@ -28,6 +30,9 @@ pub(super) const ENTRY: Entry = Entry {
     ],
     icon: include_str!("../templates/redis/icon.svg"),
     sources: sources!(
+        "servers":
+        "templates/connection.yaml",
+        "templates/extra-services.yaml";
         "redis":
         "macros",
         "about.md",
@@ -152,7 +157,7 @@ impl Family<'_> {
         json!({
             "serverImage": reference(self.registry, image),
             "hookImage": reference(self.registry, &self.groups.hook.image),
-            "versions": Version::ALL.map(implied),
+            "versions": Version::SUPPORTED.iter().copied().map(implied).collect::<Vec<_>>(),
             "onlineConfiguration": settings::online_keys(),
             "passwordKey": authentication::PASSWORD_KEY,
             "previousPrefix": authentication::PREVIOUS_PREFIX,
@@ -168,6 +173,12 @@ impl Family<'_> {
             "haproxyStop": haproxy::STOP_SECONDS,
             "memoryPercent": server::MEMORY_PERCENT,
             "memoryPercentOfWriters": server::MEMORY_PERCENT_OF_WRITERS,
+            "smallVolume": {
+                "snapshotCopies": small_volume::COPIES_OF_SNAPSHOTS,
+                "appendOnlyCopies": small_volume::COPIES_OF_APPEND_ONLY_FILES,
+                "maxMemory": small_volume::MAX_MEMORY,
+                "minVolume": small_volume::MIN_VOLUME,
+            },
             "stop": redis::STOP_SECONDS,
             "megabytesASecond": redis::MEGABYTES_A_SECOND,
             "operationSeconds": redis::OPERATION_SECONDS,

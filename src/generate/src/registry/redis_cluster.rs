@@ -24,6 +24,9 @@ pub(super) const ENTRY: Entry = Entry {
     ],
     icon: include_str!("../templates/redis/icon.svg"),
     sources: sources!(
+        "servers":
+        "templates/connection.yaml",
+        "templates/extra-services.yaml";
         "redis-cluster":
         "about.md",
         "Chart.yaml",

@@ -27,6 +27,9 @@ pub(super) const ENTRY: Entry = Entry {
     ],
     icon: include_str!("../templates/redis/icon.svg"),
     sources: sources!(
+        "servers":
+        "templates/connection.yaml",
+        "templates/extra-services.yaml";
         "redis-sentinel":
         "about.md",
         "Chart.yaml",

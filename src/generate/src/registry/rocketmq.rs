@@ -27,6 +27,9 @@ pub(super) const ENTRY: Entry = Entry {
     ],
     icon: include_str!("../templates/rocketmq/icon.svg"),
     sources: sources!(
+        "servers":
+        "templates/connection.yaml",
+        "templates/extra-services.yaml";
         "rocketmq":
         "macros",
         "about.md",

@@ -43,7 +43,7 @@ fn has_online_settings(lines: &BTreeSet<&str>, values: &impl Servers, given: &st
 fn a_new_server_has_what_a_running_one_is_told() {
     let root = checkout();
     let program = &helms()[0];
-    for version in Version::ALL {
+    for &version in Version::SUPPORTED {
         for mode in ["Snapshots", "AppendOnly", "Both"] {
             let given = format!(
                 "{{version: {}, persistence: {{mode: {mode}}}, memory: {{policy: allkeys-lru}}, tuning: {{keyspaceEvents: Ex, configuration: {{hz: 20, rdbcompression: false}}}}}}",

@@ -89,3 +89,12 @@ pub(super) fn manifests_schema(_: &mut SchemaGenerator) -> Schema {
 pub(super) fn egress_rules_schema(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "array", "items": closed_mapping(&[("array", "to ports")]) })
 }
+
+pub(super) fn env_from_schema(_: &mut SchemaGenerator) -> Schema {
+    let mut reference = closed_mapping(&[("string", "name"), ("boolean", "optional")]).to_value();
+    reference["required"] = json!(["name"]);
+    let mut source =
+        closed_mapping(&[("string", "prefix"), ("object", "configMapRef secretRef")]).to_value();
+    source["patternProperties"]["^(configMapRef|secretRef)$"] = reference;
+    json_schema!({ "type": "array", "items": source })
+}

@@ -6,6 +6,8 @@
 mod egress;
 mod fields;
 mod kubernetes;
+mod servers;
+mod services;
 
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
@@ -14,6 +16,7 @@ use serde_json::{Map, Value, json};
 
 use self::egress::{OperationPolicy, Policy};
 use self::fields::{OtherResources, PodAdditions, Root, Security, ServerChecks};
+use self::servers::{EnvironmentSources, Liveness, Readiness, ServerRoot};
 use crate::fields::quantity::BYTES_OR_ZERO_PATTERN;
 
 /// A string that can render to a manifest: it has a `kind` or a template action.
@@ -25,6 +28,12 @@ struct Extension {
     defaults: Map<String, Value>,
     /// The existing field whose change has the same effect.
     neighbor: &'static str,
+    /// Whether a chart has the fields.
+    applies_to: fn(&str) -> bool,
+}
+
+fn has_servers(chart: &str) -> bool {
+    !services::roles(chart).is_empty()
 }
 
 impl Extension {
@@ -40,7 +49,12 @@ impl Extension {
             },
             defaults: json!(T::default()).as_object().cloned().unwrap_or_default(),
             neighbor,
+            applies_to: |_| true,
         }
+    }
+
+    fn only(self, applies_to: fn(&str) -> bool) -> Self {
+        Self { applies_to, ..self }
     }
 
     /// The extensions of the group with this name, which is empty for the root.
@@ -50,12 +64,18 @@ impl Extension {
                 Self::of::<Root>("imagePullSecrets"),
                 Self::of::<OperationPolicy>("target"),
                 Self::of::<ServerChecks>("selfHealing"),
+                Self::of::<ServerRoot>("imagePullSecrets").only(has_servers),
             ],
             "networkPolicy" => vec![Self::of::<Policy>("enabled")],
             "hook" => vec![Self::of::<Security>("tolerations")],
             "pod" => vec![
                 Self::of::<Security>("tolerations"),
                 Self::of::<PodAdditions>("tolerations"),
+                Self::of::<EnvironmentSources>("env").only(has_servers),
+                Self::of::<Readiness>("tolerations").only(has_servers),
+                // A liveness probe would kill a RabbitMQ node that is waiting for its peers.
+                Self::of::<Liveness>("tolerations")
+                    .only(|chart| has_servers(chart) && chart != "rabbitmq"),
             ],
             "requests" | "limits" => vec![Self::of::<OtherResources>("cpu")],
             _ => Vec::new(),
@@ -66,7 +86,7 @@ impl Extension {
 }
 
 /// Adds the manifest fields to the schema and defaults of a group and its subgroups.
-pub(crate) fn extend(name: &str, schema: &mut Value, defaults: &mut Value) {
+pub(crate) fn extend(chart: &str, name: &str, schema: &mut Value, defaults: &mut Value) {
     let (Some(Value::Object(properties)), Value::Object(defaults)) =
         (schema.get_mut("properties"), defaults)
     else {
@@ -74,14 +94,20 @@ pub(crate) fn extend(name: &str, schema: &mut Value, defaults: &mut Value) {
     };
     for (key, property) in properties.iter_mut() {
         if let Some(default) = defaults.get_mut(key) {
-            extend(key, property, default);
+            extend(chart, key, property, default);
         }
         if (name, key.as_str()) == ("requests", "memory") {
             property["pattern"] = json!(BYTES_OR_ZERO_PATTERN);
         }
     }
     for extension in Extension::of_group(name, properties) {
+        if !(extension.applies_to)(chart) {
+            continue;
+        }
         let mut schema = (extension.schema)();
+        if let Some(list) = schema.pointer_mut("/properties/extraServices") {
+            services::restrict_roles(chart, list);
+        }
         inherit(&mut schema, &properties[extension.neighbor]);
         for (key, default) in extension.defaults {
             properties.insert(key.clone(), schema["properties"][&key].take());
@@ -98,7 +124,9 @@ fn inherit(schema: &mut Value, neighbor: &Value) {
         }
         return;
     }
-    schema["x-level"] = json!("expert");
+    if schema["x-level"].is_null() {
+        schema["x-level"] = json!("expert");
+    }
     if schema["x-mutability"].is_null() {
         for key in ["x-mutability", "x-restarts"] {
             if let Some(value) = neighbor.get(key) {

@@ -21,6 +21,7 @@ pub mod settings;
 pub(crate) mod shared_rules;
 pub(crate) mod shared_values;
 pub mod takeover;
+pub mod small_volume;
 pub mod tls;
 pub mod tuning;
 pub mod version;

@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::features::{HAS_THREADS, HAS_TLS, VERSION};
 use super::server::{LEAST_DATA, MEMORY_BESIDE_DATA};
 use super::servers::Servers;
+use super::small_volume::{COPIES_OF_APPEND_ONLY_FILES, COPIES_OF_SNAPSHOTS};
 use crate::rules::prelude::*;
 use crate::rules::select::select;
 use crate::rules::{Example, common, pods, shared};
@@ -110,11 +111,6 @@ pub const OWNED_VOLUMES: [&str; 7] = [
     "temporary",
 ];
 
-/// How often the data may be on the volume at a time: the snapshot that counts, and the one that is being written.
-const COPIES_OF_SNAPSHOTS: u64 = 2;
-/// The same of the append-only file: it may have grown to twice its size when it is written anew.
-const COPIES_OF_APPEND_ONLY_FILES: u64 = 3;
-
 const DATA: Int = helper("dataMegabytes");
 
 /// The Rust equivalents of the named templates that the rules use.
@@ -202,17 +198,28 @@ pub const fn volume_holds_data<V: Servers>() -> Rule<V> {
         ]),
         sections: &[""],
         examples: &[
-            accepted(r#"{"persistence":{"storage":{"size":"1842Mi"}}}"#),
-            accepted(r#"{"persistence":{"mode":"Snapshots","storage":{"size":"1228Mi"}}}"#),
+            accepted(r#"{"persistence":{"storage":{"size":"256Mi"}}}"#),
+            refused(
+                r#"{"persistence":{"storage":{"size":"255Mi"}}}"#,
+                &["persistence.storage.size"],
+            ),
+            refused(
+                r#"{"server":{"resources":{"limits":{"memory":"1025Mi"}}},"persistence":{"storage":{"size":"1Gi"}}}"#,
+                &["persistence.storage.size"],
+            ),
+            accepted(r#"{"memory":{"percent":60},"persistence":{"storage":{"size":"1842Mi"}}}"#),
+            accepted(
+                r#"{"memory":{"percent":60},"persistence":{"mode":"Snapshots","storage":{"size":"1228Mi"}}}"#
+            ),
             accepted(
                 r#"{"persistence":{"storage":{"mode":"HostPath","hostPath":"/srv","size":"1Mi"}}}"#,
             ),
             refused(
-                r#"{"persistence":{"storage":{"size":"1841Mi"}}}"#,
+                r#"{"memory":{"percent":60},"persistence":{"storage":{"size":"1841Mi"}}}"#,
                 &["persistence.storage.size"],
             ),
             refused(
-                r#"{"persistence":{"mode":"Snapshots","storage":{"size":"1227Mi"}}}"#,
+                r#"{"memory":{"percent":60},"persistence":{"mode":"Snapshots","storage":{"size":"1227Mi"}}}"#,
                 &["persistence.storage.size"],
             ),
         ],

@@ -174,9 +174,9 @@ pub enum Eviction {
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Memory {
     /// `maxmemory` as a percentage of the container memory limit. 0 means 75 without persistence and 60 with it, leaving room for
-    /// copy-on-write during saves.
+    /// copy-on-write during saves. With a limit of up to 1Gi, 0 also lowers `maxmemory` to fit a small volume.
     #[schemars(title = "Max memory", range(min = 0, max = 90))]
-    #[schemars(extend("x-title-zh" = "最大内存", "x-help-zh" = "内存上限中用于数据的百分比（maxmemory）。0 表示：不持久化时 75，否则 60，因为写盘期间被更改的数据在内存中存在两份。", "x-unit" = "%", "x-level" = "advanced", "x-mutability" = "online"))]
+    #[schemars(extend("x-title-zh" = "最大内存", "x-help-zh" = "内存上限中用于数据的百分比（maxmemory）。0 表示：不持久化时 75，否则 60，因为写盘期间被更改的数据在内存中存在两份。内存上限不超过 1Gi 时，0 还会按卷容量调低 maxmemory。", "x-unit" = "%", "x-level" = "advanced", "x-mutability" = "online"))]
     pub percent: u32,
     /// Which keys to evict when `maxmemory` is reached (`maxmemory-policy`).
     #[schemars(title = "Eviction policy")]

@@ -12,6 +12,7 @@ use super::tuning::Tuning;
 use super::version::Version;
 use super::{
     DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, MEGABYTES_A_SECOND, STOP_SECONDS, settings,
+    small_volume,
 };
 use crate::fields::hook::Hook;
 use crate::fields::network::NetworkPolicy;
@@ -62,8 +63,12 @@ pub trait Servers: 'static {
 
     /// Memory in MB for the data of a server.
     fn data_megabytes(&self) -> Option<u64> {
-        let limit = self.groups().server.resources.limits.memory.mebibytes()?;
-        Some(limit * u64::from(self.data_percent()) / 100)
+        let groups = self.groups();
+        let limit = groups.server.resources.limits.memory.mebibytes()?;
+        let share = limit * u64::from(self.data_percent()) / 100;
+        let capacity = small_volume::capacity(groups.persistence, limit)
+            .filter(|_| groups.memory.percent == 0);
+        Some(capacity.map_or(share, |capacity| capacity.min(share)))
     }
 
     /// Seconds that a server may take to stop, unless a field says otherwise.

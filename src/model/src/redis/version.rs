@@ -35,7 +35,7 @@ macro_rules! versions {
 
         impl Version {
             /// Every version: those of Redis, then those of Valkey, each from the oldest one.
-            pub const ALL: [Self; [$($name),*].len()] = [$(Self::$variant),*];
+            pub const SUPPORTED: &[Self] = &[$(Self::$variant),*];
 
             const fn row(self) -> Row {
                 match self {$(
@@ -63,11 +63,32 @@ versions! {
     Redis8_6,  "Redis 8.6",   (8, 6),  13, MAINTAINED;
     Redis8_8,  "Redis 8.8",   (8, 8),  14, MAINTAINED;
     Redis8_10, "Redis 8.10",  (8, 10), 15, MAINTAINED;
+    Valkey7_2, "Valkey 7.2",  (7, 2),  11, MAINTAINED;
+    Valkey8_0, "Valkey 8.0",  (8, 0),  11, MAINTAINED;
     Valkey8_1, "Valkey 8.1",  (8, 1),  11, MAINTAINED;
+    Valkey9_0, "Valkey 9.0",  (9, 0),  80, MAINTAINED;
     Valkey9_1, "Valkey 9.1",  (9, 1),  80, MAINTAINED;
 }
 
 impl Version {
+    /// The versions of midships 0.1. The length is part of the type, so newer versions are only in [`Self::SUPPORTED`].
+    pub const ALL: [Self; 14] = [
+        Self::Redis5_0,
+        Self::Redis6_0,
+        Self::Redis6_2,
+        Self::Redis7_0,
+        Self::Redis7_2,
+        Self::Redis7_4,
+        Self::Redis8_0,
+        Self::Redis8_2,
+        Self::Redis8_4,
+        Self::Redis8_6,
+        Self::Redis8_8,
+        Self::Redis8_10,
+        Self::Valkey8_1,
+        Self::Valkey9_1,
+    ];
+
     /// The version that forms preselect. The chart default stays older, because changing it would upgrade existing data irreversibly.
     pub const RECOMMENDED: Self = Self::Redis8_8;
 
@@ -240,7 +261,7 @@ mod tests {
 
     #[test]
     fn values_name_versions_as_the_table_does() {
-        for version in Version::ALL {
+        for &version in Version::SUPPORTED {
             assert_eq!(serde_json::to_value(version).unwrap(), version.name());
             let (major, minor) = version.number();
             assert!(format!("{}.", version.tag()).starts_with(&format!("{major}.{minor}.")));

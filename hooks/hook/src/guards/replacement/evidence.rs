@@ -33,6 +33,7 @@ pub fn is_rejected_for_everyone(message: &str) -> bool {
         "is invalid",
         "violates PodSecurity",
         "no PriorityClass",
+        "error looking up service account",
         "failed quota",
         " per Container is ",
         " per Pod is ",

@@ -112,7 +112,10 @@ impl Probe<'_> {
             // The same sync may raise the quota, so the post-upgrade Job decides.
             !(self.is_early && deployer::is_offline() && current.is_some())
         } else if evidence::is_rejected_for_everyone(&message) {
-            !(self.is_early && message.contains("no PriorityClass"))
+            let lacks_object = ["no PriorityClass", "error looking up service account"]
+                .iter()
+                .any(|phrase| message.contains(phrase));
+            !(self.is_early && lacks_object)
         } else if let Some(current) = current {
             // A policy that also rejects the live template may only object to pods that a Job creates.
             self.create(pods::complete(current), true)

@@ -1,7 +1,7 @@
 {{/* The StatefulSet of the nodes, with its ServiceAccount and PodDisruptionBudget. */}}
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import affinity, claims, container_security, metadata, pod_start, tls_keys %>
-<% from "shared/pods" import init_containers, service_account, sidecars %>
+<% from "shared/pods" import disruption_budget, env_from, init_containers, probe_timing, server_accounts, sidecars %>
 <% macro node_name() %>
             - name: MIDSHIPS_POD_NAME
               valueFrom:
@@ -69,6 +69,7 @@
             {{- with .Values.server.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+<< env_from("server") >>
           ports:
             {{- range $name, $port := set (include "rabbitmq.clientPorts" . | fromYaml) "management" << managementPort >> }}
             - name: {{ $name }}
@@ -82,8 +83,7 @@
           readinessProbe:
             tcpSocket:
               port: {{ ternary "amqps" "amqp" .Values.tls.enforced }}
-            periodSeconds: 3
-            timeoutSeconds: 3
+<< probe_timing("server", "readinessProbe", 3, 3) >>
           lifecycle:
             preStop:
               exec:
@@ -180,7 +180,7 @@
 {{- include "rabbitmq.serverTemplate" . | sha256sum }}
 {{- end }}
 {{- $name := include "rabbitmq.fullName" . }}
-<< service_account("{{ $name }}") >>
+<< server_accounts() >>
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -205,14 +205,5 @@ spec:
 {{- include "rabbitmq.serverTemplate" . }}
 << claims("persistence") >>
 {{- if gt (int .Values.replicas) 1 }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-<< metadata("{{ $name }}-server", "server") >>
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      {{- include "rabbitmq.serverSelector" . | nindent 6 }}
+<< disruption_budget("{{ $name }}-server", "server", "div (sub (min $.Values.replicas (default $.Values.replicas $.Values.queues.replicas)) 1) 2") >>
 {{- end }}

@@ -1,24 +1,10 @@
 {{/* The servers: a Service for clients, a headless one of all pods, a PodDisruptionBudget, and a StatefulSet for each shard. Which of a
      shard's servers is its master is for the cluster to say. */}}
+<% from "shared/pods" import disruption_budget %>
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import claims, metadata %>
 <% from "macros" import ports, server_template %>
 <% set of_shard = ["midships/shard: {{ $shard | quote }}"] %>
-<% macro budget(name, more) %>
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-<< metadata(name, "server", more) >>
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ $name }}
-      midships/component: server
-<% for label in more %>
-      << label >>
-<% endfor %>
-<% endmacro %>
 {{/* The pod of a server, as its StatefulSet has it: takes the root with the shard in it. */}}
 {{- define "redis-cluster.serverTemplate" }}
 << server_template() >>
@@ -55,17 +41,15 @@ spec:
 {{- /* A replica that is getting its data is not ready, so that the server from which it gets them stays. One that does not serve may
        always go: the Jobs renew servers that cannot start. */}}
 {{- if not .Values.shards.replicasPerShard }}
----
-# One for all shards: masters of several that go at once may leave no majority of them, without which no shard serves.
-<< budget("{{ $name }}", []) >>
+<# One for all shards: masters of several that go at once may leave no majority of them, without which no shard serves. #>
+<< disruption_budget("{{ $name }}", "server", "$.Values.shards.replicasPerShard", []) >>
 {{- end }}
 {{- $digest := include "redis-cluster.serverTemplateDigest" . }}
 {{- range $shard := until (int .Values.shards.count) }}
 {{- if $.Values.shards.replicasPerShard }}
----
-# One for each shard: a master hands over before it goes, so that masters of several may go at once, and a drained node gets empty where
-# its servers cannot start elsewhere.
-<< budget("{{ $name }}-shard-{{ $shard }}", of_shard) >>
+<# One for each shard: a master hands over before it goes, so that masters of several may go at once, and a drained node gets empty where
+   its servers cannot start elsewhere. #>
+<< disruption_budget("{{ $name }}-shard-{{ $shard }}", "server", "$.Values.shards.replicasPerShard", of_shard) >>
 {{- end }}
 ---
 apiVersion: apps/v1

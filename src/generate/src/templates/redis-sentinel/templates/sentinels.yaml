@@ -2,7 +2,7 @@
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import affinity, claims, container_security, metadata, pod_start, tls_keys %>
 <% from "shared/security" import owner_ids %>
-<% from "shared/pods" import init_containers, sidecars %>
+<% from "shared/pods" import disruption_budget, init_containers, sidecars %>
 <% from "macros" import environment, exporter, exporter_password, passwords, sentinel_ports, sentinel_probe %>
 <% from "shared/redis-access" import users_mount, users_volume %>
 {{/* The pod of a Sentinel, as its StatefulSet has it. */}}
@@ -193,17 +193,7 @@ spec:
   ports:
 << sentinel_ports(4) >>
 {{- end }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-<< metadata("{{ $name }}", "sentinel") >>
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ $full }}
-      midships/component: sentinel
+<< disruption_budget("{{ $name }}", "sentinel", "div (sub $.Values.sentinels.count 1) 2 | min (sub $.Values.sentinels.count $.Values.sentinels.quorum)") >>
 ---
 apiVersion: apps/v1
 kind: StatefulSet

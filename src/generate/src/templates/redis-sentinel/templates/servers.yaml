@@ -1,5 +1,6 @@
 {{/* The servers: a Service for clients, one for each pod, a headless one, a PodDisruptionBudget and a StatefulSet. Which of them is the
      master is for the Sentinels to say. */}}
+<% from "shared/pods" import disruption_budget %>
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import claims, metadata %>
 <% from "macros" import ports, server_template %>
@@ -51,18 +52,8 @@ spec:
   ports:
 << ports(4) >>
 {{- end }}
----
-# A replica that is getting its data is not ready, so that the server from which it gets them stays. One that does not serve may always go.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-<< metadata("{{ $name }}", "server") >>
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ $full }}
-      midships/component: server
+<# A replica that is getting its data is not ready, so that the server from which it gets them stays. One that does not serve may always go. #>
+<< disruption_budget("{{ $name }}", "server", "sub $.Values.servers.replicas $.Values.servers.minReplicas") >>
 ---
 apiVersion: apps/v1
 kind: StatefulSet

@@ -42,7 +42,16 @@ announcesTlsPort: << version.announcesTlsPort >>
 {{/* Memory for data in MB. */}}
 {{- define "<< chart >>.dataMegabytes" -}}
 {{- $percent := default (ternary << memoryPercent >> << memoryPercentOfWriters >> (eq .Values.persistence.mode "None")) (int .Values.memory.percent) }}
-{{- div (mul (include "<< chart >>.mebibytes" .Values.server.resources.limits.memory | int) $percent) 100 }}
+{{- $limit := include "<< chart >>.mebibytes" .Values.server.resources.limits.memory | int }}
+{{- $data := div (mul $limit $percent) 100 }}
+{{- $size := include "<< chart >>.mebibytes" .Values.persistence.storage.size | int }}
+{{- $capacity := div $size (ternary << smallVolume.snapshotCopies >> << smallVolume.appendOnlyCopies >> (eq .Values.persistence.mode "Snapshots")) }}
+{{- $isSmall := and (le $limit << smallVolume.maxMemory >>) (ge $size << smallVolume.minVolume >>) (ne .Values.persistence.mode "None") (ne .Values.persistence.storage.mode "HostPath") }}
+{{- if and $isSmall (not (int .Values.memory.percent)) (lt $capacity $data) }}
+{{- $_ := set .midships "warnings" (append .midships.warnings (printf "maxmemory is %d MB instead of %d MB, to fit the volume. Raise persistence.storage.size to use all of it." $capacity $data)) }}
+{{- $data = $capacity }}
+{{- end }}
+{{- $data }}
 {{- end }}
 
 {{/* Seconds that the server may take to stop, unless a field says otherwise. */}}

@@ -1,6 +1,6 @@
 {{/* HAProxy: its configuration, a Service, a PodDisruptionBudget and a Deployment. */}}
 <% from "shared/macros" import affinity, balanced_by, container_security, metadata, pod_start %>
-<% from "shared/pods" import init_containers, sidecars %>
+<% from "shared/pods" import disruption_budget, init_containers, probe_timing, sidecars %>
 <% from "macros" import passwords %>
 <# A way through: those who come in at a port are passed on to the servers whose answer has a text in it. #>
 <% macro way(name, bound, target, text, otherwise, secure) %>
@@ -137,17 +137,7 @@ spec:
 << port_of("read-tls", readTlsPort, "readTlsNodePort") >>
 <% endif %>
     {{- end }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-<< metadata("{{ $name }}", "haproxy") >>
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ $full }}
-      midships/component: haproxy
+<< disruption_budget("{{ $name }}", "haproxy", "sub $.Values.haproxy.replicas 1") >>
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -213,12 +203,11 @@ spec:
           readinessProbe:
             tcpSocket:
               port: {{ ternary "tls" "redis" .Values.tls.enforced }}
-            periodSeconds: 5
+<< probe_timing("haproxy", "readinessProbe", 5) >>
           livenessProbe:
             tcpSocket:
               port: {{ ternary "tls" "redis" .Values.tls.enforced }}
-            periodSeconds: 10
-            failureThreshold: 6
+<< probe_timing("haproxy", "livenessProbe", 10, none, 6) >>
           resources:
             {{- include "<< chart >>.resources" .Values.haproxy.resources | nindent 12 }}
 << container_security(10) >>

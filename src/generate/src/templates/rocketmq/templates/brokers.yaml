@@ -1,4 +1,5 @@
 {{/* The brokers: a headless Service and a PodDisruptionBudget for all, a Service and a StatefulSet for each of them. */}}
+<% from "shared/pods" import disruption_budget %>
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import metadata, container_security, pod_start, prefer, require, claims %>
 <% from "macros" import before, environment, mounts, listens, probes, replicaWait, volumes, metered, metrics_port %>
@@ -151,17 +152,7 @@ spec:
     - name: fast
       port: << fastPort >>
       targetPort: fast
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-<< metadata("{{ $service }}", "broker") >>
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ include "rocketmq.fullName" . }}
-      midships/component: broker
+<< disruption_budget("{{ $service }}", "broker", "$.Values.brokers.replicasPerGroup") >>
 {{- $digest := include "rocketmq.brokerTemplateDigest" . }}
 {{- range $group := until (int .Values.brokers.groups) }}
 {{- range $number := until (add (int $.Values.brokers.replicasPerGroup) 1 | int) }}

@@ -1,6 +1,6 @@
 {{/* The console: its configuration, a Service and a Deployment. */}}
 <% from "shared/macros" import affinity, container_security, metadata, pod_start, tls_keys %>
-<% from "shared/pods" import init_containers, sidecars %>
+<% from "shared/pods" import env_from, init_containers, probe_timing, sidecars %>
 {{/* What the console reads at start, over what is in its image. */}}
 {{- define "rocketmq.consoleConfiguration" }}
 server:
@@ -110,6 +110,7 @@ spec:
             {{- with .Values.console.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+<< env_from("console") >>
           ports:
             - name: http
               containerPort: << console.port >>
@@ -123,14 +124,11 @@ spec:
           readinessProbe:
             tcpSocket:
               port: << console.port >>
-            periodSeconds: 10
-            timeoutSeconds: 5
+<< probe_timing("console", "readinessProbe", 10, 5) >>
           livenessProbe:
             tcpSocket:
               port: << console.port >>
-            periodSeconds: 10
-            timeoutSeconds: 10
-            failureThreshold: 6
+<< probe_timing("console", "livenessProbe", 10, 10, 6) >>
           resources:
             {{- include "rocketmq.resources" .Values.console.resources | nindent 12 }}
 << container_security(10) >>

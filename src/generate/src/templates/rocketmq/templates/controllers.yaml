@@ -1,4 +1,5 @@
 {{/* The controllers: a Service of each of them, a headless one, a PodDisruptionBudget and a StatefulSet. */}}
+<% from "shared/pods" import disruption_budget %>
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import metadata, container_security, pod_start, affinity, claims %>
 <% from "macros" import before, environment, mounts, probes, volumes, metered, metrics_port %>
@@ -85,17 +86,7 @@ spec:
       port: << controller.raftPort >>
       targetPort: << controller.raftPort >>
 {{- end }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-<< metadata("{{ $name }}", "controller") >>
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ include "rocketmq.fullName" . }}
-      midships/component: controller
+<< disruption_budget("{{ $name }}", "controller", "div (sub $.Values.controllers.count 1) 2") >>
 ---
 apiVersion: apps/v1
 kind: StatefulSet

@@ -1,4 +1,5 @@
 {{/* The name servers: a headless Service, a PodDisruptionBudget and a StatefulSet. */}}
+<% from "shared/pods" import disruption_budget %>
 <% from "shared/guards" import protected %>
 <% from "shared/macros" import metadata, container_security, pod_start, affinity, claims %>
 <% from "macros" import before, environment, mounts, probes, volumes %>
@@ -65,17 +66,7 @@ spec:
     - name: name-server
       port: << nameServerPort >>
       targetPort: << nameServerPort >>
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-<< metadata("{{ $name }}", "name-server") >>
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ include "rocketmq.fullName" . }}
-      midships/component: name-server
+<< disruption_budget("{{ $name }}", "name-server", "sub $.Values.nameServers.count 1") >>
 ---
 apiVersion: apps/v1
 kind: StatefulSet

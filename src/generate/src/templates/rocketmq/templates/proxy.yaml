@@ -1,4 +1,5 @@
 {{/* The proxies: their configuration, a Service, a PodDisruptionBudget and a Deployment. */}}
+<% from "shared/pods" import disruption_budget %>
 <% from "shared/macros" import balanced_by, metadata, container_security, pod_start, affinity %>
 <% from "macros" import before, environment, mounts, probes, volumes, metered, metrics_port %>
 {{/* What a proxy reads at start. */}}
@@ -71,17 +72,7 @@ spec:
     - name: remoting
       port: << proxyRemotingPort >>
       targetPort: << proxyRemotingPort >>
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-<< metadata("{{ $name }}", "proxy") >>
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      midships/cluster: {{ include "rocketmq.fullName" . }}
-      midships/component: proxy
+<< disruption_budget("{{ $name }}", "proxy", "sub $.Values.proxy.replicas 1") >>
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,0 +1,67 @@
+{{/* The input of the connection Secret. The hook Jobs write that Secret, because a template cannot read the password. */}}
+<% from "shared/macros" import metadata %>
+{{- define "<< chart >>.connection" -}}
+{{- $name := include "<< chart >>.fullName" . }}
+{{- $domain := print .Release.Namespace ".svc"<% if chart != "redis" %> "." .Values.clusterDomain<% endif %> }}
+{{- $isTls := .Values.tls.enforced }}
+secret: {{ $name }}-connection
+labels: {{ toJson .Values.commonLabels }}
+<% if chart == "rocketmq" %>
+{{- $list := include "rocketmq.nameServerList" . }}
+{{- $first := splitList ";" $list | first | splitList ":" }}
+{{- if .Values.accessControl.secretName }}
+files: {username: << accessKey >>, password: << secretKey >>}
+{{- end }}
+data:
+  host: {{ eq .Values.nameServers.source "Own" | ternary (print $name "-name-server." $domain) (first $first) | quote }}
+  port: {{ last $first | quote }}
+  uri: {{ quote $list }}
+  {{- if .Values.proxy.enabled }}
+  proxy: {{ include "rocketmq.proxyHost" . }}:<< proxyGrpcPort >>
+  {{- end }}
+<% elif chart == "rabbitmq" %>
+scheme: {{ ternary "amqps" "amqp" $isTls }}
+path: /%2F
+files: {password: password}
+data:
+  host: {{ $name }}.{{ $domain }}
+  port: {{ ternary << amqpTlsPort >> << amqpPort >> $isTls | quote }}
+  username: {{ quote .Values.authentication.username }}
+<% else %>
+{{- $hasPassword := include "<< chart >>.passwordSecret" . }}
+{{- $scheme := ternary "rediss" "redis" $isTls }}
+{{- $port := ternary << tlsPort >> << port >> $isTls }}
+{{- if $hasPassword }}
+files: {password: << passwordKey >>}
+{{- end }}
+<% if isSentinel %>
+{{- $name = print $name (ternary "-haproxy" "-sentinel" .Values.haproxy.enabled) }}
+{{- if not .Values.haproxy.enabled }}
+{{- $scheme = print $scheme "+sentinel" }}
+{{- $port = ternary << sentinelTlsPort >> << sentinelPort >> $isTls }}
+path: /{{ .Values.masterName }}
+{{- end }}
+<% endif %>
+scheme: {{ $scheme }}
+data:
+  host: {{ $name }}.{{ $domain }}
+  port: {{ quote $port }}
+  {{- if and $hasPassword (include "<< chart >>.implied" . | fromYaml).<< "hasSentinelNames" if isSentinel else "hasUsers" >> }}
+  username: default
+  {{- end }}
+<% if isSentinel %>
+  masterName: {{ quote .Values.masterName }}
+<% endif %>
+<% endif %>
+{{- end }}
+{{- if .Values.connectionSecret.enabled }}
+{{- if or .midships.hasOldValues (hasPrefix "0.1." (toString .Values.hook.image.tag)) }}
+{{- fail "connectionSecret.enabled: the hook image of version 0.1 cannot write this Secret. Upgrade with --reset-then-reuse-values, and remove hook.image.tag if you set it." }}
+{{- end }}
+# Owns the Secret of the same name, so that Kubernetes deletes both together.
+apiVersion: v1
+kind: ConfigMap
+<< metadata('{{ include "' ~ chart ~ '.fullName" $ }}-connection') >>
+data:
+  {{- (include "<< chart >>.connection" . | fromYaml).data | toYaml | nindent 2 }}
+{{- end }}

@@ -1,0 +1,214 @@
+//! Rules about the manifest fields of server charts. They read complete values as JSON, because the values structs lack those fields.
+
+use serde_json::Value;
+
+use super::prelude::*;
+use crate::condition::at;
+
+/// `rule!` for JSON values, which need no conversion to read a field.
+macro_rules! json_rule {
+    ($spec:expr) => {
+        rule!($spec, |_, _| None, |values, path| at(values, path)
+            .cloned()
+            .unwrap_or_default())
+    };
+}
+
+/// The caller passes the release as `RELEASE/FULLNAME`, so no chart name is needed.
+const FULL_NAME: Text = full_name("");
+const PREFIX: Text = message!("{}-", FULL_NAME);
+const ROLE: Text = text("{item}.role");
+
+/// Whether a name is the full name followed by one of some words, and possibly by more.
+macro_rules! is_owned {
+    ($name:expr, $words:expr) => {{
+        const REST: Text = $name.trim_prefix(&PREFIX);
+        all(&[
+            REST.equals(&$name).not(),
+            REST.before(&literal("-")).is_in($words),
+        ])
+    }};
+}
+
+/// `$role` is any role of the chart, and `$owned` the condition that `ITEM_NAME` is one of the chart's own Services.
+macro_rules! service_names_are_free {
+    ($role:literal, $owned:expr) => {
+        json_rule!(Spec {
+            id: "service-names-are-free",
+            allowed: "each name once, and none that the chart uses for its own Services",
+            hint: "remove the entry or choose another name; to free the name in a new release, set fullnameOverride",
+            check: each_keyed("extraServices", ITEM_NAME, &reject(ITEM_NAME).when(&[any(&[IS_REPEATED, $owned])])),
+            sections: &[""],
+            examples: &[
+                accepted(concat!(r#"{"fullnameOverride":"a","extraServices":[{"name":"a-master","role":""#, $role, r#""}]}"#)),
+                refused(
+                    concat!(r#"{"fullnameOverride":"a","extraServices":[{"name":"a-metrics","role":""#, $role, r#""}]}"#),
+                    &["extraServices[0].name"],
+                ),
+                refused(
+                    concat!(r#"{"extraServices":[{"name":"a","role":""#, $role, r#""},{"name":"a","role":""#, $role, r#""}]}"#),
+                    &["extraServices[1].name"],
+                ),
+            ],
+        })
+    };
+}
+
+const IS_FULL_NAME: Bool = ITEM_NAME.equals(&FULL_NAME);
+const OF_REDIS: Bool = any(&[
+    IS_FULL_NAME,
+    is_owned!(
+        ITEM_NAME,
+        &[
+            "haproxy", "metrics", "outside", "sentinel", "server", "servers", "shard"
+        ]
+    ),
+]);
+const OF_RABBITMQ: Bool = any(&[
+    IS_FULL_NAME,
+    is_owned!(ITEM_NAME, &["metrics", "nodes", "outside"]),
+]);
+const OF_ROCKETMQ: Bool = is_owned!(
+    ITEM_NAME,
+    &[
+        "broker",
+        "console",
+        "controller",
+        "metrics",
+        "name",
+        "proxy"
+    ]
+);
+
+const MASTER_SERVICE_HAS_HAPROXY: Spec = Spec {
+    id: "master-service-has-haproxy",
+    allowed: "Master only with HAProxy, which follows failovers",
+    hint: "set haproxy.enabled to true, which restarts no server",
+    check: each(
+        "extraServices",
+        &reject(ROLE).when(&[ROLE.is("Master"), is_set("haproxy.enabled").not()]),
+    )
+    .because(&["haproxy.enabled"]),
+    sections: &[""],
+    examples: &[
+        accepted(r#"{"haproxy":{"enabled":true},"extraServices":[{"name":"a","role":"Master"}]}"#),
+        refused(
+            r#"{"extraServices":[{"name":"a","role":"Master"}]}"#,
+            &["extraServices[0].role"],
+        ),
+    ],
+};
+
+const SERVICE_ROLE_IS_DEPLOYED: Spec = Spec {
+    id: "service-role-is-deployed",
+    allowed: "Proxy while proxy.enabled is true, and NameServer while nameServers.source is Own",
+    hint: "enable the component, or move the entry to the release that runs it",
+    check: each(
+        "extraServices",
+        &first_of(&[
+            reject(ROLE)
+                .when(&[ROLE.is("Proxy"), is_set("proxy.enabled").not()])
+                .because(&["proxy.enabled"]),
+            reject(ROLE)
+                .when(&[
+                    ROLE.is("NameServer"),
+                    text("nameServers.source").is("Own").not(),
+                ])
+                .because(&["nameServers.source"]),
+        ]),
+    ),
+    sections: &[""],
+    examples: &[
+        accepted(r#"{"proxy":{"enabled":true},"extraServices":[{"name":"a","role":"Proxy"}]}"#),
+        refused(
+            r#"{"nameServers":{"source":"Addresses","addresses":["a:1"]},"extraServices":[{"name":"a","role":"Proxy"},{"name":"b","role":"NameServer"}]}"#,
+            &["extraServices[0].role", "extraServices[1].role"],
+        ),
+    ],
+};
+
+const ACCOUNT: Text = text("serviceAccount.name");
+const IS_JOB_ACCOUNT: Bool = is_owned!(
+    ACCOUNT,
+    &[
+        "after",
+        "backup",
+        "before",
+        "failure",
+        "make",
+        "pre",
+        "preflight",
+        "restore",
+        "standby",
+        "transfer"
+    ]
+);
+const SERVICE_ACCOUNT_IS_FREE: Rule<Value> = json_rule!(Spec {
+    id: "service-account-is-free",
+    allowed: "a name that the chart does not use for its Jobs",
+    hint: "choose another name, or leave it empty",
+    check: reject(ACCOUNT).when(&[IS_JOB_ACCOUNT]),
+    sections: &[""],
+    examples: &[
+        accepted(r#"{"serviceAccount":{"name":"backup"}}"#),
+        refused(
+            r#"{"fullnameOverride":"a","serviceAccount":{"name":"a-after"}}"#,
+            &["serviceAccount.name"]
+        ),
+    ],
+});
+
+const ENV_FROM_HAS_ONE_SOURCE: Spec = Spec {
+    id: "env-from-has-one-source",
+    allowed: "either configMapRef or secretRef in each entry",
+    hint: "write one entry for each ConfigMap or Secret",
+    check: each(
+        "{section}.pod.envFrom",
+        &report(
+            "{item}",
+            is_set("{item}.secretRef").select(&literal("two sources"), &literal("no source")),
+        )
+        .when(&[is_set("{item}.secretRef").equals(&is_set("{item}.configMapRef"))]),
+    ),
+    sections: &["server"],
+    examples: &[
+        accepted(r#"{"server":{"pod":{"envFrom":[{"secretRef":{"name":"a"}}]}}}"#),
+        refused(
+            r#"{"server":{"pod":{"envFrom":[{"prefix":"A"}]}}}"#,
+            &["server.pod.envFrom[0]"],
+        ),
+    ],
+};
+const SERVER_ENV_FROM: Rule<Value> = json_rule!(ENV_FROM_HAS_ONE_SOURCE);
+const ROCKETMQ_ENV_FROM: Rule<Value> = json_rule!(ENV_FROM_HAS_ONE_SOURCE.with(
+    &["nameServers", "brokers", "controllers", "proxy", "console"],
+    &[refused(
+        r#"{"brokers":{"pod":{"envFrom":[{"secretRef":{"name":"a"},"configMapRef":{"name":"a"}}]}}}"#,
+        &["brokers.pod.envFrom[0]"],
+    )],
+));
+
+/// The rules of a chart.
+pub(crate) fn of_chart(chart: &str) -> Vec<Rule<Value>> {
+    let mut rules: Vec<Rule<Value>> = match chart {
+        "redis" => vec![service_names_are_free!("Master", OF_REDIS), SERVER_ENV_FROM],
+        "redis-sentinel" => vec![
+            service_names_are_free!("Client", OF_REDIS),
+            json_rule!(MASTER_SERVICE_HAS_HAPROXY),
+            SERVER_ENV_FROM,
+        ],
+        "redis-cluster" => vec![service_names_are_free!("Client", OF_REDIS), SERVER_ENV_FROM],
+        "rabbitmq" => vec![
+            service_names_are_free!("Client", OF_RABBITMQ),
+            SERVER_ENV_FROM,
+        ],
+        "rocketmq" => vec![
+            service_names_are_free!("NameServer", OF_ROCKETMQ),
+            json_rule!(SERVICE_ROLE_IS_DEPLOYED),
+            ROCKETMQ_ENV_FROM,
+        ],
+        _ => return Vec::new(),
+    };
+    rules.push(SERVICE_ACCOUNT_IS_FREE);
+    rules
+}
