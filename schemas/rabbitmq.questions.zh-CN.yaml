@@ -2,7 +2,7 @@
 questions:
   - variable: version
     label: "版本"
-    description: "RabbitMQ 的版本系列，须加引号。不能降级，且只能从 4.2 升级到 4.3。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    description: "RabbitMQ 的版本系列。不能降级，且只能从 4.2 升级到 4.3。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
     group: "常规"
     type: "enum"
     options: ["3.13", "4.0", "4.1", "4.2", "4.3"]
@@ -174,7 +174,7 @@ questions:
     type: "string"
   - variable: persistence.storage.className
     label: "存储：存储类"
-    description: "PVC 的 storageClassName。留空则使用集群的默认存储类。安装后不能更改。"
+    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。安装后不能更改。"
     group: "持久化"
     type: "storageclass"
     show_if: "persistence.storage.mode=StorageClass"
@@ -1066,9 +1066,20 @@ questions:
     type: "map[string]"
   - variable: serviceAccount.annotations
     label: "注解"
-    description: "ServiceAccount 的注解，例如用于工作负载身份。更改随升级生效，不重启任何 Pod。"
+    description: "ServiceAccount 的注解，例如用于工作负载身份。不会修改已有的 ServiceAccount。更改随升级生效，不重启任何 Pod。"
     group: "ServiceAccount – 专家"
     type: "map[string]"
+  - variable: serviceAccount.name
+    label: "名称"
+    description: "服务器使用的 ServiceAccount。留空则使用 Chart 自带的。Job 始终使用各自的 ServiceAccount。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    group: "ServiceAccount – 专家"
+    type: "string"
+    max_length: 253
+  - variable: serviceAccount.create
+    label: "创建"
+    description: "创建指定名称的 ServiceAccount，而不是使用已有的。更改随升级生效，不重启任何 Pod。"
+    group: "ServiceAccount – 专家"
+    type: "boolean"
   - variable: platform.openShift
     label: "OpenShift"
     description: "省略默认的用户和组 ID，由集群分配。Auto 检测 security.openshift.io API。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
@@ -1093,3 +1104,20 @@ questions:
     group: "平台 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: connectionSecret.enabled
+    label: "创建连接 Secret"
+    description: "创建名为 FULLNAME-connection 的 Secret，包含主机、端口、用户名、密码和 URI，并随密码轮换更新。更改随升级生效，不重启任何 Pod。"
+    group: "连接 Secret"
+    type: "boolean"
+  - variable: podDisruptionBudget.enabled
+    label: "启用干扰预算"
+    description: "为每个多副本组件创建 PodDisruptionBudget。否则排空节点时可能同时停止所有副本。更改随升级生效，不重启任何 Pod。"
+    group: "Pod 干扰预算 – 专家"
+    type: "boolean"
+  - variable: podDisruptionBudget.maxUnavailable
+    label: "最大不可用数"
+    description: "每个组件可同时驱逐的 Pod 数量。若会失去多数派或最后一个副本，则自动调低。更改随升级生效，不重启任何 Pod。"
+    group: "Pod 干扰预算 – 专家"
+    type: "int"
+    min: 1
+    max: 32

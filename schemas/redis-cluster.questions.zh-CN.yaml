@@ -5,7 +5,7 @@ questions:
     description: "Redis 或 Valkey 的版本。不能改为无法读取当前 RDB 和 AOF 格式的版本。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
     group: "常规"
     type: "enum"
-    options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 7.2", "Redis 7.4", "Redis 8.0", "Redis 8.2", "Redis 8.4", "Redis 8.6", "Redis 8.8", "Redis 8.10", "Valkey 8.1", "Valkey 9.1"]
+    options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 7.2", "Redis 7.4", "Redis 8.0", "Redis 8.2", "Redis 8.4", "Redis 8.6", "Redis 8.8", "Redis 8.10", "Valkey 7.2", "Valkey 8.0", "Valkey 8.1", "Valkey 9.0", "Valkey 9.1"]
     default: "Redis 8.8"
   - variable: imageRegistry
     label: "镜像仓库地址"
@@ -189,7 +189,7 @@ questions:
     options: ["noeviction", "allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl"]
   - variable: memory.percent
     label: "最大内存 (%)"
-    description: "内存上限中用于数据的百分比（maxmemory）。0 表示：不持久化时 75，否则 60，因为写盘期间被更改的数据在内存中存在两份。更改随升级生效，不重启任何 Pod。"
+    description: "内存上限中用于数据的百分比（maxmemory）。0 表示：不持久化时 75，否则 60，因为写盘期间被更改的数据在内存中存在两份。内存上限不超过 1Gi 时，0 还会按卷容量调低 maxmemory。更改随升级生效，不重启任何 Pod。"
     group: "内存 – 高级"
     type: "int"
     min: 0
@@ -221,7 +221,7 @@ questions:
     if: "(persistence.storage.mode == \"EmptyDir\" || persistence.storage.mode == \"StorageClass\")"
   - variable: persistence.storage.className
     label: "存储：存储类"
-    description: "PVC 的 storageClassName。留空则使用集群的默认存储类。安装后不能更改。"
+    description: "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。安装后不能更改。"
     group: "持久化"
     type: "storageclass"
     show_if: "persistence.storage.mode=StorageClass"
@@ -1169,9 +1169,20 @@ questions:
     type: "map[string]"
   - variable: serviceAccount.annotations
     label: "注解"
-    description: "ServiceAccount 的注解，例如用于工作负载身份。更改随升级生效，不重启任何 Pod。"
+    description: "ServiceAccount 的注解，例如用于工作负载身份。不会修改已有的 ServiceAccount。更改随升级生效，不重启任何 Pod。"
     group: "ServiceAccount – 专家"
     type: "map[string]"
+  - variable: serviceAccount.name
+    label: "名称"
+    description: "服务器使用的 ServiceAccount。留空则使用 Chart 自带的。Job 始终使用各自的 ServiceAccount。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    group: "ServiceAccount – 专家"
+    type: "string"
+    max_length: 253
+  - variable: serviceAccount.create
+    label: "创建"
+    description: "创建指定名称的 ServiceAccount，而不是使用已有的。更改随升级生效，不重启任何 Pod。"
+    group: "ServiceAccount – 专家"
+    type: "boolean"
   - variable: platform.openShift
     label: "OpenShift"
     description: "省略默认的用户和组 ID，由集群分配。Auto 检测 security.openshift.io API。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
@@ -1196,3 +1207,20 @@ questions:
     group: "平台 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: connectionSecret.enabled
+    label: "创建连接 Secret"
+    description: "创建名为 FULLNAME-connection 的 Secret，包含主机、端口、用户名、密码和 URI，并随密码轮换更新。更改随升级生效，不重启任何 Pod。"
+    group: "连接 Secret"
+    type: "boolean"
+  - variable: podDisruptionBudget.enabled
+    label: "启用干扰预算"
+    description: "为每个多副本组件创建 PodDisruptionBudget。否则排空节点时可能同时停止所有副本。更改随升级生效，不重启任何 Pod。"
+    group: "Pod 干扰预算 – 专家"
+    type: "boolean"
+  - variable: podDisruptionBudget.maxUnavailable
+    label: "最大不可用数"
+    description: "每个组件可同时驱逐的 Pod 数量。若会失去多数派或最后一个副本，则自动调低。更改随升级生效，不重启任何 Pod。"
+    group: "Pod 干扰预算 – 专家"
+    type: "int"
+    min: 1
+    max: 32

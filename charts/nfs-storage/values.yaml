@@ -171,3 +171,6 @@ platform:
   # upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults
   # at their next restart. Allowed: Auto, Enabled, Disabled.
   legacyDefaults: Auto
+
+# Global values of a parent chart: imageRegistry, imagePullSecrets and storageClass.
+global: {}

@@ -2,7 +2,7 @@
 questions:
   - variable: version
     label: "Version"
-    description: "RabbitMQ release series, in quotes. Downgrades are refused, and 4.3 can be reached only from 4.2. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "RabbitMQ release series. Downgrades are refused, and 4.3 can be reached only from 4.2. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "General"
     type: "enum"
     options: ["3.13", "4.0", "4.1", "4.2", "4.3"]
@@ -174,7 +174,7 @@ questions:
     type: "string"
   - variable: persistence.storage.className
     label: "Storage: Storage class"
-    description: "`storageClassName` of the PVCs. Leave empty for the cluster default. Cannot be changed after installation."
+    description: "`storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class. Cannot be changed after installation."
     group: "Persistence"
     type: "storageclass"
     show_if: "persistence.storage.mode=StorageClass"
@@ -1066,9 +1066,20 @@ questions:
     type: "map[string]"
   - variable: serviceAccount.annotations
     label: "Annotations"
-    description: "Annotations of the `ServiceAccount`, for example for workload identity. Changes apply without a restart."
+    description: "Annotations of the `ServiceAccount`, for example for workload identity. An existing one is not changed. Changes apply without a restart."
     group: "ServiceAccount – Expert"
     type: "map[string]"
+  - variable: serviceAccount.name
+    label: "Name"
+    description: "Run the servers with this `ServiceAccount`. Leave empty for the chart's own. Jobs always use their own. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    group: "ServiceAccount – Expert"
+    type: "string"
+    max_length: 253
+  - variable: serviceAccount.create
+    label: "Create"
+    description: "Create the named `ServiceAccount` instead of using an existing one. Changes apply without a restart."
+    group: "ServiceAccount – Expert"
+    type: "boolean"
   - variable: platform.openShift
     label: "OpenShift"
     description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
@@ -1093,3 +1104,20 @@ questions:
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: connectionSecret.enabled
+    label: "Create a connection Secret"
+    description: "Create the Secret `FULLNAME-connection` with the host, port, username, password and URI. It follows password rotation. Changes apply without a restart."
+    group: "Connection Secret"
+    type: "boolean"
+  - variable: podDisruptionBudget.enabled
+    label: "Enable disruption budgets"
+    description: "Create a `PodDisruptionBudget` for each replicated component. Without one, node drains can stop all replicas at once. Changes apply without a restart."
+    group: "Pod disruption budgets – Expert"
+    type: "boolean"
+  - variable: podDisruptionBudget.maxUnavailable
+    label: "Max unavailable"
+    description: "Pods of a component that can be evicted at once. It is lowered where it would cost a quorum or the last replica. Changes apply without a restart."
+    group: "Pod disruption budgets – Expert"
+    type: "int"
+    min: 1
+    max: 32

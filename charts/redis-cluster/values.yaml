@@ -2,7 +2,7 @@
 
 # Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused.
 # Allowed: Redis 5.0.6, Redis 6.0, Redis 6.2, Redis 7.0, Redis 7.2, Redis 7.4, Redis 8.0, Redis 8.2, Redis
-# 8.4, Redis 8.6, Redis 8.8, Redis 8.10, Valkey 8.1, Valkey 9.1.
+# 8.4, Redis 8.6, Redis 8.8, Redis 8.10, Valkey 7.2, Valkey 8.0, Valkey 8.1, Valkey 9.0, Valkey 9.1.
 version: "Redis 7.0"
 
 # Registry prepended to each image repository. Leave empty for Docker Hub. Allowed: a registry such as
@@ -117,11 +117,18 @@ server:
     # Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually
     # `networkPolicy.enabled: false`. Allowed: true, false.
     hostNetwork: false
+    # Sources of environment variables for the main container, in Kubernetes format (`envFrom`).
+    envFrom: []
+    # Overrides the timing and thresholds of the main container's readiness probe, such as `periodSeconds`.
+    readinessProbe: {}
+    # Overrides the timing and thresholds of the main container's liveness probe, such as `failureThreshold`.
+    livenessProbe: {}
 
 # Memory available for data, and the eviction policy.
 memory:
   # `maxmemory` as a percentage of the container memory limit. 0 means 75 without persistence and 60 with it,
-  # leaving room for copy-on-write during saves. Unit: %. Allowed: 0 to 90.
+  # leaving room for copy-on-write during saves. With a limit of up to 1Gi, 0 also lowers `maxmemory` to fit a
+  # small volume. Unit: %. Allowed: 0 to 90.
   percent: 0
   # Which keys to evict when `maxmemory` is reached (`maxmemory-policy`). Allowed: noeviction, allkeys-lru,
   # allkeys-lfu, allkeys-random, volatile-lru, volatile-lfu, volatile-random, volatile-ttl.
@@ -150,8 +157,8 @@ persistence:
     # Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`,
     # the `sizeLimit` above which the pod is evicted. Allowed: a quantity such as 512Mi, 1.5Gi or 2G.
     size: "8Gi"
-    # `storageClassName` of the PVCs. Leave empty for the cluster default. Allowed: a name in lower-case
-    # letters, digits, dashes and dots, or empty.
+    # `storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a
+    # class. Allowed: a name in lower-case letters, digits, dashes and dots, "-", or empty.
     className: ""
     # Access mode of the PVCs (`accessModes`). Allowed: ReadWriteOnce, ReadWriteOncePod, ReadWriteMany.
     accessMode: ReadWriteOnce
@@ -636,8 +643,13 @@ extraManifests: []
 
 # The `ServiceAccount` of the workload.
 serviceAccount:
-  # Annotations of the `ServiceAccount`, for example for workload identity.
+  # Annotations of the `ServiceAccount`, for example for workload identity. An existing one is not changed.
   annotations: {}
+  # Run the servers with this `ServiceAccount`. Leave empty for the chart's own. Jobs always use their own.
+  # Allowed: a name in lower-case letters, digits, dashes and dots, or empty.
+  name: ""
+  # Create the named `ServiceAccount` instead of using an existing one. Allowed: true, false.
+  create: false
 
 # Adaptations to the cluster and the deployment tool.
 platform:
@@ -662,3 +674,24 @@ checkReplacements: true
 # Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service
 # selects that label. Allowed: lower-case letters, digits and dashes, or empty.
 nameLabel: ""
+
+# Additional Service names, for example to keep the address that clients used before a migration.
+extraServices: []
+
+# A Secret with the address and credentials, for applications to mount.
+connectionSecret:
+  # Create the Secret `FULLNAME-connection` with the host, port, username, password and URI. It follows
+  # password rotation. Allowed: true, false.
+  enabled: false
+
+# Limits on evictions, such as those of a node drain.
+podDisruptionBudget:
+  # Create a `PodDisruptionBudget` for each replicated component. Without one, node drains can stop all
+  # replicas at once. Allowed: true, false.
+  enabled: true
+  # Pods of a component that can be evicted at once. It is lowered where it would cost a quorum or the last
+  # replica. Allowed: 1 to 32.
+  maxUnavailable: 1
+
+# Global values of a parent chart: imageRegistry, imagePullSecrets and storageClass.
+global: {}

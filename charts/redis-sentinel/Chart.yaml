@@ -23,7 +23,7 @@ annotations:
   artifacthub.io/operator: "false"
   artifacthub.io/changes: |
     - kind: added
-      description: Replication and Sentinel failover for Redis 5.0.6, 6.0, 6.2, 7.0, 7.2, 7.4, 8.0, 8.2, 8.4, 8.6, 8.8 and 8.10, or Valkey 8.1 and 9.1, with the official images
+      description: Replication and Sentinel failover for Redis 5.0.6, 6.0, 6.2, 7.0, 7.2, 7.4, 8.0, 8.2, 8.4, 8.6, 8.8 and 8.10, or Valkey 7.2, 8.0, 8.1, 9.0 and 9.1, with the official images
     - kind: added
       description: After a full restart, the server with the newest data becomes the master
   artifacthub.io/images: |

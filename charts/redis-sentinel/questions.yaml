@@ -5,7 +5,7 @@ questions:
     description: "Redis or Valkey version. Changing to a version that cannot read the current RDB and AOF format is refused. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "General"
     type: "enum"
-    options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 7.2", "Redis 7.4", "Redis 8.0", "Redis 8.2", "Redis 8.4", "Redis 8.6", "Redis 8.8", "Redis 8.10", "Valkey 8.1", "Valkey 9.1"]
+    options: ["Redis 5.0.6", "Redis 6.0", "Redis 6.2", "Redis 7.0", "Redis 7.2", "Redis 7.4", "Redis 8.0", "Redis 8.2", "Redis 8.4", "Redis 8.6", "Redis 8.8", "Redis 8.10", "Valkey 7.2", "Valkey 8.0", "Valkey 8.1", "Valkey 9.0", "Valkey 9.1"]
     default: "Redis 8.8"
   - variable: imageRegistry
     label: "Image registry"
@@ -132,7 +132,7 @@ questions:
     if: "(sentinels.storage.mode == \"EmptyDir\" || sentinels.storage.mode == \"StorageClass\")"
   - variable: sentinels.storage.className
     label: "Storage: Storage class"
-    description: "`storageClassName` of the PVCs. Leave empty for the cluster default. Cannot be changed after installation."
+    description: "`storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class. Cannot be changed after installation."
     group: "Sentinels"
     type: "storageclass"
     show_if: "sentinels.storage.mode=StorageClass"
@@ -342,7 +342,7 @@ questions:
     options: ["noeviction", "allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl"]
   - variable: memory.percent
     label: "Max memory (%)"
-    description: "`maxmemory` as a percentage of the container memory limit. 0 means 75 without persistence and 60 with it, leaving room for copy-on-write during saves. Changes apply without a restart."
+    description: "`maxmemory` as a percentage of the container memory limit. 0 means 75 without persistence and 60 with it, leaving room for copy-on-write during saves. With a limit of up to 1Gi, 0 also lowers `maxmemory` to fit a small volume. Changes apply without a restart."
     group: "Memory – Advanced"
     type: "int"
     min: 0
@@ -374,7 +374,7 @@ questions:
     if: "(persistence.storage.mode == \"EmptyDir\" || persistence.storage.mode == \"StorageClass\")"
   - variable: persistence.storage.className
     label: "Storage: Storage class"
-    description: "`storageClassName` of the PVCs. Leave empty for the cluster default. Cannot be changed after installation."
+    description: "`storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class. Cannot be changed after installation."
     group: "Persistence"
     type: "storageclass"
     show_if: "persistence.storage.mode=StorageClass"
@@ -1535,9 +1535,20 @@ questions:
     type: "map[string]"
   - variable: serviceAccount.annotations
     label: "Annotations"
-    description: "Annotations of the `ServiceAccount`, for example for workload identity. Changes apply without a restart."
+    description: "Annotations of the `ServiceAccount`, for example for workload identity. An existing one is not changed. Changes apply without a restart."
     group: "ServiceAccount – Expert"
     type: "map[string]"
+  - variable: serviceAccount.name
+    label: "Name"
+    description: "Run the servers with this `ServiceAccount`. Leave empty for the chart's own. Jobs always use their own. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    group: "ServiceAccount – Expert"
+    type: "string"
+    max_length: 253
+  - variable: serviceAccount.create
+    label: "Create"
+    description: "Create the named `ServiceAccount` instead of using an existing one. Changes apply without a restart."
+    group: "ServiceAccount – Expert"
+    type: "boolean"
   - variable: platform.openShift
     label: "OpenShift"
     description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
@@ -1562,3 +1573,20 @@ questions:
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: connectionSecret.enabled
+    label: "Create a connection Secret"
+    description: "Create the Secret `FULLNAME-connection` with the host, port, username, password and URI. It follows password rotation. Changes apply without a restart."
+    group: "Connection Secret"
+    type: "boolean"
+  - variable: podDisruptionBudget.enabled
+    label: "Enable disruption budgets"
+    description: "Create a `PodDisruptionBudget` for each replicated component. Without one, node drains can stop all replicas at once. Changes apply without a restart."
+    group: "Pod disruption budgets – Expert"
+    type: "boolean"
+  - variable: podDisruptionBudget.maxUnavailable
+    label: "Max unavailable"
+    description: "Pods of a component that can be evicted at once. It is lowered where it would cost a quorum or the last replica. Changes apply without a restart."
+    group: "Pod disruption budgets – Expert"
+    type: "int"
+    min: 1
+    max: 32

@@ -215,3 +215,6 @@ networkPolicy:
     apiServerCidrs: []
     # Additional egress rules for all pods, in Kubernetes format, such as for backup storage or another site.
     extraRules: []
+
+# Global values of a parent chart: imageRegistry, imagePullSecrets and storageClass.
+global: {}

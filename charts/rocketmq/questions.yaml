@@ -124,7 +124,7 @@ questions:
     if: "nameServers.source == \"Own\" && (nameServers.storage.mode == \"EmptyDir\" || nameServers.storage.mode == \"StorageClass\")"
   - variable: nameServers.storage.className
     label: "Storage: Storage class"
-    description: "`storageClassName` of the PVCs. Leave empty for the cluster default. Cannot be changed after installation."
+    description: "`storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class. Cannot be changed after installation."
     group: "Name servers"
     type: "storageclass"
     show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
@@ -384,7 +384,7 @@ questions:
     if: "brokers.enabled == true && (brokers.storage.mode == \"EmptyDir\" || brokers.storage.mode == \"StorageClass\")"
   - variable: brokers.storage.className
     label: "Storage: Storage class"
-    description: "`storageClassName` of the PVCs. Leave empty for the cluster default. Cannot be changed after installation."
+    description: "`storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class. Cannot be changed after installation."
     group: "Brokers"
     type: "storageclass"
     show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
@@ -661,7 +661,7 @@ questions:
     if: "controllers.enabled == true && (controllers.storage.mode == \"EmptyDir\" || controllers.storage.mode == \"StorageClass\")"
   - variable: controllers.storage.className
     label: "Storage: Storage class"
-    description: "`storageClassName` of the PVCs. Leave empty for the cluster default. Cannot be changed after installation."
+    description: "`storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class. Cannot be changed after installation."
     group: "Controllers"
     type: "storageclass"
     show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
@@ -1794,9 +1794,20 @@ questions:
     type: "map[string]"
   - variable: serviceAccount.annotations
     label: "Annotations"
-    description: "Annotations of the `ServiceAccount`, for example for workload identity. Changes apply without a restart."
+    description: "Annotations of the `ServiceAccount`, for example for workload identity. An existing one is not changed. Changes apply without a restart."
     group: "ServiceAccount – Expert"
     type: "map[string]"
+  - variable: serviceAccount.name
+    label: "Name"
+    description: "Run the servers with this `ServiceAccount`. Leave empty for the chart's own. Jobs always use their own. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    group: "ServiceAccount – Expert"
+    type: "string"
+    max_length: 253
+  - variable: serviceAccount.create
+    label: "Create"
+    description: "Create the named `ServiceAccount` instead of using an existing one. Changes apply without a restart."
+    group: "ServiceAccount – Expert"
+    type: "boolean"
   - variable: platform.openShift
     label: "OpenShift"
     description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
@@ -1821,3 +1832,20 @@ questions:
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: connectionSecret.enabled
+    label: "Create a connection Secret"
+    description: "Create the Secret `FULLNAME-connection` with the host, port, username, password and URI. It follows password rotation. Changes apply without a restart."
+    group: "Connection Secret"
+    type: "boolean"
+  - variable: podDisruptionBudget.enabled
+    label: "Enable disruption budgets"
+    description: "Create a `PodDisruptionBudget` for each replicated component. Without one, node drains can stop all replicas at once. Changes apply without a restart."
+    group: "Pod disruption budgets – Expert"
+    type: "boolean"
+  - variable: podDisruptionBudget.maxUnavailable
+    label: "Max unavailable"
+    description: "Pods of a component that can be evicted at once. It is lowered where it would cost a quorum or the last replica. Changes apply without a restart."
+    group: "Pod disruption budgets – Expert"
+    type: "int"
+    min: 1
+    max: 32

@@ -101,8 +101,8 @@ nameServers:
     # Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`,
     # the `sizeLimit` above which the pod is evicted. Allowed: a quantity such as 512Mi, 1.5Gi or 2G.
     size: "1Gi"
-    # `storageClassName` of the PVCs. Leave empty for the cluster default. Allowed: a name in lower-case
-    # letters, digits, dashes and dots, or empty.
+    # `storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a
+    # class. Allowed: a name in lower-case letters, digits, dashes and dots, "-", or empty.
     className: ""
     # Access mode of the PVCs (`accessModes`). Allowed: ReadWriteOnce, ReadWriteOncePod, ReadWriteMany.
     accessMode: ReadWriteOnce
@@ -159,6 +159,12 @@ nameServers:
     # Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually
     # `networkPolicy.enabled: false`. Allowed: true, false.
     hostNetwork: false
+    # Sources of environment variables for the main container, in Kubernetes format (`envFrom`).
+    envFrom: []
+    # Overrides the timing and thresholds of the main container's readiness probe, such as `periodSeconds`.
+    readinessProbe: {}
+    # Overrides the timing and thresholds of the main container's liveness probe, such as `failureThreshold`.
+    livenessProbe: {}
 
 # Brokers store and deliver messages.
 brokers:
@@ -258,8 +264,8 @@ brokers:
     # Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`,
     # the `sizeLimit` above which the pod is evicted. Allowed: a quantity such as 512Mi, 1.5Gi or 2G.
     size: "20Gi"
-    # `storageClassName` of the PVCs. Leave empty for the cluster default. Allowed: a name in lower-case
-    # letters, digits, dashes and dots, or empty.
+    # `storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a
+    # class. Allowed: a name in lower-case letters, digits, dashes and dots, "-", or empty.
     className: ""
     # Access mode of the PVCs (`accessModes`). Allowed: ReadWriteOnce, ReadWriteOncePod, ReadWriteMany.
     accessMode: ReadWriteOnce
@@ -316,6 +322,12 @@ brokers:
     # Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually
     # `networkPolicy.enabled: false`. Allowed: true, false.
     hostNetwork: false
+    # Sources of environment variables for the main container, in Kubernetes format (`envFrom`).
+    envFrom: []
+    # Overrides the timing and thresholds of the main container's readiness probe, such as `periodSeconds`.
+    readinessProbe: {}
+    # Overrides the timing and thresholds of the main container's liveness probe, such as `failureThreshold`.
+    livenessProbe: {}
 
 # Topics to create or update on every broker group. Removing an entry does not delete the topic.
 topics: []
@@ -378,8 +390,8 @@ controllers:
     # Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`,
     # the `sizeLimit` above which the pod is evicted. Allowed: a quantity such as 512Mi, 1.5Gi or 2G.
     size: "2Gi"
-    # `storageClassName` of the PVCs. Leave empty for the cluster default. Allowed: a name in lower-case
-    # letters, digits, dashes and dots, or empty.
+    # `storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a
+    # class. Allowed: a name in lower-case letters, digits, dashes and dots, "-", or empty.
     className: ""
     # Access mode of the PVCs (`accessModes`). Allowed: ReadWriteOnce, ReadWriteOncePod, ReadWriteMany.
     accessMode: ReadWriteOnce
@@ -436,6 +448,12 @@ controllers:
     # Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually
     # `networkPolicy.enabled: false`. Allowed: true, false.
     hostNetwork: false
+    # Sources of environment variables for the main container, in Kubernetes format (`envFrom`).
+    envFrom: []
+    # Overrides the timing and thresholds of the main container's readiness probe, such as `periodSeconds`.
+    readinessProbe: {}
+    # Overrides the timing and thresholds of the main container's liveness probe, such as `failureThreshold`.
+    livenessProbe: {}
 
 # Stateless proxies that give clients one endpoint for all brokers. Requires RocketMQ 5.1.1 or later.
 proxy:
@@ -540,6 +558,12 @@ proxy:
     # Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually
     # `networkPolicy.enabled: false`. Allowed: true, false.
     hostNetwork: false
+    # Sources of environment variables for the main container, in Kubernetes format (`envFrom`).
+    envFrom: []
+    # Overrides the timing and thresholds of the main container's readiness probe, such as `periodSeconds`.
+    readinessProbe: {}
+    # Overrides the timing and thresholds of the main container's liveness probe, such as `failureThreshold`.
+    livenessProbe: {}
 
 # RocketMQ Dashboard, a web UI for topics, consumer groups and messages.
 console:
@@ -626,6 +650,12 @@ console:
     # Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually
     # `networkPolicy.enabled: false`. Allowed: true, false.
     hostNetwork: false
+    # Sources of environment variables for the main container, in Kubernetes format (`envFrom`).
+    envFrom: []
+    # Overrides the timing and thresholds of the main container's readiness probe, such as `periodSeconds`.
+    readinessProbe: {}
+    # Overrides the timing and thresholds of the main container's liveness probe, such as `failureThreshold`.
+    livenessProbe: {}
 
 # Access from outside the Kubernetes cluster.
 outside:
@@ -981,8 +1011,13 @@ extraManifests: []
 
 # The `ServiceAccount` of the workload.
 serviceAccount:
-  # Annotations of the `ServiceAccount`, for example for workload identity.
+  # Annotations of the `ServiceAccount`, for example for workload identity. An existing one is not changed.
   annotations: {}
+  # Run the servers with this `ServiceAccount`. Leave empty for the chart's own. Jobs always use their own.
+  # Allowed: a name in lower-case letters, digits, dashes and dots, or empty.
+  name: ""
+  # Create the named `ServiceAccount` instead of using an existing one. Allowed: true, false.
+  create: false
 
 # Adaptations to the cluster and the deployment tool.
 platform:
@@ -1007,3 +1042,24 @@ checkReplacements: true
 # Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service
 # selects that label. Allowed: lower-case letters, digits and dashes, or empty.
 nameLabel: ""
+
+# Additional Service names, for example to keep the address that clients used before a migration.
+extraServices: []
+
+# A Secret with the address and credentials, for applications to mount.
+connectionSecret:
+  # Create the Secret `FULLNAME-connection` with the host, port, username, password and URI. It follows
+  # password rotation. Allowed: true, false.
+  enabled: false
+
+# Limits on evictions, such as those of a node drain.
+podDisruptionBudget:
+  # Create a `PodDisruptionBudget` for each replicated component. Without one, node drains can stop all
+  # replicas at once. Allowed: true, false.
+  enabled: true
+  # Pods of a component that can be evicted at once. It is lowered where it would cost a quorum or the last
+  # replica. Allowed: 1 to 32.
+  maxUnavailable: 1
+
+# Global values of a parent chart: imageRegistry, imagePullSecrets and storageClass.
+global: {}

@@ -908,6 +908,31 @@ selfHealing.schedule|{{ $schedule }}
 {{- end }}
 {{- end }}
 
+{{- define "rabbitmq.rule.service-names-are-free" -}}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.extraServices }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (or (eq (default "" $item.name | toString) (include "rabbitmq.fullName" $)) (and (not (eq (trimPrefix (printf "%v-" (include "rabbitmq.fullName" $)) (default "" $item.name | toString)) (default "" $item.name | toString))) (eq (splitList "-" (trimPrefix (printf "%v-" (include "rabbitmq.fullName" $)) (default "" $item.name | toString)) | first) "metrics" "nodes" "outside")))) }}
+extraServices[{{ $index }}].name|{{ (default "" $item.name | toString) }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.env-from-has-one-source.server" -}}
+{{- range $index, $item := $.Values.server.pod.envFrom }}
+{{- if (eq (not $item.secretRef) (not $item.configMapRef)) }}
+server.pod.envFrom[{{ $index }}]|{{ (ternary "no source" "two sources" (not $item.secretRef)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.service-account-is-free" -}}
+{{- if (and (not (eq (trimPrefix (printf "%v-" (include "rabbitmq.fullName" $)) $.Values.serviceAccount.name) $.Values.serviceAccount.name)) (eq (splitList "-" (trimPrefix (printf "%v-" (include "rabbitmq.fullName" $)) $.Values.serviceAccount.name) | first) "after" "backup" "before" "failure" "make" "pre" "preflight" "restore" "standby" "transfer")) }}
+serviceAccount.name|{{ $.Values.serviceAccount.name }}
+{{- end }}
+{{- end }}
+
 {{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
 {{- define "rabbitmq.unprintable" -}}
 {{- $path := first . }}
@@ -1776,6 +1801,27 @@ selfHealing.schedule|{{ $schedule }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: cron ranges from a lower to a higher value; split a range that wraps around, such as 22-2, into 22-23,0-2" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.service-names-are-free" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: each name once, and none that the chart uses for its own Services; remove the entry or choose another name; to free the name in a new release, set fullnameOverride" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.env-from-has-one-source.server" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: either configMapRef or secretRef in each entry; write one entry for each ConfigMap or Secret" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.service-account-is-free" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a name that the chart does not use for its Jobs; choose another name, or leave it empty" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

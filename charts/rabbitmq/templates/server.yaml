@@ -22,7 +22,7 @@
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ include "rabbitmq.fullName" $ }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rabbitmq.fullName" $ }}{{ end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- if $.Values.server.pod.hostNetwork }}
@@ -160,6 +160,10 @@
             {{- with .Values.server.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with $.Values.server.pod.envFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             {{- range $name, $port := set (include "rabbitmq.clientPorts" . | fromYaml) "management" 15672 }}
             - name: {{ $name }}
@@ -172,8 +176,12 @@
           readinessProbe:
             tcpSocket:
               port: {{ ternary "amqps" "amqp" .Values.tls.enforced }}
+            {{- with $.Values.server.pod.readinessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 3 "timeoutSeconds" 3) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 3
             timeoutSeconds: 3
+            {{- end }}
           lifecycle:
             preStop:
               exec:
@@ -308,7 +316,7 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}
+  name: {{ include "rabbitmq.fullName" $ }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
@@ -317,6 +325,21 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 automountServiceAccountToken: false
+{{- if and $.Values.serviceAccount.create (not (eq $.Values.serviceAccount.name "" (include "rabbitmq.fullName" $))) }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ quote $.Values.serviceAccount.name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+  {{- with include "rabbitmq.serviceAccountAnnotations" $ | fromJson }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+automountServiceAccountToken: false
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -361,13 +384,14 @@ spec:
         accessModes:
           - {{ $.Values.persistence.storage.accessMode }}
         {{- with $.Values.persistence.storage.className }}
-        storageClassName: {{ . | quote }}
+        storageClassName: {{ trimPrefix "-" . | quote }}
         {{- end }}
         resources:
           requests:
             storage: {{ $.Values.persistence.storage.size }}
   {{- end }}
 {{- if gt (int .Values.replicas) 1 }}
+{{- if $.Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -382,9 +406,11 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ div (sub (min $.Values.replicas (default $.Values.replicas $.Values.queues.replicas)) 1) 2 | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      {{- include "rabbitmq.serverSelector" . | nindent 6 }}
+      midships/cluster: {{ include "rabbitmq.fullName" $ }}
+      midships/component: server
+{{- end }}
 {{- end }}

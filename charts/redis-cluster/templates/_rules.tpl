@@ -415,6 +415,31 @@ backup.writePauseMilliseconds|{{ (int $.Values.backup.writePauseMilliseconds) }}
 {{- end }}
 {{- end }}
 
+{{- define "redis-cluster.rule.service-names-are-free" -}}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.extraServices }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (or (eq (default "" $item.name | toString) (include "redis-cluster.fullName" $)) (and (not (eq (trimPrefix (printf "%v-" (include "redis-cluster.fullName" $)) (default "" $item.name | toString)) (default "" $item.name | toString))) (eq (splitList "-" (trimPrefix (printf "%v-" (include "redis-cluster.fullName" $)) (default "" $item.name | toString)) | first) "haproxy" "metrics" "outside" "sentinel" "server" "servers" "shard")))) }}
+extraServices[{{ $index }}].name|{{ (default "" $item.name | toString) }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.env-from-has-one-source.server" -}}
+{{- range $index, $item := $.Values.server.pod.envFrom }}
+{{- if (eq (not $item.secretRef) (not $item.configMapRef)) }}
+server.pod.envFrom[{{ $index }}]|{{ (ternary "no source" "two sources" (not $item.secretRef)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-cluster.rule.service-account-is-free" -}}
+{{- if (and (not (eq (trimPrefix (printf "%v-" (include "redis-cluster.fullName" $)) $.Values.serviceAccount.name) $.Values.serviceAccount.name)) (eq (splitList "-" (trimPrefix (printf "%v-" (include "redis-cluster.fullName" $)) $.Values.serviceAccount.name) | first) "after" "backup" "before" "failure" "make" "pre" "preflight" "restore" "standby" "transfer")) }}
+serviceAccount.name|{{ $.Values.serviceAccount.name }}
+{{- end }}
+{{- end }}
+
 {{- define "redis-cluster.rule.image-matches-version" -}}
 {{- $image := .Values.server.image }}
 {{- $other := ternary "valkey/valkey" "library/redis" (hasPrefix "Redis" .Values.version) }}
@@ -1150,6 +1175,27 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: 0, unless the version is 6.2 or later and hook Jobs may use 48Mi plus 8Mi per shard; set it to 0, choose a later version, or raise hook.resources.limits.memory" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.service-names-are-free" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: each name once, and none that the chart uses for its own Services; remove the entry or choose another name; to free the name in a new release, set fullnameOverride" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.env-from-has-one-source.server" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: either configMapRef or secretRef in each entry; write one entry for each ConfigMap or Secret" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-cluster.rule.service-account-is-free" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a name that the chart does not use for its Jobs; choose another name, or leave it empty" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

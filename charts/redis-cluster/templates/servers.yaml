@@ -27,7 +27,7 @@
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ include "redis-cluster.fullName" $ }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "redis-cluster.fullName" $ }}{{ end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- if $.Values.server.pod.hostNetwork }}
@@ -245,6 +245,10 @@
             {{- with .Values.server.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with $.Values.server.pod.envFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             {{- if not $.Values.tls.enforced }}
             - name: redis
@@ -270,16 +274,24 @@
           readinessProbe:
             exec:
               command: ["sh", "/scripts/probe.sh", "ready"]
+            {{- with $.Values.server.pod.readinessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5 "failureThreshold" 1) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 1
+            {{- end }}
           # A command that takes long keeps the server from answering; to kill it for that would cost more than to wait.
           livenessProbe:
             exec:
               command: ["sh", "/scripts/probe.sh", "alive"]
+            {{- with $.Values.server.pod.livenessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 18) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 18
+            {{- end }}
           resources:
             {{- include "redis-cluster.resources" .Values.server.resources | nindent 12 }}
           securityContext:
@@ -524,8 +536,8 @@ spec:
 {{- /* A replica that is getting its data is not ready, so that the server from which it gets them stays. One that does not serve may
        always go: the Jobs renew servers that cannot start. */}}
 {{- if not .Values.shards.replicasPerShard }}
+{{- if $.Values.podDisruptionBudget.enabled }}
 ---
-# One for all shards: masters of several that go at once may leave no majority of them, without which no shard serves.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -539,20 +551,19 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ $.Values.shards.replicasPerShard | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      midships/cluster: {{ $name }}
+      midships/cluster: {{ include "redis-cluster.fullName" $ }}
       midships/component: server
-
+{{- end }}
 {{- end }}
 {{- $digest := include "redis-cluster.serverTemplateDigest" . }}
 {{- range $shard := until (int .Values.shards.count) }}
 {{- if $.Values.shards.replicasPerShard }}
+{{- if $.Values.podDisruptionBudget.enabled }}
 ---
-# One for each shard: a master hands over before it goes, so that masters of several may go at once, and a drained node gets empty where
-# its servers cannot start elsewhere.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -567,14 +578,14 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ $.Values.shards.replicasPerShard | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      midships/cluster: {{ $name }}
+      midships/cluster: {{ include "redis-cluster.fullName" $ }}
       midships/component: server
       midships/shard: {{ $shard | quote }}
-
+{{- end }}
 {{- end }}
 ---
 apiVersion: apps/v1
@@ -624,7 +635,7 @@ spec:
         accessModes:
           - {{ $.Values.persistence.storage.accessMode }}
         {{- with $.Values.persistence.storage.className }}
-        storageClassName: {{ . | quote }}
+        storageClassName: {{ trimPrefix "-" . | quote }}
         {{- end }}
         resources:
           requests:

@@ -12,3 +12,18 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 automountServiceAccountToken: false
+{{- if and $.Values.serviceAccount.create (not (eq $.Values.serviceAccount.name "" (include "redis-cluster.fullName" $))) }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ quote $.Values.serviceAccount.name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+  {{- with include "redis-cluster.serviceAccountAnnotations" $ | fromJson }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+automountServiceAccountToken: false
+{{- end }}

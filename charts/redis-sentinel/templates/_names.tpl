@@ -260,9 +260,54 @@ hasHostnames: True
 hasSentinelNames: True
 announcesTlsPort: True
 {{- end }}
+{{- if eq .Values.version "Valkey 7.2" }}
+repository: valkey/valkey
+tag: "7.2"
+hasUsers: True
+hasFunctions: True
+hasBundledModules: False
+loadsBundledModules: False
+hasTls: True
+hasThreads: True
+hasLazyDeletes: True
+hasLazyFlushes: True
+hasHostnames: True
+hasSentinelNames: True
+announcesTlsPort: True
+{{- end }}
+{{- if eq .Values.version "Valkey 8.0" }}
+repository: valkey/valkey
+tag: "8.0"
+hasUsers: True
+hasFunctions: True
+hasBundledModules: False
+loadsBundledModules: False
+hasTls: True
+hasThreads: True
+hasLazyDeletes: True
+hasLazyFlushes: True
+hasHostnames: True
+hasSentinelNames: True
+announcesTlsPort: True
+{{- end }}
 {{- if eq .Values.version "Valkey 8.1" }}
 repository: valkey/valkey
 tag: "8.1"
+hasUsers: True
+hasFunctions: True
+hasBundledModules: False
+loadsBundledModules: False
+hasTls: True
+hasThreads: True
+hasLazyDeletes: True
+hasLazyFlushes: True
+hasHostnames: True
+hasSentinelNames: True
+announcesTlsPort: True
+{{- end }}
+{{- if eq .Values.version "Valkey 9.0" }}
+repository: valkey/valkey
+tag: "9.0"
 hasUsers: True
 hasFunctions: True
 hasBundledModules: False
@@ -354,7 +399,16 @@ tls:
 {{/* Memory for data in MB. */}}
 {{- define "redis-sentinel.dataMegabytes" -}}
 {{- $percent := default (ternary 75 60 (eq .Values.persistence.mode "None")) (int .Values.memory.percent) }}
-{{- div (mul (include "redis-sentinel.mebibytes" .Values.server.resources.limits.memory | int) $percent) 100 }}
+{{- $limit := include "redis-sentinel.mebibytes" .Values.server.resources.limits.memory | int }}
+{{- $data := div (mul $limit $percent) 100 }}
+{{- $size := include "redis-sentinel.mebibytes" .Values.persistence.storage.size | int }}
+{{- $capacity := div $size (ternary 2 3 (eq .Values.persistence.mode "Snapshots")) }}
+{{- $isSmall := and (le $limit 1024) (ge $size 256) (ne .Values.persistence.mode "None") (ne .Values.persistence.storage.mode "HostPath") }}
+{{- if and $isSmall (not (int .Values.memory.percent)) (lt $capacity $data) }}
+{{- $_ := set .midships "warnings" (append .midships.warnings (printf "maxmemory is %d MB instead of %d MB, to fit the volume. Raise persistence.storage.size to use all of it." $capacity $data)) }}
+{{- $data = $capacity }}
+{{- end }}
+{{- $data }}
 {{- end }}
 
 {{/* Seconds that the server may take to stop, unless a field says otherwise. */}}

@@ -538,6 +538,39 @@ backup.encryption.identitySecretName|{{ "no value" }}
 {{- end }}
 {{- end }}
 
+{{- define "redis-sentinel.rule.service-names-are-free" -}}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.extraServices }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (or (eq (default "" $item.name | toString) (include "redis-sentinel.fullName" $)) (and (not (eq (trimPrefix (printf "%v-" (include "redis-sentinel.fullName" $)) (default "" $item.name | toString)) (default "" $item.name | toString))) (eq (splitList "-" (trimPrefix (printf "%v-" (include "redis-sentinel.fullName" $)) (default "" $item.name | toString)) | first) "haproxy" "metrics" "outside" "sentinel" "server" "servers" "shard")))) }}
+extraServices[{{ $index }}].name|{{ (default "" $item.name | toString) }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-sentinel.rule.master-service-has-haproxy" -}}
+{{- range $index, $item := $.Values.extraServices }}
+{{- if (and (eq (default "" $item.role | toString) "Master") (not $.Values.haproxy.enabled)) }}
+extraServices[{{ $index }}].role|{{ (default "" $item.role | toString) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-sentinel.rule.env-from-has-one-source.server" -}}
+{{- range $index, $item := $.Values.server.pod.envFrom }}
+{{- if (eq (not $item.secretRef) (not $item.configMapRef)) }}
+server.pod.envFrom[{{ $index }}]|{{ (ternary "no source" "two sources" (not $item.secretRef)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "redis-sentinel.rule.service-account-is-free" -}}
+{{- if (and (not (eq (trimPrefix (printf "%v-" (include "redis-sentinel.fullName" $)) $.Values.serviceAccount.name) $.Values.serviceAccount.name)) (eq (splitList "-" (trimPrefix (printf "%v-" (include "redis-sentinel.fullName" $)) $.Values.serviceAccount.name) | first) "after" "backup" "before" "failure" "make" "pre" "preflight" "restore" "standby" "transfer")) }}
+serviceAccount.name|{{ $.Values.serviceAccount.name }}
+{{- end }}
+{{- end }}
+
 {{- define "redis-sentinel.rule.image-matches-version" -}}
 {{- $image := .Values.server.image }}
 {{- $other := ternary "valkey/valkey" "library/redis" (hasPrefix "Redis" .Values.version) }}
@@ -1457,6 +1490,34 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a Secret name when backups are encrypted and the drill is enabled; name the Secret with the age private key, or set backup.drill.enabled to false" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.service-names-are-free" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: each name once, and none that the chart uses for its own Services; remove the entry or choose another name; to free the name in a new release, set fullnameOverride" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.master-service-has-haproxy" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: Master only with HAProxy, which follows failovers; set haproxy.enabled to true, which restarts no server" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.env-from-has-one-source.server" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: either configMapRef or secretRef in each entry; write one entry for each ConfigMap or Secret" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.service-account-is-free" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a name that the chart does not use for its Jobs; choose another name, or leave it empty" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

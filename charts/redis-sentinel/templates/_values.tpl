@@ -69,6 +69,16 @@
   {{- range $value }}
     {{- include "redis-sentinel.normalize" (dict "value" . "shape" $shape.each "path" $.path "state" $.state) }}
   {{- end }}
+{{- else if and (eq $kind "text") (not (kindIs "string" $value)) }}
+  {{- $_ := set . "value" (toJson $value) }}
+  {{- if contains "." .value }}
+    {{- $_ := set .state "warnings" (append .state.warnings (printf "%s was read as the number %s. YAML drops trailing zeros, so quote the value if it had any." (trimSuffix "." .path) .value)) }}
+  {{- end }}
+{{- else if eq $kind "version" }}
+  {{- with get (default (dict) $shape.ambiguous) (toJson $value) }}
+    {{- fail (printf "%s: found the number %v, which is also how YAML reads %v0. Write the full name, such as %q." (trimSuffix "." $.path) $value $value .) }}
+  {{- end }}
+  {{- $_ := set . "value" (get $shape.aliases (toJson $value) | default $value) }}
 {{- else if eq $kind "bytes" "quantity" }}
   {{- $_ := set . "value" (toJson $value | trimAll `"`) }}
 {{- end }}

@@ -225,6 +225,7 @@ spec:
       nodePort: {{ int $.Values.haproxy.service.readTlsNodePort }}
       {{- end }}
     {{- end }}
+{{- if $.Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -239,12 +240,13 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ sub $.Values.haproxy.replicas 1 | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      midships/cluster: {{ $full }}
+      midships/cluster: {{ include "redis-sentinel.fullName" $ }}
       midships/component: haproxy
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -291,7 +293,7 @@ spec:
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ include "redis-sentinel.fullName" $ }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "redis-sentinel.fullName" $ }}{{ end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- if $.Values.haproxy.pod.hostNetwork }}
@@ -416,12 +418,20 @@ spec:
           readinessProbe:
             tcpSocket:
               port: {{ ternary "tls" "redis" .Values.tls.enforced }}
+            {{- with $.Values.haproxy.pod.readinessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 5) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 5
+            {{- end }}
           livenessProbe:
             tcpSocket:
               port: {{ ternary "tls" "redis" .Values.tls.enforced }}
+            {{- with $.Values.haproxy.pod.livenessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 10 "failureThreshold" 6) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 10
             failureThreshold: 6
+            {{- end }}
           resources:
             {{- include "redis-sentinel.resources" .Values.haproxy.resources | nindent 12 }}
           securityContext:

@@ -28,7 +28,7 @@
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ include "redis-sentinel.fullName" $ }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "redis-sentinel.fullName" $ }}{{ end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- if $.Values.sentinels.pod.hostNetwork }}
@@ -233,15 +233,23 @@
           readinessProbe:
             exec:
               command: ["sh", "/scripts/sentinel-probe.sh"]
+            {{- with $.Values.sentinels.pod.readinessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5 "failureThreshold" 3) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 3
+            {{- end }}
           livenessProbe:
             exec:
               command: ["sh", "/scripts/sentinel-probe.sh"]
+            {{- with $.Values.sentinels.pod.livenessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 5 "failureThreshold" 6) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            {{- end }}
           resources:
             {{- include "redis-sentinel.resources" .Values.sentinels.resources | nindent 12 }}
           securityContext:
@@ -505,6 +513,7 @@ spec:
       targetPort: 26380
     {{- end }}
 {{- end }}
+{{- if $.Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -519,12 +528,13 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ div (sub $.Values.sentinels.count 1) 2 | min (sub $.Values.sentinels.count $.Values.sentinels.quorum) | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      midships/cluster: {{ $full }}
+      midships/cluster: {{ include "redis-sentinel.fullName" $ }}
       midships/component: sentinel
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -569,7 +579,7 @@ spec:
         accessModes:
           - {{ $.Values.sentinels.storage.accessMode }}
         {{- with $.Values.sentinels.storage.className }}
-        storageClassName: {{ . | quote }}
+        storageClassName: {{ trimPrefix "-" . | quote }}
         {{- end }}
         resources:
           requests:

@@ -26,7 +26,7 @@
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ include "redis-sentinel.fullName" $ }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "redis-sentinel.fullName" $ }}{{ end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- if $.Values.server.pod.hostNetwork }}
@@ -223,6 +223,10 @@
             {{- with .Values.server.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with $.Values.server.pod.envFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             {{- if not $.Values.tls.enforced }}
             - name: redis
@@ -242,16 +246,24 @@
           readinessProbe:
             exec:
               command: ["sh", "/scripts/probe.sh", "ready"]
+            {{- with $.Values.server.pod.readinessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5 "failureThreshold" 1) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 1
+            {{- end }}
           # A command that takes long keeps the server from answering; to kill it for that would cost more than to wait.
           livenessProbe:
             exec:
               command: ["sh", "/scripts/probe.sh", "alive"]
+            {{- with $.Values.server.pod.livenessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 18) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 18
+            {{- end }}
           # Another one is the master before this one stops.
           lifecycle:
             preStop:
@@ -531,8 +543,8 @@ spec:
       targetPort: 6380
     {{- end }}
 {{- end }}
+{{- if $.Values.podDisruptionBudget.enabled }}
 ---
-# A replica that is getting its data is not ready, so that the server from which it gets them stays. One that does not serve may always go.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -546,12 +558,13 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ sub $.Values.servers.replicas $.Values.servers.minReplicas | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      midships/cluster: {{ $full }}
+      midships/cluster: {{ include "redis-sentinel.fullName" $ }}
       midships/component: server
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -597,7 +610,7 @@ spec:
         accessModes:
           - {{ $.Values.persistence.storage.accessMode }}
         {{- with $.Values.persistence.storage.className }}
-        storageClassName: {{ . | quote }}
+        storageClassName: {{ trimPrefix "-" . | quote }}
         {{- end }}
         resources:
           requests:

@@ -89,6 +89,8 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 data:
+  cli.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/cli.sh" | trimSuffix "\n") "    ${1}" }}
   modules.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/modules.sh" | trimSuffix "\n") "    ${1}" }}
   standby.sh: |

@@ -155,6 +155,7 @@ spec:
       nodePort: {{ int $.Values.haproxy.service.tlsNodePort }}
       {{- end }}
     {{- end }}
+{{- if $.Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -169,12 +170,13 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ sub $.Values.haproxy.replicas 1 | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      midships/cluster: {{ $full }}
+      midships/cluster: {{ include "redis.fullName" $ }}
       midships/component: haproxy
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -221,7 +223,7 @@ spec:
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ include "redis.fullName" $ }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "redis.fullName" $ }}{{ end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- if $.Values.haproxy.pod.hostNetwork }}
@@ -333,12 +335,20 @@ spec:
           readinessProbe:
             tcpSocket:
               port: {{ ternary "tls" "redis" .Values.tls.enforced }}
+            {{- with $.Values.haproxy.pod.readinessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 5) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 5
+            {{- end }}
           livenessProbe:
             tcpSocket:
               port: {{ ternary "tls" "redis" .Values.tls.enforced }}
+            {{- with $.Values.haproxy.pod.livenessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 10 "failureThreshold" 6) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 10
             failureThreshold: 6
+            {{- end }}
           resources:
             {{- include "redis.resources" .Values.haproxy.resources | nindent 12 }}
           securityContext:

@@ -289,6 +289,16 @@ rules:
     resources: [pods/log]
     verbs: [get]
   {{- end }}
+  {{- if $.Values.connectionSecret.enabled }}
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: ["{{ $name }}-connection"]
+    verbs: [get, create, patch{{ if $.midships.openShift }}, delete{{ end }}]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-connection"]
+    verbs: [get]
+  {{- end }}
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
     resources: [jobs]
@@ -464,6 +474,9 @@ data:
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+  {{- if $.Values.connectionSecret.enabled }}
+  connection.json: {{ include "redis.connection" $ | fromYaml | toJson | quote }}
+  {{- end }}
   rendering.json: {{ toJson $rendering | quote }}
 ---
 apiVersion: batch/v1
@@ -683,6 +696,16 @@ rules:
     resources: [jobs]
     resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-restore"]
     verbs: [delete]
+  {{- if $.Values.connectionSecret.enabled }}
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: ["{{ $name }}-connection"]
+    verbs: [get, create, patch{{ if $.midships.openShift }}, delete{{ end }}]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-connection"]
+    verbs: [get]
+  {{- end }}
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
     resources: [jobs]
@@ -735,7 +758,7 @@ rules:
       - {{ $name }}-server-0
     verbs: [patch]
   {{- end }}
-  {{- if and $.Values.checkReplacements $isOffline }}
+  {{- if and $.Values.checkReplacements (or $isOffline $.Values.serviceAccount.name (contains " envFrom:" (toJson $pods))) }}
   {{- $_ := set $rendering "pods" (dict) }}
   # To find out whether new pods can be admitted, scheduled and pulled.
   - apiGroups: [""]
@@ -794,6 +817,9 @@ data:
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+  {{- if $.Values.connectionSecret.enabled }}
+  connection.json: {{ include "redis.connection" $ | fromYaml | toJson | quote }}
+  {{- end }}
   rendering.json: {{ toJson $rendering | quote }}
 ---
 apiVersion: batch/v1

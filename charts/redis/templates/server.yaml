@@ -26,7 +26,7 @@
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ include "redis.fullName" $ }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "redis.fullName" $ }}{{ end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- if $.Values.server.pod.hostNetwork }}
@@ -154,6 +154,10 @@
             {{- with .Values.server.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with $.Values.server.pod.envFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             {{- if not $.Values.tls.enforced }}
             - name: redis
@@ -172,16 +176,24 @@
           readinessProbe:
             exec:
               command: ["sh", "/scripts/probe.sh", "ready"]
+            {{- with $.Values.server.pod.readinessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5 "failureThreshold" 3) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 3
+            {{- end }}
           # A command that takes long keeps the server from answering; to kill it for that would cost more than to wait.
           livenessProbe:
             exec:
               command: ["sh", "/scripts/probe.sh", "alive"]
+            {{- with $.Values.server.pod.livenessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 18) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 18
+            {{- end }}
           resources:
             {{- include "redis.resources" .Values.server.resources | nindent 12 }}
           securityContext:
@@ -464,7 +476,7 @@ spec:
         accessModes:
           - {{ $.Values.persistence.storage.accessMode }}
         {{- with $.Values.persistence.storage.className }}
-        storageClassName: {{ . | quote }}
+        storageClassName: {{ trimPrefix "-" . | quote }}
         {{- end }}
         resources:
           requests:

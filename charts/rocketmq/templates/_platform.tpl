@@ -38,7 +38,7 @@
 {{- /* helmfile renders every release as an install, with a cluster, before it runs kustomize. */}}
 {{- $_ := set .midships "uniqueObjects" (eq .Values.platform.uniqueObjects "Enabled" (ternary "Auto" "" (or .midships.isGitOps .Release.IsInstall))) }}
 {{- /* Whether extra manifests, a parent chart or a GitOps application may create Secrets in the same apply. */}}
-{{- $_ := set .midships "createsSecrets" (or (not (empty .Values.extraManifests)) (contains "/charts/" .Template.BasePath) (not $isLive)) }}
+{{- $_ := set .midships "createsSecrets" (or .Values.serviceAccount.create (not (empty .Values.extraManifests)) (contains "/charts/" .Template.BasePath) (not $isLive)) }}
 {{- /* The hook sees the cluster, so it decides whether the release is from an older chart. */}}
 {{- if and (not $isLive) (eq .Values.platform.legacyDefaults "Auto") }}
   {{- $_ := set .midships "legacy" (dict "values" (dict) "omitsIds" (and $assignsIds (eq .Values.platform.openShift "Auto"))) }}

@@ -1770,6 +1770,73 @@ selfHealing.schedule|{{ $schedule }}
 {{- end }}
 {{- end }}
 
+{{- define "rocketmq.rule.service-names-are-free" -}}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.extraServices }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (and (not (eq (trimPrefix (printf "%v-" (include "rocketmq.fullName" $)) (default "" $item.name | toString)) (default "" $item.name | toString))) (eq (splitList "-" (trimPrefix (printf "%v-" (include "rocketmq.fullName" $)) (default "" $item.name | toString)) | first) "broker" "console" "controller" "metrics" "name" "proxy"))) }}
+extraServices[{{ $index }}].name|{{ (default "" $item.name | toString) }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.service-role-is-deployed" -}}
+{{- range $index, $item := $.Values.extraServices }}
+{{- if (and (eq (default "" $item.role | toString) "Proxy") (not $.Values.proxy.enabled)) }}
+extraServices[{{ $index }}].role|{{ (default "" $item.role | toString) }}
+{{- else if (and (eq (default "" $item.role | toString) "NameServer") (not (eq $.Values.nameServers.source "Own"))) }}
+extraServices[{{ $index }}].role|{{ (default "" $item.role | toString) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.env-from-has-one-source.nameServers" -}}
+{{- range $index, $item := $.Values.nameServers.pod.envFrom }}
+{{- if (eq (not $item.secretRef) (not $item.configMapRef)) }}
+nameServers.pod.envFrom[{{ $index }}]|{{ (ternary "no source" "two sources" (not $item.secretRef)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.env-from-has-one-source.brokers" -}}
+{{- range $index, $item := $.Values.brokers.pod.envFrom }}
+{{- if (eq (not $item.secretRef) (not $item.configMapRef)) }}
+brokers.pod.envFrom[{{ $index }}]|{{ (ternary "no source" "two sources" (not $item.secretRef)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.env-from-has-one-source.controllers" -}}
+{{- range $index, $item := $.Values.controllers.pod.envFrom }}
+{{- if (eq (not $item.secretRef) (not $item.configMapRef)) }}
+controllers.pod.envFrom[{{ $index }}]|{{ (ternary "no source" "two sources" (not $item.secretRef)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.env-from-has-one-source.proxy" -}}
+{{- range $index, $item := $.Values.proxy.pod.envFrom }}
+{{- if (eq (not $item.secretRef) (not $item.configMapRef)) }}
+proxy.pod.envFrom[{{ $index }}]|{{ (ternary "no source" "two sources" (not $item.secretRef)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.env-from-has-one-source.console" -}}
+{{- range $index, $item := $.Values.console.pod.envFrom }}
+{{- if (eq (not $item.secretRef) (not $item.configMapRef)) }}
+console.pod.envFrom[{{ $index }}]|{{ (ternary "no source" "two sources" (not $item.secretRef)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rocketmq.rule.service-account-is-free" -}}
+{{- if (and (not (eq (trimPrefix (printf "%v-" (include "rocketmq.fullName" $)) $.Values.serviceAccount.name) $.Values.serviceAccount.name)) (eq (splitList "-" (trimPrefix (printf "%v-" (include "rocketmq.fullName" $)) $.Values.serviceAccount.name) | first) "after" "backup" "before" "failure" "make" "pre" "preflight" "restore" "standby" "transfer")) }}
+serviceAccount.name|{{ $.Values.serviceAccount.name }}
+{{- end }}
+{{- end }}
+
 {{- define "rocketmq.rule.configuration-key-is-known.brokers" -}}
 {{- $section := .Values.brokers }}
 {{- $tag := $section.image.tag }}
@@ -3222,6 +3289,62 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: cron ranges from a lower to a higher value; split a range that wraps around, such as 22-2, into 22-23,0-2" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.service-names-are-free" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: each name once, and none that the chart uses for its own Services; remove the entry or choose another name; to free the name in a new release, set fullnameOverride" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.service-role-is-deployed" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: Proxy while proxy.enabled is true, and NameServer while nameServers.source is Own; enable the component, or move the entry to the release that runs it" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.env-from-has-one-source.nameServers" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: either configMapRef or secretRef in each entry; write one entry for each ConfigMap or Secret" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.env-from-has-one-source.brokers" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: either configMapRef or secretRef in each entry; write one entry for each ConfigMap or Secret" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.env-from-has-one-source.controllers" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: either configMapRef or secretRef in each entry; write one entry for each ConfigMap or Secret" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.env-from-has-one-source.proxy" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: either configMapRef or secretRef in each entry; write one entry for each ConfigMap or Secret" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.env-from-has-one-source.console" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: either configMapRef or secretRef in each entry; write one entry for each ConfigMap or Secret" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.service-account-is-free" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a name that the chart does not use for its Jobs; choose another name, or leave it empty" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

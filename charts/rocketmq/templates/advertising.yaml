@@ -60,4 +60,9 @@ subjects:
   - kind: ServiceAccount
     name: {{ $name }}
     namespace: {{ .Release.Namespace | quote }}
+  {{- with .Values.serviceAccount.name }}
+  - kind: ServiceAccount
+    name: {{ quote . }}
+    namespace: {{ $.Release.Namespace | quote }}
+  {{- end }}
 {{- end }}

@@ -39,7 +39,7 @@
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ include "rocketmq.fullName" $ }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rocketmq.fullName" $ }}{{ end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- if $.Values.brokers.pod.hostNetwork }}
@@ -310,6 +310,10 @@
             {{- with $.Values.brokers.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with $.Values.brokers.pod.envFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - name: broker
               containerPort: {{ $port }}
@@ -337,14 +341,22 @@
           readinessProbe:
             tcpSocket:
               port: {{ $port }}
+            {{- with $.Values.brokers.pod.readinessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 5
             timeoutSeconds: 5
+            {{- end }}
           livenessProbe:
             tcpSocket:
               port: {{ $port }}
+            {{- with $.Values.brokers.pod.livenessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 6) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
+            {{- end }}
           resources:
             {{- include "rocketmq.resources" $.Values.brokers.resources | nindent 12 }}
           securityContext:
@@ -474,6 +486,7 @@ spec:
     - name: fast
       port: 10909
       targetPort: fast
+{{- if $.Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -488,12 +501,13 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ $.Values.brokers.replicasPerGroup | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      midships/cluster: {{ include "rocketmq.fullName" . }}
+      midships/cluster: {{ include "rocketmq.fullName" $ }}
       midships/component: broker
+{{- end }}
 {{- $digest := include "rocketmq.brokerTemplateDigest" . }}
 {{- range $group := until (int .Values.brokers.groups) }}
 {{- range $number := until (add (int $.Values.brokers.replicasPerGroup) 1 | int) }}
@@ -583,7 +597,7 @@ spec:
         accessModes:
           - {{ $.Values.brokers.storage.accessMode }}
         {{- with $.Values.brokers.storage.className }}
-        storageClassName: {{ . | quote }}
+        storageClassName: {{ trimPrefix "-" . | quote }}
         {{- end }}
         resources:
           requests:

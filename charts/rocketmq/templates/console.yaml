@@ -116,7 +116,7 @@ spec:
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ include "rocketmq.fullName" $ }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rocketmq.fullName" $ }}{{ end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- if $.Values.console.pod.hostNetwork }}
@@ -238,6 +238,10 @@ spec:
             {{- with .Values.console.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with $.Values.console.pod.envFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - name: http
               containerPort: 8082
@@ -250,14 +254,22 @@ spec:
           readinessProbe:
             tcpSocket:
               port: 8082
+            {{- with $.Values.console.pod.readinessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 5) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 10
             timeoutSeconds: 5
+            {{- end }}
           livenessProbe:
             tcpSocket:
               port: 8082
+            {{- with $.Values.console.pod.livenessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 6) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
+            {{- end }}
           resources:
             {{- include "rocketmq.resources" .Values.console.resources | nindent 12 }}
           securityContext:

@@ -110,6 +110,7 @@ spec:
       port: 9880
       targetPort: 9880
 {{- end }}
+{{- if $.Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -124,12 +125,13 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ div (sub $.Values.controllers.count 1) 2 | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      midships/cluster: {{ include "rocketmq.fullName" . }}
+      midships/cluster: {{ include "rocketmq.fullName" $ }}
       midships/component: controller
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -175,7 +177,7 @@ spec:
         accessModes:
           - {{ $.Values.controllers.storage.accessMode }}
         {{- with $.Values.controllers.storage.className }}
-        storageClassName: {{ . | quote }}
+        storageClassName: {{ trimPrefix "-" . | quote }}
         {{- end }}
         resources:
           requests:
@@ -207,7 +209,7 @@ spec:
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ include "rocketmq.fullName" $ }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rocketmq.fullName" $ }}{{ end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- if $.Values.controllers.pod.hostNetwork }}
@@ -370,6 +372,10 @@ spec:
             {{- with $.Values.controllers.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with $.Values.controllers.pod.envFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - name: controller
               containerPort: 9878
@@ -387,14 +393,22 @@ spec:
           readinessProbe:
             tcpSocket:
               port: 9878
+            {{- with $.Values.controllers.pod.readinessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 5
             timeoutSeconds: 5
+            {{- end }}
           livenessProbe:
             tcpSocket:
               port: 9878
+            {{- with $.Values.controllers.pod.livenessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 6) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
+            {{- end }}
           resources:
             {{- include "rocketmq.resources" .Values.controllers.resources | nindent 12 }}
           securityContext:

@@ -296,6 +296,16 @@ rules:
     resources: [pods/log]
     verbs: [get]
   {{- end }}
+  {{- if $.Values.connectionSecret.enabled }}
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: ["{{ $name }}-connection"]
+    verbs: [get, create, patch{{ if $.midships.openShift }}, delete{{ end }}]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-connection"]
+    verbs: [get]
+  {{- end }}
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
     resources: [jobs]
@@ -680,6 +690,9 @@ data:
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}},\"console\":{\"image\":{\"repository\":\"apacherocketmq/rocketmq-dashboard\",\"tag\":\"2.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+  {{- if $.Values.connectionSecret.enabled }}
+  connection.json: {{ include "rocketmq.connection" $ | fromYaml | toJson | quote }}
+  {{- end }}
   rendering.json: {{ toJson $rendering | quote }}
 ---
 apiVersion: batch/v1
@@ -893,6 +906,16 @@ rules:
     resources: [jobs]
     resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-restore"]
     verbs: [delete]
+  {{- if $.Values.connectionSecret.enabled }}
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: ["{{ $name }}-connection"]
+    verbs: [get, create, patch{{ if $.midships.openShift }}, delete{{ end }}]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-connection"]
+    verbs: [get]
+  {{- end }}
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
     resources: [jobs]
@@ -1136,7 +1159,7 @@ rules:
       {{- end }}
     verbs: [patch]
   {{- end }}
-  {{- if and $.Values.checkReplacements $isOffline }}
+  {{- if and $.Values.checkReplacements (or $isOffline $.Values.serviceAccount.name (contains " envFrom:" (toJson $pods))) }}
   {{- $_ := set $rendering "pods" (dict) }}
   # To find out whether new pods can be admitted, scheduled and pulled.
   - apiGroups: [""]
@@ -1195,6 +1218,9 @@ data:
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
   defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}},\"console\":{\"image\":{\"repository\":\"apacherocketmq/rocketmq-dashboard\",\"tag\":\"2.1.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
+  {{- if $.Values.connectionSecret.enabled }}
+  connection.json: {{ include "rocketmq.connection" $ | fromYaml | toJson | quote }}
+  {{- end }}
   rendering.json: {{ toJson $rendering | quote }}
 ---
 apiVersion: batch/v1

@@ -20,7 +20,7 @@
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ include "rocketmq.fullName" $ }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rocketmq.fullName" $ }}{{ end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- if $.Values.nameServers.pod.hostNetwork }}
@@ -187,6 +187,10 @@
             {{- with $.Values.nameServers.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with $.Values.nameServers.pod.envFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - name: name-server
               containerPort: 9876
@@ -198,14 +202,22 @@
           readinessProbe:
             tcpSocket:
               port: 9876
+            {{- with $.Values.nameServers.pod.readinessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 5
             timeoutSeconds: 5
+            {{- end }}
           livenessProbe:
             tcpSocket:
               port: 9876
+            {{- with $.Values.nameServers.pod.livenessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 6) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
+            {{- end }}
           resources:
             {{- include "rocketmq.resources" .Values.nameServers.resources | nindent 12 }}
           securityContext:
@@ -303,6 +315,7 @@ spec:
     - name: name-server
       port: 9876
       targetPort: 9876
+{{- if $.Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -317,12 +330,13 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ sub $.Values.nameServers.count 1 | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      midships/cluster: {{ include "rocketmq.fullName" . }}
+      midships/cluster: {{ include "rocketmq.fullName" $ }}
       midships/component: name-server
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -367,7 +381,7 @@ spec:
         accessModes:
           - {{ $.Values.nameServers.storage.accessMode }}
         {{- with $.Values.nameServers.storage.className }}
-        storageClassName: {{ . | quote }}
+        storageClassName: {{ trimPrefix "-" . | quote }}
         {{- end }}
         resources:
           requests:

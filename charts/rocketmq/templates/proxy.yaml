@@ -86,6 +86,7 @@ spec:
     - name: remoting
       port: 8080
       targetPort: 8080
+{{- if $.Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -100,12 +101,13 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ sub $.Values.proxy.replicas 1 | min $.Values.podDisruptionBudget.maxUnavailable | max 1 }}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      midships/cluster: {{ include "rocketmq.fullName" . }}
+      midships/cluster: {{ include "rocketmq.fullName" $ }}
       midships/component: proxy
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -155,7 +157,7 @@ spec:
         - name: {{ . | quote }}
         {{- end }}
       {{- end }}
-      serviceAccountName: {{ include "rocketmq.fullName" $ }}
+      serviceAccountName: {{ with $.Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "rocketmq.fullName" $ }}{{ end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- if $.Values.proxy.pod.hostNetwork }}
@@ -316,6 +318,10 @@ spec:
             {{- with $.Values.proxy.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with $.Values.proxy.pod.envFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - name: grpc
               containerPort: 8081
@@ -333,14 +339,22 @@ spec:
           readinessProbe:
             tcpSocket:
               port: 8081
+            {{- with $.Values.proxy.pod.readinessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 5 "timeoutSeconds" 5) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 5
             timeoutSeconds: 5
+            {{- end }}
           livenessProbe:
             tcpSocket:
               port: 8081
+            {{- with $.Values.proxy.pod.livenessProbe }}
+            {{- merge (dict) . (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 6) | toYaml | nindent 12 }}
+            {{- else }}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
+            {{- end }}
           resources:
             {{- include "rocketmq.resources" .Values.proxy.resources | nindent 12 }}
           securityContext:

@@ -8,6 +8,7 @@ mod certificates;
 mod check;
 mod clock;
 mod clusters;
+mod connection_secret;
 mod deployer;
 mod desired;
 mod exit;

@@ -4,6 +4,7 @@ use midships_client_kubernetes::{Reason, Store};
 
 use crate::arguments::{self, Phase};
 use crate::clock::Clock;
+use crate::connection_secret::{Connection, Stage};
 use crate::desired::File;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -106,8 +107,10 @@ impl Run<'_> {
         }
         admission::wait(&release.addresses());
         if self.is_scheduled() {
-            return self.operate(&file, false);
+            self.operate(&file, false)?;
+            return self.connection_secret(&file, Stage::Pending);
         }
+        self.connection_secret(&file, Stage::Checking)?;
         release.preflight(&installation.desired.values, access)?;
         if installation.is_new() {
             release.check_new(access)?;
@@ -120,6 +123,7 @@ impl Run<'_> {
             self.check_restarts(installation, guards, &file)?;
         }
         if installation.is_new() {
+            self.connection_secret(&file, Stage::Applied)?;
             log::note("Done: the release is not installed yet");
             return Ok(());
         }
@@ -130,13 +134,30 @@ impl Run<'_> {
                 && guards.is_some_and(Guards::has_outdated_pods),
         )?;
         if *phase == Phase::After {
+            self.connection_secret(&file, Stage::Applied)?;
             self.warn(&release.warnings(access)?);
+        } else {
+            self.connection_secret(&file, Stage::Pending)?;
         }
         backup::upgrade::follow(self.arguments)?;
         if let Some(guards) = guards {
             with_client(namespace, async |client| guards.finish(client).await)?;
         }
         self.check_zones(installation, Phase::After)
+    }
+
+    fn connection_secret(&self, file: &File, stage: Stage) -> Result<(), Failure> {
+        let (Some(connection), Some(Installation { desired, .. })) =
+            (Connection::of(file), &self.installation)
+        else {
+            return Ok(());
+        };
+        let credentials = self.arguments.access.credentials.as_deref();
+        with_client(&desired.namespace, async |client| {
+            connection
+                .reconcile(client, &desired.full_name, credentials, stage)
+                .await
+        })
     }
 
     /// Checks what the restarted servers will need.

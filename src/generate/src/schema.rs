@@ -211,6 +211,9 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         }
         NAME_OR_EMPTY_PATTERN => "a name in lower-case letters, digits, dashes and dots, or empty",
         "^(/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$" => "an absolute path, or empty",
+        midships_model::fields::STORAGE_CLASS_PATTERN => {
+            "a name in lower-case letters, digits, dashes and dots, \"-\", or empty"
+        }
         NAME_PATTERN => "lower-case letters, digits, dashes and dots",
         "^([a-z]([a-z0-9-]*[a-z0-9])?)?$" => {
             "lower-case letters, digits and dashes, beginning with a letter, or empty"

@@ -23,7 +23,9 @@ mod rabbitmq_chart;
 mod redis_charts;
 mod rendering;
 mod rocketmq_pods;
+mod server_fields;
 mod trees;
+mod typed_values;
 mod validation;
 mod zones;
 

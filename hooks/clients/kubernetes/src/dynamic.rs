@@ -29,6 +29,8 @@ impl Kind {
     pub const ROLE: Self = Self::new("apis/rbac.authorization.k8s.io/v1", "Role");
     /// `RoleBindings`.
     pub const ROLE_BINDING: Self = Self::new("apis/rbac.authorization.k8s.io/v1", "RoleBinding");
+    /// Secrets.
+    pub const SECRET: Self = Self::new("api/v1", "Secret");
     /// Services.
     pub const SERVICE: Self = Self::new("api/v1", "Service");
     /// ServiceAccounts.

@@ -162,7 +162,7 @@ pub enum DataVolume {
     Claim {
         /// How much is asked for, as the API tells it.
         size: String,
-        /// The storage class; none stands for the cluster's default one.
+        /// The storage class; none stands for the cluster's default one, and `-` for no class, as in chart values.
         class: Option<String>,
         /// Who may mount it.
         access_modes: Vec<String>,
@@ -361,7 +361,13 @@ fn data_volume(spec: &apps::StatefulSetSpec) -> DataVolume {
             .map_or_else(String::new, |size| size.0);
         return DataVolume::Claim {
             size,
-            class: claim.storage_class_name,
+            class: claim.storage_class_name.map(|class| {
+                if class.is_empty() {
+                    "-".to_owned()
+                } else {
+                    class
+                }
+            }),
             access_modes: claim.access_modes.unwrap_or_default(),
         };
     }

@@ -1,6 +1,7 @@
 //! Registers the Redis and Valkey charts.
 
 mod agent;
+mod check;
 mod preflight;
 
 use std::time::Duration;
@@ -46,12 +47,17 @@ pub enum RedisCommand {
     /// Run the agent that keeps a Redis standby from syncing with a primary that has lost its data.
     #[command(name = "redis-agent")]
     Agent(agent::Arguments),
+    /// Check every server of a Redis release, then write and read a key on each master (`helm test`).
+    #[command(name = "redis-check")]
+    Check(agent::Arguments),
 }
 
 impl FamilyCommand for RedisCommand {
     fn run(self) -> Exit {
         match self {
             Self::Redis(arguments) => questions::redis::ask(&arguments),
+            Self::Check(arguments) => run_check(&arguments)
+                .unwrap_or_else(|failure| failure.conclude(Clock::start(), None)),
             Self::Agent(arguments) => run_agent(&arguments).map_or_else(
                 |failure| failure.conclude(Clock::start(), None),
                 |()| Exit::Done,
@@ -68,6 +74,16 @@ fn run_agent(arguments: &agent::Arguments) -> Result<(), Failure> {
         sentinel
     };
     agent::run(&read(&file)?, &arguments.access)
+}
+
+fn run_check(arguments: &agent::Arguments) -> Result<Exit, Failure> {
+    let file = File::read(&arguments.desired)?;
+    let desired = match file.chart() {
+        redis::CHART => standalone(&file),
+        redis_cluster::CHART => cluster(&file),
+        _ => sentinel(&file),
+    }?;
+    check::run(&desired, &arguments.access)
 }
 
 fn standalone(file: &File) -> Result<Desired, Error> {

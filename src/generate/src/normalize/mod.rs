@@ -3,6 +3,7 @@
 //! [`Shape`] drives both implementations: the one here, and `templates/shared/values`, which reads it from the chart's `fields.json`.
 
 pub(crate) mod globals;
+mod scalars;
 pub(crate) mod schema;
 mod shape;
 

@@ -6,6 +6,7 @@ use midships_model::fields::quantity::{
 };
 use serde_json::{Value, json};
 
+use super::scalars::{self, MAX_EXACT, Versions};
 use super::shape::{Kind, is_required};
 
 /// Widens a schema in place. Fields keep a single type where possible, because Kubeapps builds its form from this schema, and Helm
@@ -13,6 +14,19 @@ use super::shape::{Kind, is_required};
 pub(crate) fn widen(schema: &mut Value) {
     let kind = Kind::of(schema);
     let is_group = matches!(kind, Some(Kind::Group | Kind::Resources));
+    if let Some(member) =
+        scalars::text_member(schema).and_then(|pointer| schema.pointer_mut(pointer))
+    {
+        allow(member, "number");
+        allow(member, "boolean");
+        // Only label values have a pattern, and they cannot start with a minus sign.
+        member["minimum"] = json!(if member["pattern"].is_string() {
+            0.0
+        } else {
+            -MAX_EXACT
+        });
+        member["maximum"] = json!(MAX_EXACT);
+    }
     let is_root = schema["$schema"].is_string();
     let properties = schema["properties"].as_object().into_iter().flatten();
     for name in properties.map(|(name, _)| name.clone()).collect::<Vec<_>>() {
@@ -53,6 +67,7 @@ pub(crate) fn widen(schema: &mut Value) {
                 schema["minimum"] = json!(MIN_PLAIN_BYTES);
             }
         }
+        Some(Kind::Version) => widen_version(schema),
         Some(Kind::Secrets) => {
             let item = &mut schema["items"];
             item["properties"] = json!({ "name": item.clone() });
@@ -62,6 +77,16 @@ pub(crate) fn widen(schema: &mut Value) {
         }
         _ => {}
     }
+}
+
+/// An ambiguous number passes the schema, so that the template can explain what YAML did to it.
+fn widen_version(schema: &mut Value) {
+    let Versions { aliases, ambiguous } = Versions::of(schema);
+    let spellings = aliases.keys().chain(ambiguous.keys());
+    if let Value::Array(choices) = &mut schema["enum"] {
+        choices.extend(spellings.filter_map(|spelling| serde_json::from_str(spelling).ok()));
+    }
+    schema["type"] = json!(["string", "number"]);
 }
 
 fn allow(schema: &mut Value, kind: &str) {

@@ -10,6 +10,8 @@ use midships_model::fields::quantity::{
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
+use super::scalars::{self, Versions};
+
 /// The spellings that a value accepts in addition to its canonical one.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -24,6 +26,10 @@ pub(super) enum Kind {
     Quantity,
     /// A list of Secret names, each of which may be `{name: NAME}`.
     Secrets,
+    /// A string, which may be a number or a boolean.
+    Text,
+    /// A version, which may be a number, in lower case or without its product.
+    Version,
 }
 
 impl Kind {
@@ -40,6 +46,7 @@ impl Kind {
         match schema["pattern"].as_str() {
             Some(BYTES_PATTERN | BYTES_OR_ZERO_PATTERN) => Some(Self::Bytes),
             Some(CPU_PATTERN | QUANTITY_PATTERN) => Some(Self::Quantity),
+            _ if !Versions::of(schema).aliases.is_empty() => Some(Self::Version),
             _ => (schema["x-widget"] == "secret" && schema["items"]["type"] == "string")
                 .then_some(Self::Secrets),
         }
@@ -64,6 +71,8 @@ pub(crate) struct Shape {
     /// Whether older charts lack the field, so that `--reuse-values` can leave it out.
     #[serde(skip_serializing_if = "Not::not")]
     optional: bool,
+    #[serde(flatten)]
+    versions: Versions,
 }
 
 impl Shape {
@@ -84,13 +93,41 @@ impl Shape {
             Value::Object(_) => Some(json!({})),
             _ => (schema["pattern"] == CPU_PATTERN).then(|| json!("")),
         };
-        Self {
+        let mut shape = Self {
             kind,
             fields: fields.collect(),
             each: each.map(|inner| Box::new(Self::of(inner))),
             default: schema.get("default").cloned(),
             cleared: cleared.filter(|cleared| *cleared != schema["default"]),
             optional: false,
+            versions: Versions::of(schema),
+        };
+        if scalars::text_member(schema).is_some()
+            && let Some(member) = shape.fields.get_mut("value").or(shape.each.as_deref_mut())
+        {
+            member.kind = Some(Kind::Text);
+        }
+        shape
+    }
+
+    /// The shape of a field, map value or list item.
+    pub(crate) fn member(&self, key: &str) -> Option<&Self> {
+        self.fields.get(key).or(self.each.as_deref())
+    }
+
+    /// Whether an unquoted number or boolean would mean something else in quotes, as `1.10`, `yes` and `010` would.
+    pub(crate) fn is_misread(&self, written: &str, value: &Value) -> bool {
+        let Versions { aliases, ambiguous } = &self.versions;
+        let read = value.to_string();
+        match self.kind {
+            Some(Kind::Text) => {
+                scalars::as_text(value).is_some_and(|text| !text.eq_ignore_ascii_case(written))
+            }
+            Some(Kind::Version) if value.is_number() => {
+                (aliases.contains_key(&read) || ambiguous.contains_key(&read))
+                    && written.strip_suffix(".0").unwrap_or(written) != read
+            }
+            _ => false,
         }
     }
 
@@ -121,6 +158,14 @@ impl Shape {
     }
 
     fn rewrite(&self, value: &mut Value, is_complete: bool) {
+        let text = match self.kind {
+            Some(Kind::Text) => scalars::as_text(value),
+            Some(Kind::Version) => self.versions.aliases.get(&value.to_string()).cloned(),
+            _ => None,
+        };
+        if let Some(text) = text {
+            *value = text.into();
+        }
         match value {
             Value::Object(members) => self.rewrite_mapping(members, is_complete),
             Value::Array(items) => {
@@ -162,7 +207,7 @@ impl Shape {
             self.collect_other_resources(members);
         }
         members.retain(|key, member| {
-            let Some(shape) = self.fields.get(key).or(self.each.as_deref()) else {
+            let Some(shape) = self.member(key) else {
                 return true;
             };
             shape.rewrite(member, is_complete);

@@ -38,6 +38,7 @@ pub(super) const ENTRY: Entry = Entry {
         "about.md",
         "Chart.yaml",
         "scripts/certificates.sh",
+        "scripts/cli.sh",
         "scripts/data.sh",
         "scripts/exporter.sh",
         "scripts/gate.sh",
@@ -55,6 +56,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/_rules.tpl",
         "templates/standby.yaml",
         "templates/backup.yaml",
+        "templates/check.yaml",
         "templates/configuration.yaml",
         "templates/haproxy.yaml",
         "templates/hooks.yaml",
@@ -87,7 +89,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": false,
         "isSentinel": false,
         "scripts": [
-            "modules.sh", "standby.sh", "users.sh",
+            "cli.sh", "modules.sh", "standby.sh", "users.sh",
             "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
     })))
@@ -134,7 +136,7 @@ impl Family<'_> {
             product: "Redis",
             app_version: version(&image).to_owned(),
             what_notes_say: "client endpoints and how to get the password",
-            what_test_does: None,
+            what_test_does: Some("checks every server, then writes and reads a key on each master"),
             who_asks: self.who_asks,
             requested_cpu,
             requested_memory,

@@ -39,6 +39,7 @@ pub(super) const ENTRY: Entry = Entry {
         "redis":
         "macros",
         "scripts/certificates.sh",
+        "scripts/cli.sh",
         "scripts/data.sh",
         "scripts/exporter.sh",
         "scripts/gate.sh",
@@ -52,6 +53,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/_names.tpl",
         "templates/_rules.tpl",
         "templates/backup.yaml",
+        "templates/check.yaml",
         "templates/configuration.yaml",
         "templates/hooks.yaml",
         "templates/metrics.yaml",
@@ -82,7 +84,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": true,
         "isSentinel": false,
         "scripts": [
-            "modules.sh", "users.sh",
+            "cli.sh", "modules.sh", "users.sh",
             "certificates.sh", "cluster.sh", "data.sh", "exporter.sh", "gate.sh", "leave.sh", "meet.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
         "busAbove": redis_cluster::BUS_ABOVE,

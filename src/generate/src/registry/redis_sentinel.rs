@@ -48,6 +48,7 @@ pub(super) const ENTRY: Entry = Entry {
         "redis":
         "macros",
         "scripts/certificates.sh",
+        "scripts/cli.sh",
         "scripts/data.sh",
         "scripts/exporter.sh",
         "scripts/gate.sh",
@@ -64,6 +65,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/_rules.tpl",
         "templates/standby.yaml",
         "templates/backup.yaml",
+        "templates/check.yaml",
         "templates/configuration.yaml",
         "templates/haproxy.yaml",
         "templates/hooks.yaml",
@@ -103,7 +105,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": false,
         "isSentinel": true,
         "scripts": [
-            "modules.sh", "standby.sh", "users.sh",
+            "cli.sh", "modules.sh", "standby.sh", "users.sh",
             "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "join.sh", "leave.sh", "probe.sh", "repair.sh", "sentinel-probe.sh",
             "sentinel.sh", "sentinels.sh",
             "server-of-set.sh", "server.sh", "start.sh", "this-sentinel.sh", "watch.sh",

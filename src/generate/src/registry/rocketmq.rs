@@ -36,6 +36,7 @@ pub(super) const ENTRY: Entry = Entry {
         "Chart.yaml",
         "scripts/asking.sh",
         "scripts/broker.sh",
+        "scripts/cli.sh",
         "scripts/controller.sh",
         "scripts/credentials.sh",
         "scripts/drain.sh",

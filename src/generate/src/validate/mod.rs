@@ -2,6 +2,7 @@
 
 pub(crate) mod advisories;
 mod ignored;
+mod misread;
 mod nearest;
 mod rabbitmq;
 mod refusals;
@@ -344,9 +345,12 @@ pub(crate) fn judge(
 ) -> Judged {
     let mut merged = defaults.clone();
     lay_over(&mut merged, given.clone());
+    let mut misread = Vec::new();
     // An offering file, which has no defaults, is not Helm values.
     if !midships_model::description::is_empty(defaults) {
-        Shape::of(schema).normalize(&mut merged);
+        let shape = Shape::of(schema);
+        shape.normalize(&mut merged);
+        misread = misread::findings(&shape, root, &[]);
     }
     let refusals = Refusals { root, schema };
     let mut findings = Vec::new();
@@ -364,6 +368,8 @@ pub(crate) fn judge(
         repairs.push(steps);
     }
     drop(errors);
+    findings.retain(|finding| misread.iter().all(|other| other.path != finding.path));
+    findings.extend(misread);
     findings.extend(refusals.of_readers_that_differ());
 
     // What the schema refuses is put back to its default, so that the rules can say what they find in the rest.

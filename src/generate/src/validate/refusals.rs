@@ -397,6 +397,14 @@ impl Refusals<'_> {
         if instance.is_null() {
             return nothing(String::new(), described(here), None);
         }
+        // Quotes would not help: a version field takes numbers.
+        if instance.is_number()
+            && steps == ["version"]
+            && here["enum"].is_array()
+            && let Some((scalar, _)) = self.scalar(steps)
+        {
+            return self.wrong_choice(steps, here, &scalar.text.as_str().into());
+        }
         let allowed = match schema::allowed(here) {
             words if words.is_empty() => types(kind),
             words => words,
@@ -477,7 +485,15 @@ impl Refusals<'_> {
             .flatten()
             .filter_map(Value::as_str)
             .collect();
-        let near = instance.as_str().and_then(|text| nearest(text, &choices));
+        let near = instance.as_str().and_then(|text| {
+            // A version without its product, as 9.1 is for Valkey 9.1.
+            let suffix = format!(" {text}");
+            choices
+                .iter()
+                .copied()
+                .find(|choice| choice.ends_with(&suffix))
+                .or_else(|| nearest(text, &choices))
+        });
         Finding {
             rule: "wrong-choice".to_owned(),
             found: shown(instance),

@@ -576,9 +576,10 @@ const YAML: &[Mistake] = &[
             "yaml-boolean",
             "commonLabels.critical",
             2,
-            "at most 63 letters",
+            "YAML does not change",
         ),
-    ),
+    )
+    .taken_by_helm("Helm sets the label to true."),
     mistake(
         "on-as-key",
         "`on` as a key",
@@ -589,8 +590,14 @@ const YAML: &[Mistake] = &[
         "number-as-label",
         "A number as a label",
         b"commonLabels:\n  build: 0042\n",
-        ("yaml-number", "commonLabels.build", 2, "at most 63 letters"),
-    ),
+        (
+            "yaml-number",
+            "commonLabels.build",
+            2,
+            "YAML does not change",
+        ),
+    )
+    .taken_by_helm("Helm sets the label to 34."),
     mistake(
         "leading-zero",
         "A number with a leading zero",

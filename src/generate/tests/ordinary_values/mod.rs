@@ -48,7 +48,8 @@ pub fn all_workloads(model: &Model) -> Value {
     values
 }
 
-fn stored(objects: &[Value], key: &str) -> Value {
+/// The JSON in the first `ConfigMap` that has the key.
+pub fn stored(objects: &[Value], key: &str) -> Value {
     let text = objects
         .iter()
         .find_map(|object| object["data"][key].as_str());
@@ -56,7 +57,7 @@ fn stored(objects: &[Value], key: &str) -> Value {
 }
 
 /// Renders valid values, and asserts that the hook receives what `merged` computes.
-fn render(chart: &str, program: &str, root: &Path, values: &str) -> Vec<Value> {
+pub fn render(chart: &str, program: &str, root: &Path, values: &str) -> Vec<Value> {
     assert_eq!(
         validate(chart, values, None).unwrap(),
         [],

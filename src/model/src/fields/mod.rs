@@ -60,6 +60,9 @@ pub const RELEASE_PATTERN: &str =
 /// The name of an object, or nothing.
 pub const NAME_OR_EMPTY_PATTERN: &str = r"^([a-z0-9]([a-z0-9.-]*[a-z0-9])?)?$";
 
+/// The name of a storage class, `-` for no class, or nothing for the default class.
+pub const STORAGE_CLASS_PATTERN: &str = r"^(-|[a-z0-9]([a-z0-9.-]*[a-z0-9])?)?$";
+
 /// Changes the schema of a chart whose pods an upgrade replaces by itself, as that of a Deployment does: no operation restarts
 /// them one at a time.
 pub(crate) fn rolled_out(schema: &mut Schema) {
@@ -311,13 +314,13 @@ pub struct Storage {
     #[schemars(title = "Volume size")]
     #[schemars(extend("x-visible-if" = ".mode != HostPath", "x-title-zh" = "卷容量", "x-help-zh" = "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。", "x-level" = "basic", "x-mutability" = "grow_volumes", "x-mutability-while" = { "condition": ".mode == EmptyDir", "mutability": "restart" }))]
     pub size: Bytes,
-    /// `storageClassName` of the PVCs. Leave empty for the cluster default.
+    /// `storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class.
     #[schemars(
         title = "Storage class",
-        regex(pattern = NAME_OR_EMPTY_PATTERN),
+        regex(pattern = STORAGE_CLASS_PATTERN),
         length(max = 253)
     )]
-    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-widget" = "storage-class", "x-title-zh" = "存储类", "x-help-zh" = "PVC 的 storageClassName。留空则使用集群的默认存储类。", "x-level" = "basic", "x-mutability" = "create-only"))]
+    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-widget" = "storage-class", "x-title-zh" = "存储类", "x-help-zh" = "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。", "x-level" = "basic", "x-mutability" = "create-only"))]
     pub class_name: String,
     /// Access mode of the PVCs (`accessModes`).
     #[schemars(title = "Access mode")]

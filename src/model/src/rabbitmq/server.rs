@@ -136,13 +136,13 @@ pub struct Volume {
     #[schemars(title = "Volume size")]
     #[schemars(extend("x-title-zh" = "卷容量", "x-help-zh" = "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限。", "x-level" = "basic", "x-mutability" = "grow_volumes", "x-mutability-while" = { "condition": ".mode == EmptyDir", "mutability": "restart" }))]
     pub size: Bytes,
-    /// `storageClassName` of the PVCs. Leave empty for the cluster default.
+    /// `storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class.
     #[schemars(
         title = "Storage class",
-        regex(pattern = NAME_OR_EMPTY_PATTERN),
+        regex(pattern = crate::fields::STORAGE_CLASS_PATTERN),
         length(max = 253)
     )]
-    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-widget" = "storage-class", "x-title-zh" = "存储类", "x-help-zh" = "PVC 的 storageClassName。留空则使用集群的默认存储类。", "x-level" = "basic", "x-mutability" = "create-only"))]
+    #[schemars(extend("x-visible-if" = ".mode == StorageClass", "x-widget" = "storage-class", "x-title-zh" = "存储类", "x-help-zh" = "PVC 的 storageClassName。留空则使用集群的默认存储类，填 - 则使用没有存储类的卷。", "x-level" = "basic", "x-mutability" = "create-only"))]
     pub class_name: String,
     /// Access mode of the PVCs (`accessModes`).
     #[schemars(title = "Access mode")]

@@ -41,9 +41,9 @@ pub const STOP_SECONDS: u32 = 180;
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(transform = reworded, transform = restarts::rabbitmq)]
 pub struct Values {
-    /// RabbitMQ release series, in quotes. Downgrades are refused, and 4.3 can be reached only from 4.2.
+    /// RabbitMQ release series. Downgrades are refused, and 4.3 can be reached only from 4.2.
     #[schemars(title = "Version")]
-    #[schemars(extend("x-title-zh" = "版本", "x-help-zh" = "RabbitMQ 的版本系列，须加引号。不能降级，且只能从 4.2 升级到 4.3。", "x-level" = "basic", "x-mutability" = "restart"))]
+    #[schemars(extend("x-title-zh" = "版本", "x-help-zh" = "RabbitMQ 的版本系列。不能降级，且只能从 4.2 升级到 4.3。", "x-level" = "basic", "x-mutability" = "restart"))]
     pub version: Version,
     /// Number of RabbitMQ nodes: 1, 3, 5 or 7. The cluster is available while a majority is running.
     #[schemars(title = "Nodes", range(min = 1, max = MAX_REPLICAS))]

@@ -114,7 +114,7 @@ run_tool() {
     flags="$flags -Drocketmq.home.dir=/var/rocketmq/tool"
   fi
   # A tool that knows no name server asks a host in the internet for one, even where it needs none.
-  NAMESRV_ADDR="$(cat /config/brokers/name-servers)"
+  NAMESRV_ADDR="$(cat /config/*/name-servers 2>/dev/null || echo 127.0.0.1:9876)"
   export NAMESRV_ADDR
   # shellcheck disable=SC2086
   "$java" $flags -Xmx64m -cp "$home/conf:$home/lib/*" org.apache.rocketmq.tools.command.MQAdminStartup "$@"

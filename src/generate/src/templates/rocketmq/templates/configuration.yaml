@@ -62,7 +62,7 @@ kind: ConfigMap
 << metadata('{{ include "rocketmq.fullName" $ }}-scripts') >>
 data:
 <# Indented by hand: of an empty line, nindent would make one of spaces. #>
-<% for script in ["asking.sh", "broker.sh", "controller.sh", "credentials.sh", "drain.sh", "java.sh", "name-server.sh", "opening.sh", "proxy.sh", "remoting.bash", "remoting.sh", "store.sh"] %>
+<% for script in ["asking.sh", "broker.sh", "cli.sh", "controller.sh", "credentials.sh", "drain.sh", "java.sh", "name-server.sh", "opening.sh", "proxy.sh", "remoting.bash", "remoting.sh", "store.sh"] %>
   << script >>: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/<< script >>" | trimSuffix "\n") "    ${1}" }}
 <% endfor %>

@@ -1,0 +1,39 @@
+{{- include "redis-cluster.prepare" . -}}
+{{/* The Services of extraServices. They only select pods, so they need no hook and restart nothing. */}}
+{{- $fullName := include "redis-cluster.fullName" . }}
+{{- range $index, $service := .Values.extraServices }}
+{{- /* Adopting a Service would merge its selector with this one, and the result matches no pod. */}}
+{{- with lookup "v1" "Service" $.Release.Namespace .name }}
+{{- if ne (dig "metadata" "labels" "midships/cluster" "" .) $fullName }}
+{{- fail (printf "extraServices[%d].name: the Service %s already exists and is not part of this release. Remove the entry until the cutover. To move its clients now, run `kubectl delete service -n %s %s` and retry." $index $service.name $.Release.Namespace $service.name) }}
+{{- end }}
+{{- end }}
+{{- $component := "server" }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ quote .name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+  {{- with merge (dict) (default (dict) .annotations) $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  selector:
+    midships/cluster: {{ $fullName }}
+    {{- with $component }}
+    midships/component: {{ . }}
+    {{- end }}
+  ports:
+    - name: redis
+      port: 6379
+      targetPort: {{ ternary "tls" "redis" $.Values.tls.enforced }}
+    {{- if $.Values.tls.secretName }}
+    - name: tls
+      port: 6380
+      targetPort: {{ "tls" }}
+    {{- end }}
+{{- end }}

@@ -1,0 +1,48 @@
+{{- include "redis-sentinel.prepare" . -}}
+{{/* The input of the connection Secret. The hook Jobs write that Secret, because a template cannot read the password. */}}
+{{- define "redis-sentinel.connection" -}}
+{{- $name := include "redis-sentinel.fullName" . }}
+{{- $domain := print .Release.Namespace ".svc" "." .Values.clusterDomain }}
+{{- $isTls := .Values.tls.enforced }}
+secret: {{ $name }}-connection
+labels: {{ toJson .Values.commonLabels }}
+{{- $hasPassword := include "redis-sentinel.passwordSecret" . }}
+{{- $scheme := ternary "rediss" "redis" $isTls }}
+{{- $port := ternary 6380 6379 $isTls }}
+{{- if $hasPassword }}
+files: {password: password}
+{{- end }}
+{{- $name = print $name (ternary "-haproxy" "-sentinel" .Values.haproxy.enabled) }}
+{{- if not .Values.haproxy.enabled }}
+{{- $scheme = print $scheme "+sentinel" }}
+{{- $port = ternary 26380 26379 $isTls }}
+path: /{{ .Values.masterName }}
+{{- end }}
+scheme: {{ $scheme }}
+data:
+  host: {{ $name }}.{{ $domain }}
+  port: {{ quote $port }}
+  {{- if and $hasPassword (include "redis-sentinel.implied" . | fromYaml).hasSentinelNames }}
+  username: default
+  {{- end }}
+  masterName: {{ quote .Values.masterName }}
+{{- end }}
+{{- if .Values.connectionSecret.enabled }}
+{{- if or .midships.hasOldValues (hasPrefix "0.1." (toString .Values.hook.image.tag)) }}
+{{- fail "connectionSecret.enabled: the hook image of version 0.1 cannot write this Secret. Upgrade with --reset-then-reuse-values, and remove hook.image.tag if you set it." }}
+{{- end }}
+# Owns the Secret of the same name, so that Kubernetes deletes both together.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "redis-sentinel.fullName" $ }}-connection
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-sentinel.labels" $ | nindent 4 }}
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+data:
+  {{- (include "redis-sentinel.connection" . | fromYaml).data | toYaml | nindent 2 }}
+{{- end }}
