@@ -82,10 +82,32 @@ pub(crate) fn widen(schema: &mut Value) {
 /// An ambiguous number passes the schema, so that the template can explain what YAML did to it.
 fn widen_version(schema: &mut Value) {
     let Versions { aliases, ambiguous } = Versions::of(schema);
-    let spellings = aliases.keys().chain(ambiguous.keys());
-    if let Value::Array(choices) = &mut schema["enum"] {
-        choices.extend(spellings.filter_map(|spelling| serde_json::from_str(spelling).ok()));
+    let choices = schema["enum"].as_array().cloned().unwrap_or_default();
+    let others = aliases
+        .iter()
+        .chain(&ambiguous)
+        .filter_map(|(spelling, choice)| {
+            Some((
+                choices.iter().position(|known| known == choice)?,
+                serde_json::from_str(spelling).ok()?,
+            ))
+        });
+    let mut spellings: Vec<(usize, Value)> =
+        choices.iter().cloned().enumerate().chain(others).collect();
+    // Helm's validator takes 4.2 for a duplicate of an earlier "4.2", but not the other way around.
+    spellings.sort_by_key(|(_, spelling)| spelling.is_string());
+    for key in ["x-enum-help", "x-enum-help-zh"] {
+        if let Some(help) = schema.get_mut(key) {
+            *help = spellings
+                .iter()
+                .map(|(index, _)| help[index].clone())
+                .collect();
+        }
     }
+    schema["enum"] = spellings
+        .into_iter()
+        .map(|(_, spelling)| spelling)
+        .collect();
     schema["type"] = json!(["string", "number"]);
 }
 
