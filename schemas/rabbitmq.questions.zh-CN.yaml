@@ -201,7 +201,7 @@ questions:
     show_if: "persistence.storage.mode=StorageClass"
   - variable: tuning.memoryPercent
     label: "内存高水位 (%)"
-    description: "节点内存达到容器内存上限的该百分比时阻塞发布者（vm_memory_high_watermark）。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    description: "节点内存达到容器内存上限的该百分比时阻塞发布者（vm_memory_high_watermark）。结果不低于 180Mi。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
     group: "调优 – 高级"
     type: "int"
     min: 10

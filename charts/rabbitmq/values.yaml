@@ -131,7 +131,7 @@ persistence:
 # Resource alarms and `rabbitmq.conf` settings.
 tuning:
   # Percentage of the container memory limit at which a node blocks publishers (`vm_memory_high_watermark`).
-  # Unit: %. Allowed: 10 to 90.
+  # The result is at least 180Mi. Unit: %. Allowed: 10 to 90.
   memoryPercent: 60
   # Free space on the data volume below which a node blocks publishers (`disk_free_limit`). Allowed: a
   # quantity such as 512Mi, 1.5Gi or 2G.

@@ -6,6 +6,10 @@
 SCHEDULER_BUSY_WAIT_THRESHOLD=none
 SCHEDULER_BIND_TYPE=u
 CTL_ERL_ARGS="+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none"
+# Each scheduler has its own allocators, and by default there is one for each CPU of the Kubernetes node.
+if [ -n "${MIDSHIPS_SMALL_NODE:-}" ]; then
+  SERVER_ADDITIONAL_ERL_ARGS="+S 1:1 +P 65536" ERL_MAX_PORTS="${ERL_MAX_PORTS:-8192}"
+fi
 # Erlang sizes its port table by the open file limit, which costs gigabytes on some container runtimes.
 export ERL_MAX_PORTS="${ERL_MAX_PORTS:-131072}"
 family=inet transport=tcp distribution=

@@ -90,7 +90,9 @@ midships/component: server
 {{- end }}
 
 {{- define "rabbitmq.watermarkMebibytes" -}}
-{{- div (mul (include "rabbitmq.mebibytes" .Values.server.resources.limits.memory) .Values.tuning.memoryPercent) 100 }}
+{{- $limit := include "rabbitmq.mebibytes" .Values.server.resources.limits.memory | int }}
+{{- $hasFloor := and (ge $limit 256) (ge (int .Values.tuning.memoryPercent) 60) }}
+{{- div (mul $limit .Values.tuning.memoryPercent) 100 | max (ternary 180 0 $hasFloor) }}
 {{- end }}
 
 {{- define "rabbitmq.stopSeconds" -}}

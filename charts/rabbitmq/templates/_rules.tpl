@@ -41,7 +41,7 @@ persistence.storage.size|{{ $.Values.persistence.storage.size }}
 {{- end }}
 
 {{- define "rabbitmq.rule.watermark-exceeds-idle-memory" -}}
-{{- if (lt (include "rabbitmq.watermarkMebibytes" $ | int) 200) }}
+{{- if (and (lt (include "rabbitmq.watermarkMebibytes" $ | int) 200) (or (lt (include "rabbitmq.mebibytes" $.Values.server.resources.limits.memory | int) 256) (lt (int $.Values.tuning.memoryPercent) 60))) }}
 server.resources.limits.memory|{{ (printf "a watermark of %vMi" (include "rabbitmq.watermarkMebibytes" $ | int)) }}
 {{- end }}
 {{- end }}
@@ -1240,7 +1240,7 @@ serviceAccount.name|{{ $.Values.serviceAccount.name }}
 {{- range $line := splitList "\n" (include "rabbitmq.rule.watermark-exceeds-idle-memory" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
-{{- $advice := "; allowed: a memory high watermark of at least 200Mi; raise the memory limit or tuning.memoryPercent; otherwise even an idle node can block publishers" }}
+{{- $advice := "; allowed: a memory high watermark of at least 200Mi, or a limit of at least 256Mi with the default tuning.memoryPercent; raise the memory limit or tuning.memoryPercent; otherwise even an idle node can block publishers" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

@@ -3,7 +3,7 @@
 use midships_model::fields::Image;
 use midships_model::model::Model;
 use midships_model::rabbitmq::version::Version;
-use midships_model::rabbitmq::{self, Values, arguments, configuration, plugins};
+use midships_model::rabbitmq::{self, Values, arguments, configuration, plugins, small_node};
 use midships_model::redis::authentication::PASSWORD_KEY;
 use midships_model::redis::{DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, OPERATION_SECONDS};
 use serde_json::{Value, json};
@@ -101,6 +101,12 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
             "managementTlsPort": rabbitmq::MANAGEMENT_TLS_PORT,
             "agentPort": rabbitmq::AGENT_PORT,
             "metricsPort": rabbitmq::METRICS_PORT,
+            "smallNode": {
+                "minLimit": small_node::MIN_LIMIT,
+                "minPercent": small_node::MIN_PERCENT,
+                "watermark": small_node::WATERMARK,
+                "regularWatermark": small_node::REGULAR_WATERMARK,
+            },
             "stopSeconds": rabbitmq::STOP_SECONDS,
             "operationSeconds": OPERATION_SECONDS,
             "leastDeadline": LEAST_DEADLINE_SECONDS,

@@ -8,6 +8,7 @@ mod risks;
 mod rules;
 pub mod security;
 pub mod server;
+pub mod small_node;
 #[cfg(test)]
 mod tests;
 pub mod topology;

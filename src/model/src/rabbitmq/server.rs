@@ -47,9 +47,9 @@ pub struct Agent {
 #[derive(Clone, Debug, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Tuning {
-    /// Percentage of the container memory limit at which a node blocks publishers (`vm_memory_high_watermark`).
+    /// Percentage of the container memory limit at which a node blocks publishers (`vm_memory_high_watermark`). The result is at least 180Mi.
     #[schemars(title = "Memory high watermark", range(min = 10, max = 90))]
-    #[schemars(extend("x-unit" = "%", "x-title-zh" = "内存高水位", "x-help-zh" = "节点内存达到容器内存上限的该百分比时阻塞发布者（vm_memory_high_watermark）。", "x-level" = "advanced", "x-mutability" = "restart"))]
+    #[schemars(extend("x-unit" = "%", "x-title-zh" = "内存高水位", "x-help-zh" = "节点内存达到容器内存上限的该百分比时阻塞发布者（vm_memory_high_watermark）。结果不低于 180Mi。", "x-level" = "advanced", "x-mutability" = "restart"))]
     pub memory_percent: u32,
     /// Free space on the data volume below which a node blocks publishers (`disk_free_limit`).
     #[schemars(title = "Free disk limit")]

@@ -9,6 +9,7 @@ use super::operations::{FeatureFlags, Queues, Recovery, ScaleIn};
 use super::plugins::PLUGIN_PATTERN;
 use super::security::{Authentication, Cookie, Tls};
 use super::server::{Agent, Ingress, Management, Metrics, Persistence, Server, Tuning, Volume};
+use super::small_node;
 use super::topology::Topology;
 use super::version::Version;
 use crate::backup::{Backup, Restore};
@@ -316,7 +317,14 @@ impl Values {
     #[must_use]
     pub fn watermark_mebibytes(&self) -> Option<u64> {
         let limit = self.server.resources.limits.memory.mebibytes()?;
-        Some(limit.saturating_mul(self.tuning.memory_percent.into()) / 100)
+        let percent = u64::from(self.tuning.memory_percent);
+        let share = limit.saturating_mul(percent) / 100;
+        let has_floor = limit >= small_node::MIN_LIMIT && percent >= small_node::MIN_PERCENT;
+        Some(if has_floor {
+            share.max(small_node::WATERMARK)
+        } else {
+            share
+        })
     }
 
     /// The time allowed for one node to stop and start.

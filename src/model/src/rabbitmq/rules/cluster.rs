@@ -1,5 +1,6 @@
 //! Rules for the size, version, storage and endpoints of the cluster.
 
+use crate::rabbitmq::small_node;
 use crate::rabbitmq::values::{CHART, Values};
 use crate::rabbitmq::version::Version;
 use crate::rules::common::{self, IS_BELOW_NODE_PORTS, PORT};
@@ -82,18 +83,33 @@ pub(super) const VOLUME_EXCEEDS_FREE_LIMIT: Spec = Spec {
 
 pub(super) const WATERMARK_EXCEEDS_IDLE_MEMORY: Spec = Spec {
     id: "watermark-exceeds-idle-memory",
-    allowed: "a memory high watermark of at least 200Mi",
+    allowed: "a memory high watermark of at least 200Mi, or a limit of at least 256Mi with the default tuning.memoryPercent",
     hint: "raise the memory limit or tuning.memoryPercent; otherwise even an idle node can \
         block publishers",
     check: report(
         "server.resources.limits.memory",
         message!("a watermark of {}Mi", WATERMARK),
     )
-    .when(&[WATERMARK.below(&number(200))])
+    .when(&[
+        WATERMARK.below(&number(small_node::REGULAR_WATERMARK)),
+        any(&[
+            text("server.resources.limits.memory")
+                .mebibytes()
+                .below(&number(small_node::MIN_LIMIT)),
+            int("tuning.memoryPercent").below(&number(small_node::MIN_PERCENT)),
+        ]),
+    ])
     .because(&["tuning.memoryPercent"]),
     sections: &[""],
     examples: &[
         accepted(r#"{"tuning":{"memoryPercent":20}}"#),
+        accepted(
+            r#"{"server":{"resources":{"requests":{"memory":"128Mi"},"limits":{"memory":"256Mi"}}}}"#,
+        ),
+        refused(
+            r#"{"server":{"resources":{"requests":{"memory":"128Mi"},"limits":{"memory":"255Mi"}}}}"#,
+            &["server.resources.limits.memory"],
+        ),
         refused(
             r#"{"tuning":{"memoryPercent":19}}"#,
             &["server.resources.limits.memory"],

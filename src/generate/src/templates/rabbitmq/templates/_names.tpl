@@ -17,7 +17,9 @@ midships/component: server
 {{- end }}
 
 {{- define "rabbitmq.watermarkMebibytes" -}}
-{{- div (mul (include "rabbitmq.mebibytes" .Values.server.resources.limits.memory) .Values.tuning.memoryPercent) 100 }}
+{{- $limit := include "rabbitmq.mebibytes" .Values.server.resources.limits.memory | int }}
+{{- $hasFloor := and (ge $limit << smallNode.minLimit >>) (ge (int .Values.tuning.memoryPercent) << smallNode.minPercent >>) }}
+{{- div (mul $limit .Values.tuning.memoryPercent) 100 | max (ternary << smallNode.watermark >> 0 $hasFloor) }}
 {{- end }}
 
 {{- define "rabbitmq.stopSeconds" -}}

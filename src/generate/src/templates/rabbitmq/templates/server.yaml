@@ -55,6 +55,10 @@
               value: /var/lib/rabbitmq/mnesia
             - name: RABBITMQ_CONFIG_FILES
               value: /run/midships/conf.d
+            {{- if lt (include "rabbitmq.watermarkMebibytes" . | int) << smallNode.regularWatermark >> }}
+            - name: MIDSHIPS_SMALL_NODE
+              value: "true"
+            {{- end }}
             {{- if .Values.tls.interNode }}
             - name: MIDSHIPS_INTER_NODE_TLS
               value: "true"
