@@ -9,6 +9,7 @@ from itertools import combinations
 Row = dict[str, object]
 Pair = tuple[str, str, str, str]  # two fields, each with the text of its value, in order of the fields
 TRIALS = 40
+RESTART = 20  # a refusal may not name every field that causes it
 
 
 def pairs_of(row: Row) -> set[Pair]:
@@ -16,10 +17,16 @@ def pairs_of(row: Row) -> set[Pair]:
     return {(one, repr(row[one]), other, repr(row[other])) for one, other in combinations(sorted(row), 2)}
 
 
-def combine(fields: dict[str, list[object]], allowed: Callable[[Row], bool]) -> tuple[list[Row], set[Pair]]:
+def overlap(one: str, other: str) -> bool:
+    """Whether one path is the other, or lies within it."""
+    return f"{one}.".startswith(f"{other}.") or f"{other}.".startswith(f"{one}.")
+
+
+def combine(fields: dict[str, list[object]], blamed: Callable[[Row], set[str]]) -> tuple[list[Row], set[Pair]]:
     """Rows that together have every pair, and the pairs that no row may have.
 
     The rows are the same for the same fields. A pair counts as refused when none of many rows that have it was allowed.
+    `blamed` returns the paths that a refusal of a row names, or none for a valid row.
     """
     chance = random.Random(0)  # noqa: S311 (nothing secret: the same rows each time)
     names = sorted(fields)
@@ -35,13 +42,16 @@ def combine(fields: dict[str, list[object]], allowed: Callable[[Row], bool]) -> 
     while open_pairs:
         one, first, other, second = wanted = min(open_pairs)
         fixed = {one: by_text[one, first], other: by_text[other, second]}
+        row = filled(fields, fixed, open_pairs, chance, 0)
         for trial in range(TRIALS):
-            # Later trials leave more to chance, so that what the best choice is refused for can be avoided.
-            row = filled(fields, fixed, open_pairs, chance, trial / TRIALS)
-            if allowed(row):
+            paths = blamed(row)
+            if not paths:
                 rows.append(row)
                 open_pairs -= pairs_of(row)
                 break
+            # Changing only the blamed fields keeps the new pairs of the others, so fewer rows are needed.
+            kept = {name: value for name, value in row.items() if name in fixed or not any(overlap(name, path) for path in paths)}
+            row = filled(fields, fixed if kept == row or trial % RESTART == RESTART - 1 else kept, open_pairs, chance, 1)
         else:
             open_pairs.discard(wanted)
             refused.add(wanted)

@@ -214,18 +214,19 @@ def schema_of(root: Path, chart: str) -> dict:
 def values_of(subject: Subject, midships: Path) -> Representative:
     """Values of a chart in which every two values of two fields meet, unless a rule of the chart refuses that."""
 
-    def allowed(row: Row) -> bool:
+    def blamed(row: Row) -> set[str]:
         with values_file(merged(subject.required, nested(row))) as file:
-            result = command_result([midships, "check", file, *subject.check, "--release", "trial"])
+            result = command_result([midships, "check", file, *subject.check, "--release", "trial", "--format", "json"])
         if result.returncode not in (0, 1):
             raise Failed(f"midships check ended with {result.returncode}: {result.stderr.strip()}")
-        return result.returncode == 0
+        findings = json.loads(result.stdout)["findings"]
+        return {place["path"].partition("[")[0] for finding in findings for place in (finding, *finding["related"])}
 
     known = dict(fields(subject.schema))
     for path, values in known.items():
         if isinstance(values[0], dict) and path.rpartition(".")[2] in TOGETHER:
-            known[path] = [choice for choice in values if allowed({path: choice})]
-    rows, refused = combine(known, allowed)
+            known[path] = [choice for choice in values if not blamed({path: choice})]
+    rows, refused = combine(known, blamed)
     if not rows:
         raise Failed(f"no two values of the chart {subject.name} go together")
     pairs = {f"{one}={first} with {other}={second}" for one, first, other, second in refused}
