@@ -8,8 +8,8 @@ from itertools import combinations
 
 Row = dict[str, object]
 Pair = tuple[str, str, str, str]  # two fields, each with the text of its value, in order of the fields
-TRIALS = 40
-RESTART = 20  # a refusal may not name every field that causes it
+REPAIRS = 12
+RESTARTS = 4  # a refusal may not name every field that causes it
 
 
 def pairs_of(row: Row) -> set[Pair]:
@@ -42,20 +42,27 @@ def combine(fields: dict[str, list[object]], blamed: Callable[[Row], set[str]]) 
     while open_pairs:
         one, first, other, second = wanted = min(open_pairs)
         fixed = {one: by_text[one, first], other: by_text[other, second]}
-        row = filled(fields, fixed, open_pairs, chance, 0)
-        for trial in range(TRIALS):
-            paths = blamed(row)
-            if not paths:
-                rows.append(row)
-                open_pairs -= pairs_of(row)
-                break
-            # Changing only the blamed fields keeps the new pairs of the others, so fewer rows are needed.
-            kept = {name: value for name, value in row.items() if name in fixed or not any(overlap(name, path) for path in paths)}
-            row = filled(fields, fixed if kept == row or trial % RESTART == RESTART - 1 else kept, open_pairs, chance, 1)
+        if row := valid_row(lambda kept, luck: filled(fields, kept, open_pairs, chance, luck), fixed, blamed):
+            rows.append(row)
+            open_pairs.difference_update(pairs_of(row))
         else:
             open_pairs.discard(wanted)
             refused.add(wanted)
     return rows, refused
+
+
+def valid_row(fill: Callable[[Row, float], Row], fixed: Row, blamed: Callable[[Row], set[str]]) -> Row | None:
+    """A valid row with the fixed values. A repair changes only the blamed fields, which keeps the new pairs of the others."""
+    for restart in range(RESTARTS):
+        row = fill(fixed, min(restart, 1))
+        for _ in range(REPAIRS):
+            if not (paths := blamed(row)):
+                return row
+            kept = {name: value for name, value in row.items() if name in fixed or not any(overlap(name, path) for path in paths)}
+            if kept == row:
+                break
+            row = fill(kept, 1)
+    return None
 
 
 def filled(fields: dict[str, list[object]], fixed: Row, open_pairs: set[Pair], chance: random.Random, luck: float) -> Row:
