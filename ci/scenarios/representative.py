@@ -50,6 +50,7 @@ SAMPLES: dict[str, list[object]] = {
     "networkPolicy.clients": [[], [{"pods": {"app": "shop"}}, {"namespaces": {"team": "orders"}}, {"cidr": "192.0.2.0/24"}]],
     "platform": [{}, {"serviceMesh": "Enabled", "uniqueObjects": "Disabled", "legacyDefaults": "Enabled"}],
     "pod.hostNetwork": [False],  # The restricted Pod Security Standard forbids it.
+    "podDisruptionBudget.enabled": [True],  # The scanners require a PDB.
     "pod.labels": [{}, {"app": "shop"}],
     "pod.annotations": [{}, {"note": "1"}],
     "pod.env": [[], [{"name": "TZ", "value": "UTC"}]],
@@ -140,6 +141,9 @@ def fields(schema: dict, path: str = "") -> Iterator[tuple[str, list[object]]]:
             yield at, sample
         elif part.get("properties"):
             yield from fields(part, at)
+        elif at == "version" and "enum" in part:
+            # Other spellings of a version render the same, so one is enough.
+            yield at, list(dict(zip(part["x-enum-help"], part["enum"], strict=True)).values())
         elif "enum" in part and "default" in part:
             yield at, part["enum"]
         elif part.get("type") == "boolean" and "default" in part:

@@ -53,6 +53,9 @@ impl Finding {
             "FailedCreate" if self.message.contains("quota") => {
                 "raise the ResourceQuota, or request fewer resources"
             }
+            "FailedCreate" if self.message.contains("looking up service account") => {
+                "create the ServiceAccount, correct serviceAccount.name, or set serviceAccount.create to true"
+            }
             "FailedCreate" => "change the values or the admission policy that rejects the pod",
             "Unschedulable" => {
                 "lower the resource requests, relax the node selector or affinity, or add nodes"

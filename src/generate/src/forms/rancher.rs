@@ -194,6 +194,9 @@ mod tests {
             "containerSecurityContext",
             "initContainers",
             "sidecars",
+            "envFrom",
+            "readinessProbe",
+            "livenessProbe",
         ];
         let expected: Vec<String> = ["networkPolicy.clients", "networkPolicy.egress.extraRules"]
             .map(str::to_owned)
@@ -212,6 +215,7 @@ mod tests {
                     "podSecurityContext",
                     "containerSecurityContext",
                     "extraManifests",
+                    "extraServices",
                 ]
                 .map(String::from),
             )

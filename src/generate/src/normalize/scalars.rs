@@ -75,6 +75,10 @@ impl Versions {
                 .aliases
                 .extend(others.map(|spelling| (spelling.to_string(), choice.to_owned())));
         }
+        // An offering can list both 8.1 and 8.10.
+        versions
+            .aliases
+            .retain(|spelling, _| !versions.ambiguous.contains_key(spelling));
         versions
     }
 }

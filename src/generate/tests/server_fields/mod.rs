@@ -181,7 +181,9 @@ fn a_small_volume_limits_maxmemory_in_the_chart_and_the_hook() {
         ("None", "1Gi", 768),
         ("Both", "1842Mi", 614),
     ] {
-        let values = json!({"persistence": {"mode": mode, "storage": {"size": size}}}).to_string();
+        let values =
+            json!({"persistence": {"mode": mode, "storage": {"mode": "EmptyDir", "size": size}}})
+                .to_string();
         assert!(
             made("redis", &helms()[0], root.path(), &values, &[])
                 .contains(&format!("maxmemory {expected}mb")),
