@@ -8,7 +8,7 @@ questions:
     options: ["3.13", "4.0", "4.1", "4.2", "4.3"]
   - variable: replicas
     label: "节点数"
-    description: "RabbitMQ 节点数：1、3、5 或 7。多数节点运行时集群可用。扩容会在新节点上添加队列副本（add_nodes）。缩容会先迁出副本再移除节点（remove_nodes）。"
+    description: "RabbitMQ 节点数：1、3、5 或 7。多数节点运行时集群可用。扩容会在新节点上添加队列副本。缩容会先迁出副本再移除节点。"
     group: "常规"
     type: "int"
     min: 1
@@ -169,7 +169,7 @@ questions:
     options: ["EmptyDir", "StorageClass"]
   - variable: persistence.storage.size
     label: "存储：卷容量"
-    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限。增大会在线扩容 PVC（grow_volumes）。卷不能缩小。当 persistence.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限。增大会在线扩容 PVC。卷不能缩小。当 persistence.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
     group: "持久化"
     type: "string"
   - variable: persistence.storage.className

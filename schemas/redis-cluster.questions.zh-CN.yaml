@@ -59,14 +59,14 @@ questions:
     max_length: 63
   - variable: shards.count
     label: "分片数"
-    description: "分片数量，每个分片一个主节点。缩容时先迁出编号最大的分片的槽，再移除这些分片。更改会在线迁移槽：迁入新分片（rebalance_slots），或迁出将被移除的分片（drain_shards）。"
+    description: "分片数量，每个分片一个主节点。缩容时先迁出编号最大的分片的槽，再移除这些分片。更改会在线迁移槽：迁入新分片，或迁出将被移除的分片。"
     group: "分片"
     type: "int"
     min: 3
     max: 64
   - variable: shards.replicasPerShard
     label: "每分片副本数"
-    description: "每个分片主节点的副本数量。没有副本时，服务器重启期间无法访问该分片的键，卷丢失则键也丢失。更改会增加或移除副本（change_replicas）；被移除的 Pod 若为主节点，会先进行主从切换。"
+    description: "每个分片主节点的副本数量。没有副本时，服务器重启期间无法访问该分片的键，卷丢失则键也丢失。更改会增加或移除副本；被移除的 Pod 若为主节点，会先进行主从切换。"
     group: "分片"
     type: "int"
     min: 0
@@ -215,7 +215,7 @@ questions:
     options: ["EmptyDir", "HostPath", "StorageClass"]
   - variable: persistence.storage.size
     label: "存储：卷容量"
-    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC（grow_volumes）。卷不能缩小。当 persistence.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC。卷不能缩小。当 persistence.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
     group: "持久化"
     type: "string"
     if: "(persistence.storage.mode == \"EmptyDir\" || persistence.storage.mode == \"StorageClass\")"

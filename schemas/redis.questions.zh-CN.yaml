@@ -172,7 +172,7 @@ questions:
     options: ["EmptyDir", "HostPath", "StorageClass"]
   - variable: persistence.storage.size
     label: "存储：卷容量"
-    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC（grow_volumes）。卷不能缩小。当 persistence.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC。卷不能缩小。当 persistence.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
     group: "持久化"
     type: "string"
     if: "(persistence.storage.mode == \"EmptyDir\" || persistence.storage.mode == \"StorageClass\")"
@@ -822,13 +822,13 @@ questions:
     show_if: "grafanaDashboard.enabled=true"
   - variable: replication.role
     label: "站点角色"
-    description: "本 Release 的角色。切换时先将主站点改为 Standby，再将备站点改为 Primary。两个 Release 的密码和 TLS 设置必须相同。更改会提升或降级站点（change_role），备站点拒绝写入。使用 Sentinel 时，角色在 None 与其他值之间更改会触发滚动重启。"
+    description: "本 Release 的角色。切换时先将主站点改为 Standby，再将备站点改为 Primary。两个 Release 的密码和 TLS 设置必须相同。更改会提升或降级站点，备站点拒绝写入。使用 Sentinel 时，角色在 None 与其他值之间更改会触发滚动重启。"
     group: "跨站点复制 – 高级"
     type: "enum"
     options: ["None", "Primary", "Standby"]
   - variable: replication.primaryHost
     label: "主站点地址"
-    description: "主站点的域名或 IP 地址，不含端口：其对外 Service，使用 Sentinel 时为 HAProxy Service。更改会提升或降级站点（change_role），备站点拒绝写入。使用 Sentinel 时，角色在 None 与其他值之间更改会触发滚动重启。"
+    description: "主站点的域名或 IP 地址，不含端口：其对外 Service，使用 Sentinel 时为 HAProxy Service。更改会提升或降级站点，备站点拒绝写入。使用 Sentinel 时，角色在 None 与其他值之间更改会触发滚动重启。"
     group: "跨站点复制 – 高级"
     type: "string"
     max_length: 253
@@ -836,7 +836,7 @@ questions:
     show_if: "replication.role=Standby"
   - variable: replication.primaryPort
     label: "主站点端口"
-    description: "主站点的端口。设置了 tls.secretName 时请使用 TLS 端口，通常为 6380。更改会提升或降级站点（change_role），备站点拒绝写入。使用 Sentinel 时，角色在 None 与其他值之间更改会触发滚动重启。"
+    description: "主站点的端口。设置了 tls.secretName 时请使用 TLS 端口，通常为 6380。更改会提升或降级站点，备站点拒绝写入。使用 Sentinel 时，角色在 None 与其他值之间更改会触发滚动重启。"
     group: "跨站点复制 – 高级"
     type: "int"
     min: 2

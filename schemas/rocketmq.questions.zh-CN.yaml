@@ -73,7 +73,7 @@ questions:
     options: ["Own", "Release", "Addresses"]
   - variable: nameServers.count
     label: "副本数"
-    description: "NameServer 的数量。升级结束前每个 Broker 都会获得新列表。更改会更新每个 Broker 的 NameServer 列表（change_name_servers）。4.9.4 之前的 Broker 需要滚动重启。"
+    description: "NameServer 的数量。升级结束前每个 Broker 都会获得新列表。更改会更新每个 Broker 的 NameServer 列表。4.9.4 之前的 Broker 需要滚动重启。"
     group: "NameServer"
     type: "int"
     min: 1
@@ -118,7 +118,7 @@ questions:
     show_if: "nameServers.source=Own"
   - variable: nameServers.storage.size
     label: "存储：卷容量"
-    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC（grow_volumes）。卷不能缩小。当 nameServers.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC。卷不能缩小。当 nameServers.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
     group: "NameServer"
     type: "string"
     if: "nameServers.source == \"Own\" && (nameServers.storage.mode == \"EmptyDir\" || nameServers.storage.mode == \"StorageClass\")"
@@ -137,7 +137,7 @@ questions:
     show_if: "nameServers.source=Own"
   - variable: nameServers.release.name
     label: "NameServer 所在 Release：Release 名称"
-    description: "运行 NameServer 的 Release 的名称；名称被覆盖时写作 RELEASE/FULLNAME。更改会更新每个 Broker 的 NameServer 列表（change_name_servers）。4.9.4 之前的 Broker 需要滚动重启。"
+    description: "运行 NameServer 的 Release 的名称；名称被覆盖时写作 RELEASE/FULLNAME。更改会更新每个 Broker 的 NameServer 列表。4.9.4 之前的 Broker 需要滚动重启。"
     group: "NameServer – 高级"
     type: "string"
     max_length: 117
@@ -145,14 +145,14 @@ questions:
     show_if: "nameServers.source=Release"
   - variable: nameServers.release.namespace
     label: "NameServer 所在 Release：命名空间"
-    description: "另一个 Release 所在的命名空间，留空表示相同。更改会更新每个 Broker 的 NameServer 列表（change_name_servers）。4.9.4 之前的 Broker 需要滚动重启。"
+    description: "另一个 Release 所在的命名空间，留空表示相同。更改会更新每个 Broker 的 NameServer 列表。4.9.4 之前的 Broker 需要滚动重启。"
     group: "NameServer – 高级"
     type: "string"
     max_length: 63
     show_if: "nameServers.source=Release"
   - variable: nameServers.release.count
     label: "NameServer 所在 Release：NameServer 数量"
-    description: "另一个 Release 的 NameServer 数量。更改会更新每个 Broker 的 NameServer 列表（change_name_servers）。4.9.4 之前的 Broker 需要滚动重启。"
+    description: "另一个 Release 的 NameServer 数量。更改会更新每个 Broker 的 NameServer 列表。4.9.4 之前的 Broker 需要滚动重启。"
     group: "NameServer – 高级"
     type: "int"
     min: 1
@@ -160,7 +160,7 @@ questions:
     show_if: "nameServers.source=Release"
   - variable: nameServers.addresses
     label: "地址"
-    description: "来源为 Addresses 时的 host:port 列表（namesrvAddr）。更改会更新每个 Broker 的 NameServer 列表（change_name_servers）。4.9.4 之前的 Broker 需要滚动重启。"
+    description: "来源为 Addresses 时的 host:port 列表（namesrvAddr）。更改会更新每个 Broker 的 NameServer 列表。4.9.4 之前的 Broker 需要滚动重启。"
     group: "NameServer – 高级"
     type: "array[string]"
     required: true
@@ -305,7 +305,7 @@ questions:
     type: "boolean"
   - variable: brokers.groups
     label: "Broker 组数"
-    description: "Broker 组的数量，每组一个主节点。缩容时排空并移除编号最大的组。扩容会将主题复制到新组（add_brokers）。缩容会先排空再移除组（remove_brokers）。"
+    description: "Broker 组的数量，每组一个主节点。缩容时排空并移除编号最大的组。扩容会将主题复制到新组。缩容会先排空再移除组。"
     group: "Broker"
     type: "int"
     min: 1
@@ -313,7 +313,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.replicasPerGroup
     label: "每组副本数"
-    description: "每组主节点的副本数量。增加副本无需重启。移除副本之前，remove_brokers 会确认主节点拥有全部消息。"
+    description: "每组主节点的副本数量。增加副本无需重启。移除副本之前，升级会确认主节点拥有全部消息。"
     group: "Broker"
     type: "int"
     min: 0
@@ -378,7 +378,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.storage.size
     label: "存储：卷容量"
-    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC（grow_volumes）。卷不能缩小。当 brokers.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC。卷不能缩小。当 brokers.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
     group: "Broker"
     type: "string"
     if: "brokers.enabled == true && (brokers.storage.mode == \"EmptyDir\" || brokers.storage.mode == \"StorageClass\")"
@@ -655,7 +655,7 @@ questions:
     show_if: "controllers.enabled=true"
   - variable: controllers.storage.size
     label: "存储：卷容量"
-    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC（grow_volumes）。卷不能缩小。当 controllers.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    description: "每个卷的大小，存储类允许时可扩容，不能缩小；EmptyDir 时为超出后 Pod 被驱逐的上限；HostPath 不使用。增大会在线扩容 PVC。卷不能缩小。当 controllers.storage.mode == EmptyDir 时：更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
     group: "Controller"
     type: "string"
     if: "controllers.enabled == true && (controllers.storage.mode == \"EmptyDir\" || controllers.storage.mode == \"StorageClass\")"

@@ -8,7 +8,7 @@ questions:
     max_length: 255
   - variable: imagePullSecrets
     label: "Image pull Secrets"
-    description: "Names of the Secrets used to pull images (`imagePullSecrets`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Names of the Secrets used to pull images (imagePullSecrets). Changing this replaces the pods in a rolling update, closing their connections."
     group: "General – Advanced"
     type: "array[string]"
   - variable: commonLabels
@@ -23,7 +23,7 @@ questions:
     type: "map[string]"
   - variable: nameOverride
     label: "Name override"
-    description: "Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice. Cannot be changed after installation."
+    description: "Replaces the chart name in object names (RELEASE-NAME). Required when a parent chart includes this chart twice. Cannot be changed after installation."
     group: "General – Expert"
     type: "string"
     max_length: 63
@@ -47,23 +47,23 @@ questions:
     type: "array[string]"
   - variable: console.terminal.enabled
     label: "Terminal: Enable terminal"
-    description: "Let users open a shell in a release's pods. Each user needs `create` and `get` permission on `pods/exec`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Let users open a shell in a release's pods. Each user needs create and get permission on pods/exec. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console"
     type: "boolean"
   - variable: console.prometheus.url
     label: "Prometheus: Prometheus URL"
-    description: "Base URL of the Prometheus API, such as `http://prometheus-operated.monitoring:9090`. Leave empty to hide alerts and metrics. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Base URL of the Prometheus API, such as http://prometheus-operated.monitoring:9090. Leave empty to hide alerts and metrics. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console"
     type: "string"
     max_length: 500
   - variable: console.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console"
     type: "string"
   - variable: console.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console"
     type: "string"
   - variable: console.resources.requests.memory
@@ -73,7 +73,7 @@ questions:
     type: "string"
   - variable: console.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console"
     type: "string"
   - variable: console.resources.limits.memory
@@ -83,25 +83,25 @@ questions:
     type: "string"
   - variable: console.pathPrefix
     label: "Path prefix"
-    description: "URL path under which a reverse proxy serves the console, such as `/console`. Leave empty for none. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "URL path under which a reverse proxy serves the console, such as /console. Leave empty for none. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Advanced"
     type: "string"
     max_length: 200
   - variable: console.tokenHeader
     label: "Token header"
-    description: "Header in which an authenticating proxy forwards the user's token, such as `X-Forwarded-Access-Token`. If set, allow only that proxy to reach the console, because any client can send the header. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Header in which an authenticating proxy forwards the user's token, such as X-Forwarded-Access-Token. If set, allow only that proxy to reach the console, because any client can send the header. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Advanced"
     type: "string"
     max_length: 100
   - variable: console.policies
     label: "Policies ConfigMap"
-    description: "`ConfigMap` in the release namespace with post-render policies, one per key `NAME.yaml`. Read at pod startup. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "ConfigMap in the release namespace with post-render policies, one per key NAME.yaml. Read at pod startup. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Advanced"
     type: "string"
     max_length: 253
   - variable: console.offerings
     label: "Offerings ConfigMap"
-    description: "`ConfigMap` in the release namespace with offering files (`NAME.yaml`) and their icons, used to show their forms. Read at pod startup. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "ConfigMap in the release namespace with offering files (NAME.yaml) and their icons, used to show their forms. Read at pod startup. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Advanced"
     type: "string"
     max_length: 253
@@ -115,19 +115,19 @@ questions:
     show_if: "console.terminal.enabled=true"
   - variable: console.prometheus.tokenSecretName
     label: "Prometheus: Token Secret"
-    description: "Secret with a bearer token for Prometheus in the key `token`. Leave empty to send none. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Secret with a bearer token for Prometheus in the key token. Leave empty to send none. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Advanced"
     type: "string"
     max_length: 253
   - variable: console.prometheus.caSecretName
     label: "Prometheus: CA Secret"
-    description: "Secret with the CA certificate of Prometheus in the key `ca.crt`. Leave empty to trust public CAs. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Secret with the CA certificate of Prometheus in the key ca.crt. Leave empty to trust public CAs. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Advanced"
     type: "string"
     max_length: 253
   - variable: console.image.repository
     label: "Image: Repository"
-    description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Image repository. imageRegistry is prepended unless it starts with a registry host (a name with a dot or a port, or localhost). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Advanced"
     type: "string"
     max_length: 255
@@ -143,24 +143,24 @@ questions:
     type: "map[string]"
   - variable: console.pod.nodeSelector
     label: "Pod settings: Node selector"
-    description: "Labels that a node must have to run the pods (`nodeSelector`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Labels that a node must have to run the pods (nodeSelector). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Advanced"
     type: "map[string]"
   - variable: console.pod.antiAffinity
     label: "Pod settings: Pod anti-affinity"
-    description: "How strictly pods are scheduled on different nodes (`podAntiAffinity`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "How strictly pods are scheduled on different nodes (podAntiAffinity). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Advanced"
     type: "enum"
     options: ["Soft", "Hard", "None"]
   - variable: console.pod.priorityClassName
     label: "Pod settings: Priority class"
-    description: "Pod `priorityClassName`. Leave empty for the cluster default. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Pod priorityClassName. Leave empty for the cluster default. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Advanced"
     type: "string"
     max_length: 253
   - variable: console.terminal.allowedOrigins
     label: "Terminal: Allowed origins"
-    description: "Public addresses of the console, such as `https://console.example.org`. Needed only if a proxy rewrites the `Host` header. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Public addresses of the console, such as https://console.example.org. Needed only if a proxy rewrites the Host header. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Expert"
     type: "array[string]"
     show_if: "console.terminal.enabled=true"
@@ -201,34 +201,34 @@ questions:
     max: 600
   - variable: console.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: console.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Expert"
     type: "map[string]"
   - variable: console.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Expert"
     type: "map[string]"
   - variable: console.pod.hostNetwork
     label: "Pod settings: Host network"
-    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Use the node's network. Needs one node per pod, the privileged Pod Security Standard and usually networkPolicy.enabled: false. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Console – Expert"
     type: "boolean"
   - variable: service.type
     label: "Type"
-    description: "From where the server is reached without an Ingress or a Gateway. Without `tlsSecretName` what goes over it is not encrypted, tokens among it: choose more than `ClusterIP` only where something before it speaks TLS. Changes apply without a restart."
+    description: "From where the server is reached without an Ingress or a Gateway. Without tlsSecretName what goes over it is not encrypted, tokens among it: choose more than ClusterIP only where something before it speaks TLS. Changes apply without a restart."
     group: "Service – Advanced"
     type: "enum"
     options: ["ClusterIP", "NodePort", "LoadBalancer"]
   - variable: service.tlsSecretName
     label: "TLS Secret"
-    description: "`kubernetes.io/tls` Secret with which the pods serve HTTPS; renewed certificates are reloaded automatically. Leave empty to serve HTTP behind a proxy that terminates TLS. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "kubernetes.io/tls Secret with which the pods serve HTTPS; renewed certificates are reloaded automatically. Leave empty to serve HTTP behind a proxy that terminates TLS. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Service – Advanced"
     type: "string"
     max_length: 253
@@ -255,7 +255,7 @@ questions:
     show_if: "ingress.enabled=true"
   - variable: ingress.className
     label: "Ingress class"
-    description: "`ingressClassName` of the Ingress. Leave empty for the cluster default. Changes apply without a restart."
+    description: "ingressClassName of the Ingress. Leave empty for the cluster default. Changes apply without a restart."
     group: "Ingress – Advanced"
     type: "string"
     max_length: 253
@@ -268,7 +268,7 @@ questions:
     show_if: "ingress.enabled=true"
   - variable: route.enabled
     label: "Enable HTTPRoute"
-    description: "Create an `HTTPRoute`; requires the Gateway API CRDs. The Gateway listener must terminate TLS. Changes apply without a restart."
+    description: "Create an HTTPRoute; requires the Gateway API CRDs. The Gateway listener must terminate TLS. Changes apply without a restart."
     group: "Gateway route – Advanced"
     type: "boolean"
   - variable: route.gateway
@@ -310,30 +310,30 @@ questions:
     type: "array[string]"
   - variable: serviceAccount.annotations
     label: "Annotations"
-    description: "Annotations of the `ServiceAccount`, for example for workload identity. Changes apply without a restart."
+    description: "Annotations of the ServiceAccount, for example for workload identity. Changes apply without a restart."
     group: "ServiceAccount – Expert"
     type: "map[string]"
   - variable: platform.openShift
     label: "OpenShift"
-    description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Omit the default user and group IDs so that the cluster assigns them. Auto detects the security.openshift.io API. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.serviceMesh
     label: "Service mesh"
-    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio and Linkerd. Changes apply without a restart."
+    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. Auto detects Istio and Linkerd. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.uniqueObjects
     label: "Unique object names"
-    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs, `helm template` and clusters with Flux. Changes apply without a restart."
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. Auto applies to installs, helm template and clusters with Flux. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Keep short image names and fixed user IDs, and ignore global, so that a release from an older chart upgrades without a restart. Auto detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

@@ -8,7 +8,7 @@ questions:
     max_length: 255
   - variable: imagePullSecrets
     label: "Image pull Secrets"
-    description: "Names of the Secrets used to pull images (`imagePullSecrets`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Names of the Secrets used to pull images (imagePullSecrets). Changing this replaces the pods in a rolling update, closing their connections."
     group: "General – Advanced"
     type: "array[string]"
   - variable: commonLabels
@@ -23,7 +23,7 @@ questions:
     type: "map[string]"
   - variable: nameOverride
     label: "Name override"
-    description: "Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice. Cannot be changed after installation."
+    description: "Replaces the chart name in object names (RELEASE-NAME). Required when a parent chart includes this chart twice. Cannot be changed after installation."
     group: "General – Expert"
     type: "string"
     max_length: 63
@@ -49,7 +49,7 @@ questions:
     required: true
   - variable: nfs.mountOptions
     label: "Mount options"
-    description: "NFS mount options, such as `nfsvers=4.1` (`mountOptions`). A change applies only to new volumes. Changes apply without a restart."
+    description: "NFS mount options, such as nfsvers=4.1 (mountOptions). A change applies only to new volumes. Changes apply without a restart."
     group: "NFS – Advanced"
     type: "array[string]"
   - variable: storageClass.name
@@ -65,32 +65,32 @@ questions:
     type: "boolean"
   - variable: storageClass.reclaimPolicy
     label: "Reclaim policy"
-    description: "Whether to keep a PV when its PVC is deleted (`reclaimPolicy`). Cannot be changed after installation."
+    description: "Whether to keep a PV when its PVC is deleted (reclaimPolicy). Cannot be changed after installation."
     group: "Storage class"
     type: "enum"
     options: ["Retain", "Delete"]
   - variable: storageClass.onDelete
     label: "Directory policy on delete"
-    description: "Whether to keep, archive or delete the directory of a deleted PV (`onDelete`). Cannot be changed after installation."
+    description: "Whether to keep, archive or delete the directory of a deleted PV (onDelete). Cannot be changed after installation."
     group: "Storage class"
     type: "enum"
     options: ["Retain", "Archive", "Delete"]
     show_if: "storageClass.reclaimPolicy=Delete"
   - variable: storageClass.pathPattern
     label: "Path pattern"
-    description: "Directory of a PVC under the export (`pathPattern`): optional fixed directories, then `${.PVC.namespace}`, one of `/`, `_` or `.`, and `${.PVC.name}`. If empty, it is `NAMESPACE-PVC-PV`, so a recreated PVC gets a new directory. Cannot be changed after installation."
+    description: "Directory of a PVC under the export (pathPattern): optional fixed directories, then ${.PVC.namespace}, one of /, _ or ., and ${.PVC.name}. If empty, it is NAMESPACE-PVC-PV, so a recreated PVC gets a new directory. Cannot be changed after installation."
     group: "Storage class – Advanced"
     type: "string"
     max_length: 253
   - variable: storageClass.volumeBindingMode
     label: "Volume binding mode"
-    description: "When a volume is provisioned for a PVC (`volumeBindingMode`). Cannot be changed after installation."
+    description: "When a volume is provisioned for a PVC (volumeBindingMode). Cannot be changed after installation."
     group: "Storage class – Advanced"
     type: "enum"
     options: ["Immediate", "WaitForFirstConsumer"]
   - variable: storageClass.allowVolumeExpansion
     label: "Allow volume expansion"
-    description: "Accept PVC resize requests (`allowVolumeExpansion`). The provisioner enforces no sizes and resizes nothing: any volume can fill the export, and a resize stays pending. Changes apply without a restart."
+    description: "Accept PVC resize requests (allowVolumeExpansion). The provisioner enforces no sizes and resizes nothing: any volume can fill the export, and a resize stays pending. Changes apply without a restart."
     group: "Storage class – Expert"
     type: "boolean"
   - variable: provisioner.replicas
@@ -102,19 +102,19 @@ questions:
     max: 3
   - variable: provisioner.runAsUser
     label: "User ID"
-    description: "UID of the provisioner (`runAsUser`). It needs write access to the export. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "UID of the provisioner (runAsUser). It needs write access to the export. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner"
     type: "int"
     min: 1
     max: 2147483647
   - variable: provisioner.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner"
     type: "string"
   - variable: provisioner.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner"
     type: "string"
   - variable: provisioner.resources.requests.memory
@@ -124,7 +124,7 @@ questions:
     type: "string"
   - variable: provisioner.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner"
     type: "string"
   - variable: provisioner.resources.limits.memory
@@ -134,14 +134,14 @@ questions:
     type: "string"
   - variable: provisioner.runAsGroup
     label: "Group ID"
-    description: "GID of the provisioner (`runAsGroup`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "GID of the provisioner (runAsGroup). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner – Advanced"
     type: "int"
     min: 1
     max: 2147483647
   - variable: provisioner.image.repository
     label: "Image: Repository"
-    description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Image repository. imageRegistry is prepended unless it starts with a registry host (a name with a dot or a port, or localhost). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner – Advanced"
     type: "string"
     max_length: 255
@@ -157,40 +157,40 @@ questions:
     type: "map[string]"
   - variable: provisioner.pod.nodeSelector
     label: "Pod settings: Node selector"
-    description: "Labels that a node must have to run the pods (`nodeSelector`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Labels that a node must have to run the pods (nodeSelector). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner – Advanced"
     type: "map[string]"
   - variable: provisioner.pod.antiAffinity
     label: "Pod settings: Pod anti-affinity"
-    description: "How strictly pods are scheduled on different nodes (`podAntiAffinity`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "How strictly pods are scheduled on different nodes (podAntiAffinity). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner – Advanced"
     type: "enum"
     options: ["Soft", "Hard", "None"]
   - variable: provisioner.pod.priorityClassName
     label: "Pod settings: Priority class"
-    description: "Pod `priorityClassName`. Leave empty for the cluster default. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Pod priorityClassName. Leave empty for the cluster default. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner – Advanced"
     type: "string"
     max_length: 253
   - variable: provisioner.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: provisioner.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner – Expert"
     type: "map[string]"
   - variable: provisioner.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner – Expert"
     type: "map[string]"
   - variable: provisioner.pod.hostNetwork
     label: "Pod settings: Host network"
-    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Use the node's network. Needs one node per pod, the privileged Pod Security Standard and usually networkPolicy.enabled: false. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Provisioner – Expert"
     type: "boolean"
   - variable: networkPolicy.enabled
@@ -210,30 +210,30 @@ questions:
     type: "array[string]"
   - variable: serviceAccount.annotations
     label: "Annotations"
-    description: "Annotations of the `ServiceAccount`, for example for workload identity. Changes apply without a restart."
+    description: "Annotations of the ServiceAccount, for example for workload identity. Changes apply without a restart."
     group: "ServiceAccount – Expert"
     type: "map[string]"
   - variable: platform.openShift
     label: "OpenShift"
-    description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Omit the default user and group IDs so that the cluster assigns them. Auto detects the security.openshift.io API. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.serviceMesh
     label: "Service mesh"
-    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio and Linkerd. Changes apply without a restart."
+    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. Auto detects Istio and Linkerd. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.uniqueObjects
     label: "Unique object names"
-    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs, `helm template` and clusters with Flux. Changes apply without a restart."
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. Auto applies to installs, helm template and clusters with Flux. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Keep short image names and fixed user IDs, and ignore global, so that a release from an older chart upgrades without a restart. Auto detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

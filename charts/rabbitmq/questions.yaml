@@ -8,7 +8,7 @@ questions:
     options: ["3.13", "4.0", "4.1", "4.2", "4.3"]
   - variable: replicas
     label: "Nodes"
-    description: "Number of RabbitMQ nodes: 1, 3, 5 or 7. The cluster is available while a majority is running. Scale-out adds queue replicas to the new nodes (add_nodes). Scale-in moves replicas off nodes before it removes them (remove_nodes)."
+    description: "Number of RabbitMQ nodes: 1, 3, 5 or 7. The cluster is available while a majority is running. Scale-out adds queue replicas to the new nodes. Scale-in moves replicas off nodes before it removes them."
     group: "General"
     type: "int"
     min: 1
@@ -21,12 +21,12 @@ questions:
     max_length: 255
   - variable: plugins
     label: "Plugins"
-    description: "Plugins in addition to `rabbitmq_management`, such as `rabbitmq_mqtt`. The ports of protocol plugins are added to the Services. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Plugins in addition to rabbitmq_management, such as rabbitmq_mqtt. The ports of protocol plugins are added to the Services. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "General – Advanced"
     type: "array[string]"
   - variable: imagePullSecrets
     label: "Image pull Secrets"
-    description: "Names of the Secrets used to pull images (`imagePullSecrets`). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Names of the Secrets used to pull images (imagePullSecrets). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "General – Advanced"
     type: "array[string]"
   - variable: commonLabels
@@ -47,7 +47,7 @@ questions:
     max_length: 60
   - variable: nameOverride
     label: "Name override"
-    description: "Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice. Cannot be changed after installation."
+    description: "Replaces the chart name in object names (RELEASE-NAME). Required when a parent chart includes this chart twice. Cannot be changed after installation."
     group: "General – Expert"
     type: "string"
     max_length: 63
@@ -64,13 +64,13 @@ questions:
     type: "boolean"
   - variable: nameLabel
     label: "Name label"
-    description: "Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service selects that label. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Replaces the chart name in the pod label app.kubernetes.io/name. Set it if another system's Service selects that label. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
     group: "General – Expert"
     type: "string"
     max_length: 63
   - variable: server.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server"
     type: "string"
   - variable: server.resources.requests.memory
@@ -80,7 +80,7 @@ questions:
     type: "string"
   - variable: server.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server"
     type: "string"
   - variable: server.resources.limits.memory
@@ -96,13 +96,13 @@ questions:
     options: ["Soft", "Hard", "None"]
   - variable: server.image.repository
     label: "Image: Repository"
-    description: "Image repository; leave empty for the official `library/rabbitmq`. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Image repository; leave empty for the official library/rabbitmq. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server – Advanced"
     type: "string"
     max_length: 255
   - variable: server.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest; leave empty to derive it from `version`. Its major and minor version must match `version`. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Image tag, optionally followed by a digest; leave empty to derive it from version. Its major and minor version must match version. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server – Advanced"
     type: "string"
   - variable: server.pod.labels
@@ -117,29 +117,29 @@ questions:
     type: "map[string]"
   - variable: server.pod.nodeSelector
     label: "Pod settings: Node selector"
-    description: "Labels that a node must have to run the pods (`nodeSelector`). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Labels that a node must have to run the pods (nodeSelector). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server – Advanced"
     type: "map[string]"
   - variable: server.pod.priorityClassName
     label: "Pod settings: Priority class"
-    description: "Pod `priorityClassName`. Leave empty for the cluster default. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Pod priorityClassName. Leave empty for the cluster default. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server – Advanced"
     type: "string"
     max_length: 253
   - variable: server.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: server.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server – Expert"
     type: "map[string]"
   - variable: server.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server – Expert"
     type: "map[string]"
   - variable: server.pod.terminationGracePeriodSeconds
@@ -158,62 +158,62 @@ questions:
     max: 86400
   - variable: server.pod.hostNetwork
     label: "Pod settings: Host network"
-    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Use the node's network. Needs one node per pod, the privileged Pod Security Standard and usually networkPolicy.enabled: false. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Server – Expert"
     type: "boolean"
   - variable: persistence.storage.mode
     label: "Storage: Storage type"
-    description: "Type of the data volume. `EmptyDir` is allowed only with a single node. Cannot be changed after installation."
+    description: "Type of the data volume. EmptyDir is allowed only with a single node. Cannot be changed after installation."
     group: "Persistence"
     type: "enum"
     options: ["EmptyDir", "StorageClass"]
   - variable: persistence.storage.size
     label: "Storage: Volume size"
-    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`, the `sizeLimit` above which the pod is evicted. Increasing this expands the PVCs online (grow_volumes). Volumes cannot shrink. When persistence.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. Volumes cannot shrink. When persistence.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
     group: "Persistence"
     type: "string"
   - variable: persistence.storage.className
     label: "Storage: Storage class"
-    description: "`storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class. Cannot be changed after installation."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Cannot be changed after installation."
     group: "Persistence"
     type: "storageclass"
     show_if: "persistence.storage.mode=StorageClass"
   - variable: persistence.storage.onScaleIn
     label: "Storage: PVC retention on scale-in"
-    description: "Whether to keep the PVC of a pod that scale-in removes (`whenScaled`). Changes apply without a restart."
+    description: "Whether to keep the PVC of a pod that scale-in removes (whenScaled). Changes apply without a restart."
     group: "Persistence – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
     show_if: "persistence.storage.mode=StorageClass"
   - variable: persistence.storage.onUninstall
     label: "Storage: PVC retention on uninstall"
-    description: "Whether to keep the PVCs when the release is uninstalled (`whenDeleted`). Changes apply without a restart."
+    description: "Whether to keep the PVCs when the release is uninstalled (whenDeleted). Changes apply without a restart."
     group: "Persistence – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
     show_if: "persistence.storage.mode=StorageClass"
   - variable: persistence.storage.accessMode
     label: "Storage: Access mode"
-    description: "Access mode of the PVCs (`accessModes`). Cannot be changed after installation."
+    description: "Access mode of the PVCs (accessModes). Cannot be changed after installation."
     group: "Persistence – Expert"
     type: "enum"
     options: ["ReadWriteOnce", "ReadWriteOncePod", "ReadWriteMany"]
     show_if: "persistence.storage.mode=StorageClass"
   - variable: tuning.memoryPercent
     label: "Memory high watermark (%)"
-    description: "Percentage of the container memory limit at which a node blocks publishers (`vm_memory_high_watermark`). The result is at least 180Mi. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Percentage of the container memory limit at which a node blocks publishers (vm_memory_high_watermark). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Tuning – Advanced"
     type: "int"
     min: 10
     max: 90
   - variable: tuning.diskFreeLimit
     label: "Free disk limit"
-    description: "Free space on the data volume below which a node blocks publishers (`disk_free_limit`). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Free space on the data volume below which a node blocks publishers (disk_free_limit). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Tuning – Advanced"
     type: "string"
   - variable: tuning.configuration
     label: "Extra configuration"
-    description: "Additional `rabbitmq.conf` settings, such as `consumer_timeout`. `$(NAME)` in a value expands a variable from `server.pod.env`. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Additional rabbitmq.conf settings, such as consumer_timeout. $(NAME) in a value expands a variable from server.pod.env. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Tuning – Advanced"
     type: "map[string]"
   - variable: tuning.permitDeprecatedFeatures
@@ -223,7 +223,7 @@ questions:
     type: "boolean"
   - variable: tuning.advancedConfig
     label: "advanced.config"
-    description: "Content of `advanced.config`, for settings that `rabbitmq.conf` cannot express. It is not validated. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Content of advanced.config, for settings that rabbitmq.conf cannot express. It is not validated. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Tuning – Expert"
     type: "string"
   - variable: authentication.username
@@ -234,7 +234,7 @@ questions:
     max_length: 253
   - variable: authentication.source
     label: "Password source"
-    description: "Source of the administrator password. To rotate it without a restart, update the Secret and run `helm upgrade`. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Source of the administrator password. To rotate it without a restart, update the Secret and run helm upgrade. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Administrator"
     type: "enum"
     options: ["Generated", "Secret"]
@@ -281,7 +281,7 @@ questions:
     type: "boolean"
   - variable: tls.secretName
     label: "TLS Secret"
-    description: "Secret with `tls.crt`, `tls.key` and optionally `ca.crt`. Enables TLS for AMQP (5671), the management UI (15671) and protocol plugins. Leave empty to disable TLS. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Secret with tls.crt, tls.key and optionally ca.crt. Enables TLS for AMQP (5671), the management UI (15671) and protocol plugins. Leave empty to disable TLS. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "TLS"
     type: "string"
     max_length: 253
@@ -292,12 +292,12 @@ questions:
     type: "boolean"
   - variable: tls.verifyClients
     label: "Require client certificates"
-    description: "Require messaging clients that use TLS to present a certificate signed by a CA in `ca.crt` (mutual TLS). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Require messaging clients that use TLS to present a certificate signed by a CA in ca.crt (mutual TLS). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "TLS – Advanced"
     type: "boolean"
   - variable: tls.interNode
     label: "Inter-node TLS"
-    description: "Encrypt traffic between nodes with mutual TLS. The Secret needs `ca.crt`, and a certificate for server and client authentication. Cannot be changed after installation."
+    description: "Encrypt traffic between nodes with mutual TLS. The Secret needs ca.crt, and a certificate for server and client authentication. Cannot be changed after installation."
     group: "TLS – Advanced"
     type: "boolean"
   - variable: topology.definitions.secretName
@@ -337,7 +337,7 @@ questions:
     type: "boolean"
   - variable: featureFlags.khepri
     label: "Migrate to Khepri"
-    description: "Migrate the metadata store from Mnesia to Khepri (`khepri_db`). This cannot be undone. Requires 4.0 or later, and is required to upgrade to 4.3. Clusters created on 4.2 or later already use Khepri. Changes apply without a restart."
+    description: "Migrate the metadata store from Mnesia to Khepri (khepri_db). This cannot be undone. Requires 4.0 or later, and is required to upgrade to 4.3. Clusters created on 4.2 or later already use Khepri. Changes apply without a restart."
     group: "Feature flags – Advanced"
     type: "boolean"
   - variable: scaleIn.discardMessages
@@ -368,13 +368,13 @@ questions:
     type: "array[string]"
   - variable: outside.type
     label: "Service type"
-    description: "`NodePort` and `LoadBalancer` create a separate Service for external clients. Changes apply without a restart."
+    description: "NodePort and LoadBalancer create a separate Service for external clients. Changes apply without a restart."
     group: "External access"
     type: "enum"
     options: ["ClusterIP", "NodePort", "LoadBalancer"]
   - variable: outside.nodePort
     label: "NodePort"
-    description: "Plaintext `nodePort`, from 30000 to 32767, or 0 to let Kubernetes assign one. Unused when TLS is enforced. Changes apply without a restart."
+    description: "Plaintext nodePort, from 30000 to 32767, or 0 to let Kubernetes assign one. Unused when TLS is enforced. Changes apply without a restart."
     group: "External access – Advanced"
     type: "int"
     min: 0
@@ -382,7 +382,7 @@ questions:
     show_if: "outside.type=NodePort"
   - variable: outside.tlsNodePort
     label: "TLS NodePort"
-    description: "TLS `nodePort`, from 30000 to 32767, or 0 to let Kubernetes assign one. Used when `tls.secretName` is set. Changes apply without a restart."
+    description: "TLS nodePort, from 30000 to 32767, or 0 to let Kubernetes assign one. Used when tls.secretName is set. Changes apply without a restart."
     group: "External access – Advanced"
     type: "int"
     min: 0
@@ -390,14 +390,14 @@ questions:
     show_if: "outside.type=NodePort"
   - variable: outside.loadBalancerClass
     label: "Load balancer class"
-    description: "`loadBalancerClass` of the Service; leave empty for the cluster default. Immutable while the Service type is `LoadBalancer`. Changes apply without a restart. When outside.type == LoadBalancer: Cannot be changed after installation."
+    description: "loadBalancerClass of the Service; leave empty for the cluster default. Immutable while the Service type is LoadBalancer. Changes apply without a restart. When outside.type == LoadBalancer: Cannot be changed after installation."
     group: "External access – Advanced"
     type: "string"
     max_length: 317
     show_if: "outside.type=LoadBalancer"
   - variable: outside.sourceRanges
     label: "Allowed source ranges"
-    description: "Client CIDRs allowed by the load balancer, such as `192.0.2.0/24` (`loadBalancerSourceRanges`). Leave empty to allow all. Changes apply without a restart."
+    description: "Client CIDRs allowed by the load balancer, such as 192.0.2.0/24 (loadBalancerSourceRanges). Leave empty to allow all. Changes apply without a restart."
     group: "External access – Advanced"
     type: "array[string]"
     show_if: "outside.type=LoadBalancer"
@@ -409,7 +409,7 @@ questions:
     if: "(outside.type == \"NodePort\" || outside.type == \"LoadBalancer\")"
   - variable: management.pathPrefix
     label: "Path prefix"
-    description: "URL path under which the management UI and HTTP API are served, such as `/rabbitmq`. It is also the path of the Ingress. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "URL path under which the management UI and HTTP API are served, such as /rabbitmq. It is also the path of the Ingress. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Management UI – Advanced"
     type: "string"
     max_length: 255
@@ -435,7 +435,7 @@ questions:
     show_if: "ingress.enabled=true"
   - variable: ingress.className
     label: "Ingress class"
-    description: "`ingressClassName` of the Ingress. Leave empty for the cluster default. Changes apply without a restart."
+    description: "ingressClassName of the Ingress. Leave empty for the cluster default. Changes apply without a restart."
     group: "Management UI Ingress – Advanced"
     type: "string"
     max_length: 253
@@ -448,18 +448,18 @@ questions:
     show_if: "ingress.enabled=true"
   - variable: metrics.enabled
     label: "Enable metrics"
-    description: "Serve Prometheus metrics on port 15692 (`rabbitmq_prometheus`). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Serve Prometheus metrics on port 15692 (rabbitmq_prometheus). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Metrics – Advanced"
     type: "boolean"
   - variable: metrics.serviceMonitor.enabled
     label: "ServiceMonitor: Create ServiceMonitor"
-    description: "Create a `ServiceMonitor`; requires the Prometheus Operator CRDs. When false, pods get Prometheus scrape annotations instead. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Create a ServiceMonitor; requires the Prometheus Operator CRDs. When false, pods get Prometheus scrape annotations instead. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Metrics – Advanced"
     type: "boolean"
     show_if: "metrics.enabled=true"
   - variable: metrics.serviceMonitor.intervalSeconds
     label: "ServiceMonitor: Scrape interval (s)"
-    description: "How often Prometheus scrapes the metrics (`interval`). Changes apply without a restart."
+    description: "How often Prometheus scrapes the metrics (interval). Changes apply without a restart."
     group: "Metrics – Advanced"
     type: "int"
     min: 5
@@ -467,37 +467,37 @@ questions:
     show_if: "metrics.enabled=true&&metrics.serviceMonitor.enabled=true"
   - variable: metrics.serviceMonitor.labels
     label: "ServiceMonitor: Labels"
-    description: "Labels of the `ServiceMonitor`, to match the `serviceMonitorSelector` of Prometheus. Changes apply without a restart."
+    description: "Labels of the ServiceMonitor, to match the serviceMonitorSelector of Prometheus. Changes apply without a restart."
     group: "Metrics – Advanced"
     type: "map[string]"
     show_if: "metrics.enabled=true&&metrics.serviceMonitor.enabled=true"
   - variable: alerts.enabled
     label: "Enable alerts"
-    description: "Create alert rules for this release. Requires `metrics.enabled`. Changes apply without a restart."
+    description: "Create alert rules for this release. Requires metrics.enabled. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "boolean"
   - variable: alerts.format
     label: "Format"
-    description: "Kind of object that holds the rules. `PrometheusRule` requires the Prometheus Operator CRDs. Changes apply without a restart."
+    description: "Kind of object that holds the rules. PrometheusRule requires the Prometheus Operator CRDs. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "enum"
     options: ["PrometheusRule", "ConfigMap"]
     show_if: "alerts.enabled=true"
   - variable: alerts.resourceLabels
     label: "Resource labels"
-    description: "Labels of the created objects, to match `ruleSelector` and `alertmanagerConfigSelector`. Changes apply without a restart."
+    description: "Labels of the created objects, to match ruleSelector and alertmanagerConfigSelector. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "map[string]"
     show_if: "alerts.enabled=true"
   - variable: alerts.labels
     label: "Alert labels"
-    description: "Extra labels of every alert, such as `team`. Values are plain text, not templates. Changes apply without a restart."
+    description: "Extra labels of every alert, such as team. Values are plain text, not templates. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "map[string]"
     show_if: "alerts.enabled=true"
   - variable: alerts.runbookUrl
     label: "Runbook URL"
-    description: "URL at which you host `docs/runbook.md`. Each alert links to its section. Changes apply without a restart."
+    description: "URL at which you host docs/runbook.md. Each alert links to its section. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "string"
     max_length: 1024
@@ -584,41 +584,41 @@ questions:
     show_if: "alerts.enabled=true"
   - variable: alerts.severities
     label: "Severities"
-    description: "Severity overrides by alert name: `info`, `warning` or `critical`. Changes apply without a restart."
+    description: "Severity overrides by alert name: info, warning or critical. Changes apply without a restart."
     group: "Alerts – Expert"
     type: "map[string]"
     show_if: "alerts.enabled=true"
   - variable: alerts.durations
     label: "Pending periods"
-    description: "Overrides by alert name of how long a condition must hold before the alert fires (`for`), such as `10m`. Changes apply without a restart."
+    description: "Overrides by alert name of how long a condition must hold before the alert fires (for), such as 10m. Changes apply without a restart."
     group: "Alerts – Expert"
     type: "map[string]"
     show_if: "alerts.enabled=true"
   - variable: grafanaDashboard.enabled
     label: "Create dashboard"
-    description: "Create a ConfigMap for Grafana's dashboard sidecar. The dashboard shows releases that have `metrics.enabled`. Changes apply without a restart."
+    description: "Create a ConfigMap for Grafana's dashboard sidecar. The dashboard shows releases that have metrics.enabled. Changes apply without a restart."
     group: "Grafana dashboard – Advanced"
     type: "boolean"
   - variable: grafanaDashboard.labels
     label: "Labels"
-    description: "Labels of the ConfigMap, merged over `grafana_dashboard: \"1\"`. Changes apply without a restart."
+    description: "Labels of the ConfigMap, merged over grafana_dashboard: \"1\". Changes apply without a restart."
     group: "Grafana dashboard – Expert"
     type: "map[string]"
     show_if: "grafanaDashboard.enabled=true"
   - variable: grafanaDashboard.annotations
     label: "Annotations"
-    description: "Annotations of the ConfigMap, such as `grafana_folder`. Changes apply without a restart."
+    description: "Annotations of the ConfigMap, such as grafana_folder. Changes apply without a restart."
     group: "Grafana dashboard – Expert"
     type: "map[string]"
     show_if: "grafanaDashboard.enabled=true"
   - variable: zones.enabled
     label: "Spread across zones"
-    description: "Spread pods evenly by the node label `topology.kubernetes.io/zone`, and refuse a layout that cannot survive the loss of a zone. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Spread pods evenly by the node label topology.kubernetes.io/zone, and refuse a layout that cannot survive the loss of a zone. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Availability zones – Advanced"
     type: "boolean"
   - variable: zones.count
     label: "Number of zones"
-    description: "Number of zones that have eligible nodes (`minDomains`). With fewer zones, pods stay Pending. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Number of zones that have eligible nodes (minDomains). With fewer zones, pods stay Pending. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Availability zones – Advanced"
     type: "int"
     min: 2
@@ -631,7 +631,7 @@ questions:
     type: "boolean"
   - variable: selfHealing.schedule
     label: "Schedule"
-    description: "When repairs run, in cron format (`spec.schedule` of the `CronJob`). Changes apply without a restart."
+    description: "When repairs run, in cron format (spec.schedule of the CronJob). Changes apply without a restart."
     group: "Self-healing – Advanced"
     type: "string"
     max_length: 255
@@ -650,7 +650,7 @@ questions:
     show_if: "backup.enabled=true"
   - variable: backup.beforeUpgrade
     label: "Back up before upgrades"
-    description: "Take a backup before every `helm upgrade`, and refuse the upgrade if it fails. Rollbacks are not affected. Changes apply without a restart."
+    description: "Take a backup before every helm upgrade, and refuse the upgrade if it fails. Rollbacks are not affected. Changes apply without a restart."
     group: "Metadata backup"
     type: "boolean"
     show_if: "backup.enabled=true"
@@ -693,7 +693,7 @@ questions:
     show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: backup.destination.s3.secretName
     label: "Destination: S3: Credentials Secret"
-    description: "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Changes apply without a restart."
+    description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. Changes apply without a restart."
     group: "Metadata backup"
     type: "string"
     max_length: 253
@@ -740,14 +740,14 @@ questions:
     show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: backup.destination.s3.caSecretName
     label: "Destination: S3: CA Secret"
-    description: "Secret whose `ca.crt` is trusted in addition to the public CAs. Changes apply without a restart."
+    description: "Secret whose ca.crt is trusted in addition to the public CAs. Changes apply without a restart."
     group: "Metadata backup – Advanced"
     type: "string"
     max_length: 253
     show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: backup.destination.prefix
     label: "Destination: Path prefix"
-    description: "Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Changes apply without a restart."
+    description: "Directory in the bucket or volume. Backups are stored under PREFIX/NAMESPACE/FULLNAME. Changes apply without a restart."
     group: "Metadata backup – Advanced"
     type: "string"
     max_length: 255
@@ -761,20 +761,20 @@ questions:
     show_if: "backup.enabled=true"
   - variable: backup.encryption.recipients
     label: "Encryption: Public keys"
-    description: "Public keys from `age-keygen`. Without one of the private keys, a backup cannot be restored. Leave empty to disable encryption. Changes apply without a restart."
+    description: "Public keys from age-keygen. Without one of the private keys, a backup cannot be restored. Leave empty to disable encryption. Changes apply without a restart."
     group: "Metadata backup – Advanced"
     type: "array[string]"
     show_if: "backup.enabled=true"
   - variable: backup.encryption.identitySecretName
     label: "Encryption: Private key Secret"
-    description: "Secret whose key `identity` holds a private key, used to check the content of backups. Without it, `backup verify` checks only checksums. Changes apply without a restart."
+    description: "Secret whose key identity holds a private key, used to check the content of backups. Without it, backup verify checks only checksums. Changes apply without a restart."
     group: "Metadata backup – Advanced"
     type: "string"
     max_length: 253
     show_if: "backup.enabled=true"
   - variable: backup.timeoutMinutes
     label: "Timeout (min)"
-    description: "Time limit of a backup Job, including retries and the wait for other operations (`activeDeadlineSeconds`). Changes apply without a restart."
+    description: "Time limit of a backup Job, including retries and the wait for other operations (activeDeadlineSeconds). Changes apply without a restart."
     group: "Metadata backup – Advanced"
     type: "int"
     min: 1
@@ -782,7 +782,7 @@ questions:
     show_if: "backup.enabled=true"
   - variable: backup.destination.s3.stsEndpoint
     label: "Destination: S3: STS endpoint"
-    description: "URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region. Changes apply without a restart."
+    description: "URL of the token service. Leave empty to use endpoint if that is set, or else AWS STS in the region. Changes apply without a restart."
     group: "Metadata backup – Expert"
     type: "string"
     max_length: 255
@@ -853,7 +853,7 @@ questions:
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: restore.source.s3.secretName
     label: "Source: S3: Credentials Secret"
-    description: "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Changes apply without a restart."
+    description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. Changes apply without a restart."
     group: "Metadata restore"
     type: "string"
     max_length: 253
@@ -877,14 +877,14 @@ questions:
     show_if: "restore.enabled=true&&restore.source.type=PVC"
   - variable: restore.release
     label: "Backed-up release"
-    description: "Release that was backed up, as `NAMESPACE/FULLNAME`, such as `shop/orders-redis`. Leave empty for this release. Changes apply without a restart."
+    description: "Release that was backed up, as NAMESPACE/FULLNAME, such as shop/orders-redis. Leave empty for this release. Changes apply without a restart."
     group: "Metadata restore"
     type: "string"
     max_length: 127
     show_if: "restore.enabled=true"
   - variable: restore.backup
     label: "Backup ID"
-    description: "ID from `midships-hook backup list`, or `latest`. Changes apply without a restart."
+    description: "ID from midships-hook backup list, or latest. Changes apply without a restart."
     group: "Metadata restore"
     type: "string"
     show_if: "restore.enabled=true"
@@ -897,34 +897,34 @@ questions:
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: restore.source.s3.caSecretName
     label: "Source: S3: CA Secret"
-    description: "Secret whose `ca.crt` is trusted in addition to the public CAs. Changes apply without a restart."
+    description: "Secret whose ca.crt is trusted in addition to the public CAs. Changes apply without a restart."
     group: "Metadata restore – Advanced"
     type: "string"
     max_length: 253
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: restore.source.prefix
     label: "Source: Path prefix"
-    description: "Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Changes apply without a restart."
+    description: "Directory in the bucket or volume. Backups are stored under PREFIX/NAMESPACE/FULLNAME. Changes apply without a restart."
     group: "Metadata restore – Advanced"
     type: "string"
     max_length: 255
     show_if: "restore.enabled=true"
   - variable: restore.files
     label: "Plain files"
-    description: "Files to restore instead of a backup, relative to the source's prefix, such as `dump.rdb` for Redis. They may be compressed with gzip or zstd and encrypted with age. Changes apply without a restart."
+    description: "Files to restore instead of a backup, relative to the source's prefix, such as dump.rdb for Redis. They may be compressed with gzip or zstd and encrypted with age. Changes apply without a restart."
     group: "Metadata restore – Advanced"
     type: "array[string]"
     show_if: "restore.enabled=true"
   - variable: restore.identitySecretName
     label: "Private key Secret"
-    description: "Secret whose key `identity` holds the age private key. Required for an encrypted backup. Changes apply without a restart."
+    description: "Secret whose key identity holds the age private key. Required for an encrypted backup. Changes apply without a restart."
     group: "Metadata restore – Advanced"
     type: "string"
     max_length: 253
     show_if: "restore.enabled=true"
   - variable: restore.timeoutMinutes
     label: "Timeout (min)"
-    description: "Time limit of a restore Job, including retries and the wait for other operations (`activeDeadlineSeconds`). Changes apply without a restart."
+    description: "Time limit of a restore Job, including retries and the wait for other operations (activeDeadlineSeconds). Changes apply without a restart."
     group: "Metadata restore – Advanced"
     type: "int"
     min: 1
@@ -932,7 +932,7 @@ questions:
     show_if: "restore.enabled=true"
   - variable: restore.source.s3.stsEndpoint
     label: "Source: S3: STS endpoint"
-    description: "URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region. Changes apply without a restart."
+    description: "URL of the token service. Leave empty to use endpoint if that is set, or else AWS STS in the region. Changes apply without a restart."
     group: "Metadata restore – Expert"
     type: "string"
     max_length: 255
@@ -961,7 +961,7 @@ questions:
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: agent.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Agent"
     type: "string"
   - variable: agent.resources.requests.memory
@@ -971,7 +971,7 @@ questions:
     type: "string"
   - variable: agent.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Agent"
     type: "string"
   - variable: agent.resources.limits.memory
@@ -981,22 +981,22 @@ questions:
     type: "string"
   - variable: agent.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Agent – Expert"
     type: "map[string]"
   - variable: agent.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Agent – Expert"
     type: "map[string]"
   - variable: hook.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changes apply without a restart."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.requests.memory
@@ -1006,7 +1006,7 @@ questions:
     type: "string"
   - variable: hook.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changes apply without a restart."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.limits.memory
@@ -1016,37 +1016,37 @@ questions:
     type: "string"
   - variable: hook.image.repository
     label: "Image: Repository"
-    description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Image repository. imageRegistry is prepended unless it starts with a registry host (a name with a dot or a port, or localhost). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Hook Jobs – Advanced"
     type: "string"
     max_length: 255
   - variable: hook.deadlineSeconds
     label: "Job deadline (s)"
-    description: "Time limit of a hook Job, including retries and independent of Helm's timeout (`activeDeadlineSeconds`). 0 means one hour, or the longest estimate in the release's NOTES plus ten minutes if that is longer. Changes apply without a restart."
+    description: "Time limit of a hook Job, including retries and independent of Helm's timeout (activeDeadlineSeconds). 0 means one hour, or the longest estimate in the release's NOTES plus ten minutes if that is longer. Changes apply without a restart."
     group: "Hook Jobs – Advanced"
     type: "int"
     min: 0
     max: 604800
   - variable: hook.outputLogs
     label: "Print Job logs"
-    description: "When Helm prints hook Job logs (`helm.sh/hook-output-log-policy`). `Auto` omits the annotation if the Flux API is present, because it crashes helm-controller 1.4 to 1.6. Changes apply without a restart."
+    description: "When Helm prints hook Job logs (helm.sh/hook-output-log-policy). Auto omits the annotation if the Flux API is present, because it crashes helm-controller 1.4 to 1.6. Changes apply without a restart."
     group: "Hook Jobs – Advanced"
     type: "enum"
     options: ["Auto", "OnFailure", "Always", "Never"]
   - variable: hook.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Hook Jobs – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: hook.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changes apply without a restart."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changes apply without a restart."
     group: "Hook Jobs – Expert"
     type: "map[string]"
   - variable: hook.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changes apply without a restart."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changes apply without a restart."
     group: "Hook Jobs – Expert"
     type: "map[string]"
   - variable: hook.labels
@@ -1061,57 +1061,57 @@ questions:
     type: "map[string]"
   - variable: hook.nodeSelector
     label: "Node selector"
-    description: "Labels that a node must have to run hook pods (`nodeSelector`). Changes apply without a restart."
+    description: "Labels that a node must have to run hook pods (nodeSelector). Changes apply without a restart."
     group: "Hook Jobs – Expert"
     type: "map[string]"
   - variable: serviceAccount.annotations
     label: "Annotations"
-    description: "Annotations of the `ServiceAccount`, for example for workload identity. An existing one is not changed. Changes apply without a restart."
+    description: "Annotations of the ServiceAccount, for example for workload identity. An existing one is not changed. Changes apply without a restart."
     group: "ServiceAccount – Expert"
     type: "map[string]"
   - variable: serviceAccount.name
     label: "Name"
-    description: "Run the servers with this `ServiceAccount`. Leave empty for the chart's own. Jobs always use their own. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Run the servers with this ServiceAccount. Leave empty for the chart's own. Jobs always use their own. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "ServiceAccount – Expert"
     type: "string"
     max_length: 253
   - variable: serviceAccount.create
     label: "Create"
-    description: "Create the named `ServiceAccount` instead of using an existing one. Changes apply without a restart."
+    description: "Create the named ServiceAccount instead of using an existing one. Changes apply without a restart."
     group: "ServiceAccount – Expert"
     type: "boolean"
   - variable: platform.openShift
     label: "OpenShift"
-    description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Omit the default user and group IDs so that the cluster assigns them. Auto detects the security.openshift.io API. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.serviceMesh
     label: "Service mesh"
-    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio and Linkerd. Changes apply without a restart."
+    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. Auto detects Istio and Linkerd. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.uniqueObjects
     label: "Unique object names"
-    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs, `helm template` and clusters with Flux. Changes apply without a restart."
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. Auto applies to installs, helm template and clusters with Flux. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Keep short image names and fixed user IDs, and ignore global, so that a release from an older chart upgrades without a restart. Auto detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: connectionSecret.enabled
     label: "Create a connection Secret"
-    description: "Create the Secret `FULLNAME-connection` with the host, port, username, password and URI. It follows password rotation. Changes apply without a restart."
+    description: "Create the Secret FULLNAME-connection with the host, port, username, password and URI. It follows password rotation. Changes apply without a restart."
     group: "Connection Secret"
     type: "boolean"
   - variable: podDisruptionBudget.enabled
     label: "Enable disruption budgets"
-    description: "Create a `PodDisruptionBudget` for each replicated component. Without one, node drains can stop all replicas at once. Changes apply without a restart."
+    description: "Create a PodDisruptionBudget for each replicated component. Without one, node drains can stop all replicas at once. Changes apply without a restart."
     group: "Pod disruption budgets – Expert"
     type: "boolean"
   - variable: podDisruptionBudget.maxUnavailable

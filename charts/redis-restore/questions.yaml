@@ -2,27 +2,27 @@
 questions:
   - variable: target
     label: "Target"
-    description: "Full name of a `redis`, `redis-sentinel` or `redis-cluster` release in this namespace, such as `orders-redis-cluster`. Changing this starts another restore, which replaces data if `overwrite` allows it."
+    description: "Full name of a redis, redis-sentinel or redis-cluster release in this namespace, such as orders-redis-cluster. Changing this starts another restore, which replaces data if overwrite allows it."
     group: "General"
     type: "string"
     max_length: 63
     required: true
   - variable: release
     label: "Backed-up release"
-    description: "Release that was backed up, as `NAMESPACE/FULLNAME`, such as `shop/orders-redis`. Leave empty for the target. Changing this starts another restore, which replaces data if `overwrite` allows it."
+    description: "Release that was backed up, as NAMESPACE/FULLNAME, such as shop/orders-redis. Leave empty for the target. Changing this starts another restore, which replaces data if overwrite allows it."
     group: "General"
     type: "string"
     max_length: 127
     show_if: "liveSource.enabled=false"
   - variable: backup
     label: "Backup ID"
-    description: "ID from `midships-hook backup list`, or `latest`. Changing this starts another restore, which replaces data if `overwrite` allows it."
+    description: "ID from midships-hook backup list, or latest. Changing this starts another restore, which replaces data if overwrite allows it."
     group: "General"
     type: "string"
     show_if: "liveSource.enabled=false"
   - variable: overwrite
     label: "Overwrite existing data"
-    description: "What happens to data in the target. Only a backup brings overwritten data back; `helm rollback` and `helm uninstall` do not. Changes apply without a restart."
+    description: "What happens to data in the target. Only a backup brings overwritten data back; helm rollback and helm uninstall do not. Changes apply without a restart."
     group: "General"
     type: "enum"
     options: ["Never", "MatchingKeys", "Everything"]
@@ -34,13 +34,13 @@ questions:
     max_length: 255
   - variable: files
     label: "Plain files"
-    description: "Files to restore instead of a backup, relative to the source's prefix, such as `dump.rdb` for Redis. They may be compressed with gzip or zstd and encrypted with age. Changing this starts another restore, which replaces data if `overwrite` allows it."
+    description: "Files to restore instead of a backup, relative to the source's prefix, such as dump.rdb for Redis. They may be compressed with gzip or zstd and encrypted with age. Changing this starts another restore, which replaces data if overwrite allows it."
     group: "General – Advanced"
     type: "array[string]"
     show_if: "liveSource.enabled=false"
   - variable: identitySecretName
     label: "Private key Secret"
-    description: "Secret whose key `identity` holds the age private key. Required for an encrypted backup. Changes apply without a restart."
+    description: "Secret whose key identity holds the age private key. Required for an encrypted backup. Changes apply without a restart."
     group: "General – Advanced"
     type: "string"
     max_length: 253
@@ -52,7 +52,7 @@ questions:
     type: "boolean"
   - variable: imagePullSecrets
     label: "Image pull Secrets"
-    description: "Names of the Secrets used to pull images (`imagePullSecrets`). Changes apply without a restart."
+    description: "Names of the Secrets used to pull images (imagePullSecrets). Changes apply without a restart."
     group: "General – Advanced"
     type: "array[string]"
   - variable: commonLabels
@@ -72,7 +72,7 @@ questions:
     type: "boolean"
   - variable: nameOverride
     label: "Name override"
-    description: "Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice. Cannot be changed after installation."
+    description: "Replaces the chart name in object names (RELEASE-NAME). Required when a parent chart includes this chart twice. Cannot be changed after installation."
     group: "General – Expert"
     type: "string"
     max_length: 63
@@ -84,12 +84,12 @@ questions:
     max_length: 63
   - variable: liveSource.enabled
     label: "Copy from running servers"
-    description: "Copy from running servers instead of a backup. They are not changed. Changing this starts another restore, which replaces data if `overwrite` allows it."
+    description: "Copy from running servers instead of a backup. They are not changed. Changing this starts another restore, which replaces data if overwrite allows it."
     group: "Live source"
     type: "boolean"
   - variable: liveSource.host
     label: "Host"
-    description: "DNS name or IP address of any server of the source, or of its Service, without a port. Changing this starts another restore, which replaces data if `overwrite` allows it."
+    description: "DNS name or IP address of any server of the source, or of its Service, without a port. Changing this starts another restore, which replaces data if overwrite allows it."
     group: "Live source"
     type: "string"
     max_length: 253
@@ -97,7 +97,7 @@ questions:
     show_if: "liveSource.enabled=true"
   - variable: liveSource.port
     label: "Port"
-    description: "Port of the source's servers, not of its Sentinels. Changing this starts another restore, which replaces data if `overwrite` allows it."
+    description: "Port of the source's servers, not of its Sentinels. Changing this starts another restore, which replaces data if overwrite allows it."
     group: "Live source"
     type: "int"
     min: 1
@@ -112,14 +112,14 @@ questions:
     show_if: "liveSource.enabled=true"
   - variable: liveSource.authentication.secretKey
     label: "Source authentication: Password key"
-    description: "Key of the password in the Secret. Bitnami uses `redis-password` or `valkey-password`. Changes apply without a restart."
+    description: "Key of the password in the Secret. Bitnami uses redis-password or valkey-password. Changes apply without a restart."
     group: "Live source – Advanced"
     type: "string"
     max_length: 244
     show_if: "liveSource.enabled=true"
   - variable: liveSource.tlsSecretName
     label: "Source TLS Secret"
-    description: "Secret with the source's `ca.crt`, plus `tls.crt` and `tls.key` if it requires client certificates. Leave empty for plaintext. Changes apply without a restart."
+    description: "Secret with the source's ca.crt, plus tls.crt and tls.key if it requires client certificates. Leave empty for plaintext. Changes apply without a restart."
     group: "Live source – Advanced"
     type: "string"
     max_length: 253
@@ -176,7 +176,7 @@ questions:
     show_if: "liveSource.enabled=false&&source.type=S3"
   - variable: source.s3.secretName
     label: "S3: Credentials Secret"
-    description: "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Changes apply without a restart."
+    description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. Changes apply without a restart."
     group: "Source"
     type: "string"
     max_length: 253
@@ -207,21 +207,21 @@ questions:
     show_if: "liveSource.enabled=false&&source.type=S3"
   - variable: source.s3.caSecretName
     label: "S3: CA Secret"
-    description: "Secret whose `ca.crt` is trusted in addition to the public CAs. Changes apply without a restart."
+    description: "Secret whose ca.crt is trusted in addition to the public CAs. Changes apply without a restart."
     group: "Source – Advanced"
     type: "string"
     max_length: 253
     show_if: "liveSource.enabled=false&&source.type=S3"
   - variable: source.prefix
     label: "Path prefix"
-    description: "Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Changes apply without a restart."
+    description: "Directory in the bucket or volume. Backups are stored under PREFIX/NAMESPACE/FULLNAME. Changes apply without a restart."
     group: "Source – Advanced"
     type: "string"
     max_length: 255
     show_if: "liveSource.enabled=false"
   - variable: source.s3.stsEndpoint
     label: "S3: STS endpoint"
-    description: "URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region. Changes apply without a restart."
+    description: "URL of the token service. Leave empty to use endpoint if that is set, or else AWS STS in the region. Changes apply without a restart."
     group: "Source – Expert"
     type: "string"
     max_length: 255
@@ -250,7 +250,7 @@ questions:
     show_if: "liveSource.enabled=false&&source.type=S3"
   - variable: authentication.secretName
     label: "Password Secret"
-    description: "The target's `authentication.secretName`. Leave empty if its password is generated or it has none. Changes apply without a restart."
+    description: "The target's authentication.secretName. Leave empty if its password is generated or it has none. Changes apply without a restart."
     group: "Authentication"
     type: "string"
     max_length: 253
@@ -262,18 +262,18 @@ questions:
     max_length: 244
   - variable: tls.secretName
     label: "TLS Secret"
-    description: "The target's `tls.secretName`. Leave empty if it does not use TLS. Changes apply without a restart."
+    description: "The target's tls.secretName. Leave empty if it does not use TLS. Changes apply without a restart."
     group: "TLS"
     type: "string"
     max_length: 253
   - variable: hook.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changes apply without a restart."
+    description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changes apply without a restart."
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changes apply without a restart."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changes apply without a restart."
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.requests.memory
@@ -283,7 +283,7 @@ questions:
     type: "string"
   - variable: hook.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changes apply without a restart."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changes apply without a restart."
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.limits.memory
@@ -293,37 +293,37 @@ questions:
     type: "string"
   - variable: hook.image.repository
     label: "Image: Repository"
-    description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). Changes apply without a restart."
+    description: "Image repository. imageRegistry is prepended unless it starts with a registry host (a name with a dot or a port, or localhost). Changes apply without a restart."
     group: "Hook Job – Advanced"
     type: "string"
     max_length: 255
   - variable: hook.deadlineSeconds
     label: "Job deadline (s)"
-    description: "Time limit of a hook Job, including retries and independent of Helm's timeout (`activeDeadlineSeconds`). 0 means one hour, or the longest estimate in the release's NOTES plus ten minutes if that is longer. Changes apply without a restart."
+    description: "Time limit of a hook Job, including retries and independent of Helm's timeout (activeDeadlineSeconds). 0 means one hour, or the longest estimate in the release's NOTES plus ten minutes if that is longer. Changes apply without a restart."
     group: "Hook Job – Advanced"
     type: "int"
     min: 0
     max: 604800
   - variable: hook.outputLogs
     label: "Print Job logs"
-    description: "When Helm prints hook Job logs (`helm.sh/hook-output-log-policy`). `Auto` omits the annotation if the Flux API is present, because it crashes helm-controller 1.4 to 1.6. Changes apply without a restart."
+    description: "When Helm prints hook Job logs (helm.sh/hook-output-log-policy). Auto omits the annotation if the Flux API is present, because it crashes helm-controller 1.4 to 1.6. Changes apply without a restart."
     group: "Hook Job – Advanced"
     type: "enum"
     options: ["Auto", "OnFailure", "Always", "Never"]
   - variable: hook.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changes apply without a restart."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changes apply without a restart."
     group: "Hook Job – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: hook.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changes apply without a restart."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changes apply without a restart."
     group: "Hook Job – Expert"
     type: "map[string]"
   - variable: hook.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changes apply without a restart."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changes apply without a restart."
     group: "Hook Job – Expert"
     type: "map[string]"
   - variable: hook.labels
@@ -338,35 +338,35 @@ questions:
     type: "map[string]"
   - variable: hook.nodeSelector
     label: "Node selector"
-    description: "Labels that a node must have to run hook pods (`nodeSelector`). Changes apply without a restart."
+    description: "Labels that a node must have to run hook pods (nodeSelector). Changes apply without a restart."
     group: "Hook Job – Expert"
     type: "map[string]"
   - variable: serviceAccount.annotations
     label: "Annotations"
-    description: "Annotations of the `ServiceAccount`, for example for workload identity. Changes apply without a restart."
+    description: "Annotations of the ServiceAccount, for example for workload identity. Changes apply without a restart."
     group: "ServiceAccount – Expert"
     type: "map[string]"
   - variable: platform.openShift
     label: "OpenShift"
-    description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changes apply without a restart."
+    description: "Omit the default user and group IDs so that the cluster assigns them. Auto detects the security.openshift.io API. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.serviceMesh
     label: "Service mesh"
-    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio and Linkerd. Changes apply without a restart."
+    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. Auto detects Istio and Linkerd. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.uniqueObjects
     label: "Unique object names"
-    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs, `helm template` and clusters with Flux. Changes apply without a restart."
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. Auto applies to installs, helm template and clusters with Flux. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changes apply without a restart."
+    description: "Keep short image names and fixed user IDs, and ignore global, so that a release from an older chart upgrades without a restart. Auto detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

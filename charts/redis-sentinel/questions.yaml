@@ -15,14 +15,14 @@ questions:
     max_length: 255
   - variable: masterName
     label: "Master name"
-    description: "Name that clients use to query Sentinel for the master (`sentinel monitor`). Cannot be changed after installation."
+    description: "Name that clients use to query Sentinel for the master (sentinel monitor). Cannot be changed after installation."
     group: "General"
     type: "string"
     min_length: 1
     max_length: 63
   - variable: imagePullSecrets
     label: "Image pull Secrets"
-    description: "Names of the Secrets used to pull images (`imagePullSecrets`). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Names of the Secrets used to pull images (imagePullSecrets). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "General – Advanced"
     type: "array[string]"
   - variable: commonLabels
@@ -43,7 +43,7 @@ questions:
     max_length: 60
   - variable: nameOverride
     label: "Name override"
-    description: "Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice. Cannot be changed after installation."
+    description: "Replaces the chart name in object names (RELEASE-NAME). Required when a parent chart includes this chart twice. Cannot be changed after installation."
     group: "General – Expert"
     type: "string"
     max_length: 63
@@ -60,47 +60,47 @@ questions:
     type: "boolean"
   - variable: nameLabel
     label: "Name label"
-    description: "Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service selects that label. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Replaces the chart name in the pod label app.kubernetes.io/name. Set it if another system's Service selects that label. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
     group: "General – Expert"
     type: "string"
     max_length: 63
   - variable: servers.replicas
     label: "Replicas"
-    description: "Number of replicas of the master. With 1, writes are rejected while it restarts, unless `minReplicas` is 0. Changing this adds or removes replicas (change_replicas), with a switchover if a removed pod is a master."
+    description: "Number of replicas of the master. With 1, writes are rejected while it restarts, unless minReplicas is 0. Changing this adds or removes replicas, with a switchover if a removed pod is a master."
     group: "Replication"
     type: "int"
     min: 1
     max: 8
   - variable: servers.minReplicas
     label: "Min replicas to write"
-    description: "The master rejects writes with fewer healthy replicas (`min-replicas-to-write`), which limits write loss in a network partition to `minReplicasLagSeconds`; 0 removes that limit. Replication is asynchronous, so a crash can still lose the latest writes. Changes apply without a restart."
+    description: "The master rejects writes with fewer healthy replicas (min-replicas-to-write), which limits write loss in a network partition to minReplicasLagSeconds; 0 removes that limit. Replication is asynchronous, so a crash can still lose the latest writes. Changes apply without a restart."
     group: "Replication"
     type: "int"
     min: 0
     max: 8
   - variable: servers.antiAffinity
     label: "Pod anti-affinity"
-    description: "How strictly servers are scheduled on different nodes. `Hard` is refused if there are fewer nodes than servers. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "How strictly servers are scheduled on different nodes. Hard is refused if there are fewer nodes than servers. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Replication"
     type: "enum"
     options: ["Soft", "Hard", "None"]
   - variable: servers.minReplicasLagSeconds
     label: "Max replica lag (s)"
-    description: "A replica stops counting toward `minReplicas` after this long without an acknowledgment (`min-replicas-max-lag`). Changes apply without a restart."
+    description: "A replica stops counting toward minReplicas after this long without an acknowledgment (min-replicas-max-lag). Changes apply without a restart."
     group: "Replication – Advanced"
     type: "int"
     min: 2
     max: 3600
   - variable: sentinels.count
     label: "Sentinels"
-    description: "Number of Sentinels. Must be odd, because an even number tolerates no more failures. Changing this adds or removes Sentinels (change_sentinels) without a failover."
+    description: "Number of Sentinels. Must be odd, because an even number tolerates no more failures. Changing this adds or removes Sentinels without a failover."
     group: "Sentinels"
     type: "int"
     min: 3
     max: 9
   - variable: sentinels.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart of the Sentinels only."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart of the Sentinels only."
     group: "Sentinels"
     type: "string"
   - variable: sentinels.resources.requests.memory
@@ -110,7 +110,7 @@ questions:
     type: "string"
   - variable: sentinels.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart of the Sentinels only."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this triggers a rolling restart of the Sentinels only."
     group: "Sentinels"
     type: "string"
   - variable: sentinels.resources.limits.memory
@@ -120,19 +120,19 @@ questions:
     type: "string"
   - variable: sentinels.storage.mode
     label: "Storage: Storage type"
-    description: "Type of the Sentinel state volume. `EmptyDir` is rejected, because a Sentinel that loses its state can vote twice and cause a split brain. Cannot be changed after installation."
+    description: "Type of the Sentinel state volume. EmptyDir is rejected, because a Sentinel that loses its state can vote twice and cause a split brain. Cannot be changed after installation."
     group: "Sentinels"
     type: "enum"
     options: ["EmptyDir", "HostPath", "StorageClass"]
   - variable: sentinels.storage.size
     label: "Storage: Volume size"
-    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`, the `sizeLimit` above which the pod is evicted. Increasing this expands the PVCs online (grow_volumes). Volumes cannot shrink. When sentinels.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. Volumes cannot shrink. When sentinels.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
     group: "Sentinels"
     type: "string"
     if: "(sentinels.storage.mode == \"EmptyDir\" || sentinels.storage.mode == \"StorageClass\")"
   - variable: sentinels.storage.className
     label: "Storage: Storage class"
-    description: "`storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class. Cannot be changed after installation."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Cannot be changed after installation."
     group: "Sentinels"
     type: "storageclass"
     show_if: "sentinels.storage.mode=StorageClass"
@@ -151,27 +151,27 @@ questions:
     max: 9
   - variable: sentinels.downAfterMilliseconds
     label: "Down-after timeout (ms)"
-    description: "How long the master can be unresponsive before a Sentinel marks it down (`down-after-milliseconds`). A command that blocks for longer has the same effect. Changing this triggers a rolling restart of the Sentinels only."
+    description: "How long the master can be unresponsive before a Sentinel marks it down (down-after-milliseconds). A command that blocks for longer has the same effect. Changing this triggers a rolling restart of the Sentinels only."
     group: "Sentinels – Advanced"
     type: "int"
     min: 1000
     max: 300000
   - variable: sentinels.metrics
     label: "Sentinel metrics"
-    description: "Run the metrics exporter beside each Sentinel too. It always runs while `alerts.enabled` is true. Changing this triggers a rolling restart of the Sentinels only."
+    description: "Run the metrics exporter beside each Sentinel too. It always runs while alerts.enabled is true. Changing this triggers a rolling restart of the Sentinels only."
     group: "Sentinels – Advanced"
     type: "boolean"
     show_if: "metrics.enabled=true"
   - variable: sentinels.storage.onScaleIn
     label: "Storage: PVC retention on scale-in"
-    description: "Whether to keep the PVC of a pod that scale-in removes (`whenScaled`). Changes apply without a restart."
+    description: "Whether to keep the PVC of a pod that scale-in removes (whenScaled). Changes apply without a restart."
     group: "Sentinels – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
     show_if: "sentinels.storage.mode=StorageClass"
   - variable: sentinels.storage.onUninstall
     label: "Storage: PVC retention on uninstall"
-    description: "Whether to keep the PVCs when the release is uninstalled (`whenDeleted`). Changes apply without a restart."
+    description: "Whether to keep the PVCs when the release is uninstalled (whenDeleted). Changes apply without a restart."
     group: "Sentinels – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
@@ -188,49 +188,49 @@ questions:
     type: "map[string]"
   - variable: sentinels.pod.nodeSelector
     label: "Pod settings: Node selector"
-    description: "Labels that a node must have to run the pods (`nodeSelector`). Changing this triggers a rolling restart of the Sentinels only."
+    description: "Labels that a node must have to run the pods (nodeSelector). Changing this triggers a rolling restart of the Sentinels only."
     group: "Sentinels – Advanced"
     type: "map[string]"
   - variable: sentinels.pod.priorityClassName
     label: "Pod settings: Priority class"
-    description: "Pod `priorityClassName`. Leave empty for the cluster default. Changing this triggers a rolling restart of the Sentinels only."
+    description: "Pod priorityClassName. Leave empty for the cluster default. Changing this triggers a rolling restart of the Sentinels only."
     group: "Sentinels – Advanced"
     type: "string"
     max_length: 253
   - variable: sentinels.failoverTimeoutMilliseconds
     label: "Failover timeout (ms)"
-    description: "Time limit of one failover attempt (`failover-timeout`). A retry starts after twice this time. Changing this triggers a rolling restart of the Sentinels only."
+    description: "Time limit of one failover attempt (failover-timeout). A retry starts after twice this time. Changing this triggers a rolling restart of the Sentinels only."
     group: "Sentinels – Expert"
     type: "int"
     min: 5000
     max: 3600000
   - variable: sentinels.parallelSyncs
     label: "Parallel syncs"
-    description: "Number of replicas that resynchronize at once after a failover (`parallel-syncs`). A syncing replica serves stale data or none. Changing this triggers a rolling restart of the Sentinels only."
+    description: "Number of replicas that resynchronize at once after a failover (parallel-syncs). A syncing replica serves stale data or none. Changing this triggers a rolling restart of the Sentinels only."
     group: "Sentinels – Expert"
     type: "int"
     min: 1
     max: 8
   - variable: sentinels.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart of the Sentinels only."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart of the Sentinels only."
     group: "Sentinels – Expert"
     type: "map[string]"
   - variable: sentinels.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart of the Sentinels only."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart of the Sentinels only."
     group: "Sentinels – Expert"
     type: "map[string]"
   - variable: sentinels.storage.accessMode
     label: "Storage: Access mode"
-    description: "Access mode of the PVCs (`accessModes`). Cannot be changed after installation."
+    description: "Access mode of the PVCs (accessModes). Cannot be changed after installation."
     group: "Sentinels – Expert"
     type: "enum"
     options: ["ReadWriteOnce", "ReadWriteOncePod", "ReadWriteMany"]
     show_if: "sentinels.storage.mode=StorageClass"
   - variable: sentinels.storage.hostPath
     label: "Storage: Host path"
-    description: "Base directory on the node (`hostPath`). Each pod uses the subdirectory `NAMESPACE/POD`. Cannot be changed after installation."
+    description: "Base directory on the node (hostPath). Each pod uses the subdirectory NAMESPACE/POD. Cannot be changed after installation."
     group: "Sentinels – Expert"
     type: "string"
     max_length: 1024
@@ -238,18 +238,18 @@ questions:
     show_if: "sentinels.storage.mode=HostPath"
   - variable: sentinels.storage.lostNodes
     label: "Storage: Lost nodes"
-    description: "Names of nodes that are permanently gone. Pods whose `HostPath` data was on them start empty on another node. Changes apply without a restart."
+    description: "Names of nodes that are permanently gone. Pods whose HostPath data was on them start empty on another node. Changes apply without a restart."
     group: "Sentinels – Expert"
     type: "array[string]"
     show_if: "sentinels.storage.mode=HostPath"
   - variable: sentinels.pod.hostNetwork
     label: "Pod settings: Host network"
-    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this triggers a rolling restart of the Sentinels only."
+    description: "Use the node's network. Needs one node per pod, the privileged Pod Security Standard and usually networkPolicy.enabled: false. Changing this triggers a rolling restart of the Sentinels only."
     group: "Sentinels – Expert"
     type: "boolean"
   - variable: server.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server"
     type: "string"
   - variable: server.resources.requests.memory
@@ -259,23 +259,23 @@ questions:
     type: "string"
   - variable: server.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server"
     type: "string"
   - variable: server.resources.limits.memory
     label: "Resources: Limits: Memory limit"
-    description: "Maximum memory of the Redis container. `maxmemory` is derived from it and `memory.percent`. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Maximum memory of the Redis container. maxmemory is derived from it and memory.percent. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server"
     type: "string"
   - variable: server.image.repository
     label: "Image: Repository"
-    description: "Image repository; leave empty for the official `library/redis` or `valkey/valkey`. `imageRegistry` is prepended unless it starts with a registry host. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Image repository; leave empty for the official library/redis or valkey/valkey. imageRegistry is prepended unless it starts with a registry host. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server – Advanced"
     type: "string"
     max_length: 255
   - variable: server.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest; leave empty to derive it from `version`. Its major and minor version must match `version`. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Image tag, optionally followed by a digest; leave empty to derive it from version. Its major and minor version must match version. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server – Advanced"
     type: "string"
   - variable: server.pod.labels
@@ -290,34 +290,34 @@ questions:
     type: "map[string]"
   - variable: server.pod.nodeSelector
     label: "Pod settings: Node selector"
-    description: "Labels that a node must have to run the pods (`nodeSelector`). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Labels that a node must have to run the pods (nodeSelector). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server – Advanced"
     type: "map[string]"
   - variable: server.pod.priorityClassName
     label: "Pod settings: Priority class"
-    description: "Pod `priorityClassName`. Leave empty for the cluster default. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Pod priorityClassName. Leave empty for the cluster default. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server – Advanced"
     type: "string"
     max_length: 253
   - variable: server.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: server.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server – Expert"
     type: "map[string]"
   - variable: server.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server – Expert"
     type: "map[string]"
   - variable: server.pod.terminationGracePeriodSeconds
     label: "Pod settings: Termination grace period (s)"
-    description: "Time allowed to save data and stop (`terminationGracePeriodSeconds`). 0 means 60 seconds plus one second per 32 MB of the memory limit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Time allowed to save data and stop (terminationGracePeriodSeconds). 0 means 60 seconds plus one second per 32 MB of the memory limit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server – Expert"
     type: "int"
     min: 0
@@ -331,70 +331,70 @@ questions:
     max: 86400
   - variable: server.pod.hostNetwork
     label: "Pod settings: Host network"
-    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Use the node's network. Needs one node per pod, the privileged Pod Security Standard and usually networkPolicy.enabled: false. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Server – Expert"
     type: "boolean"
   - variable: memory.policy
     label: "Eviction policy"
-    description: "Which keys to evict when `maxmemory` is reached (`maxmemory-policy`). Changes apply without a restart."
+    description: "Which keys to evict when maxmemory is reached (maxmemory-policy). Changes apply without a restart."
     group: "Memory"
     type: "enum"
     options: ["noeviction", "allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl"]
   - variable: memory.percent
     label: "Max memory (%)"
-    description: "`maxmemory` as a percentage of the container memory limit. 0 means 75 without persistence and 60 with it, leaving room for copy-on-write during saves. With a limit of up to 1Gi, 0 also lowers `maxmemory` to fit a small volume. Changes apply without a restart."
+    description: "maxmemory as a percentage of the container memory limit. 0 means 75 without persistence and 60 with it, leaving room for copy-on-write during saves. With a limit of up to 1Gi, 0 also lowers maxmemory to fit a small volume. Changes apply without a restart."
     group: "Memory – Advanced"
     type: "int"
     min: 0
     max: 90
   - variable: persistence.mode
     label: "Persistence mode"
-    description: "How data is stored on disk (`save`, `appendonly`); switching between RDB and AOF converts it at restart. With `None`, all data is lost if all servers restart at once. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "How data is stored on disk (save, appendonly); switching between RDB and AOF converts it at restart. With None, all data is lost if all servers restart at once. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Persistence"
     type: "enum"
     options: ["None", "Snapshots", "AppendOnly", "Both"]
   - variable: persistence.flush
     label: "AOF fsync policy"
-    description: "When the AOF is flushed to disk (`appendfsync`). Changes apply without a restart."
+    description: "When the AOF is flushed to disk (appendfsync). Changes apply without a restart."
     group: "Persistence"
     type: "enum"
     options: ["Always", "EverySecond", "Never"]
     if: "(persistence.mode == \"AppendOnly\" || persistence.mode == \"Both\")"
   - variable: persistence.storage.mode
     label: "Storage: Storage type"
-    description: "Type of the data volume: a PVC from a storage class (including NFS), a `hostPath` or an `emptyDir`. Cannot be changed after installation."
+    description: "Type of the data volume: a PVC from a storage class (including NFS), a hostPath or an emptyDir. Cannot be changed after installation."
     group: "Persistence"
     type: "enum"
     options: ["EmptyDir", "HostPath", "StorageClass"]
   - variable: persistence.storage.size
     label: "Storage: Volume size"
-    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`, the `sizeLimit` above which the pod is evicted. Increasing this expands the PVCs online (grow_volumes). Volumes cannot shrink. When persistence.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. Volumes cannot shrink. When persistence.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
     group: "Persistence"
     type: "string"
     if: "(persistence.storage.mode == \"EmptyDir\" || persistence.storage.mode == \"StorageClass\")"
   - variable: persistence.storage.className
     label: "Storage: Storage class"
-    description: "`storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class. Cannot be changed after installation."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Cannot be changed after installation."
     group: "Persistence"
     type: "storageclass"
     show_if: "persistence.storage.mode=StorageClass"
   - variable: persistence.storage.onScaleIn
     label: "Storage: PVC retention on scale-in"
-    description: "Whether to keep the PVC of a pod that scale-in removes (`whenScaled`). Changes apply without a restart."
+    description: "Whether to keep the PVC of a pod that scale-in removes (whenScaled). Changes apply without a restart."
     group: "Persistence – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
     show_if: "persistence.storage.mode=StorageClass"
   - variable: persistence.storage.onUninstall
     label: "Storage: PVC retention on uninstall"
-    description: "Whether to keep the PVCs when the release is uninstalled (`whenDeleted`). Changes apply without a restart."
+    description: "Whether to keep the PVCs when the release is uninstalled (whenDeleted). Changes apply without a restart."
     group: "Persistence – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
     show_if: "persistence.storage.mode=StorageClass"
   - variable: persistence.rewritePercent
     label: "AOF rewrite percentage (%)"
-    description: "AOF growth that triggers a rewrite (`auto-aof-rewrite-percentage`). 0 disables automatic rewrites. Changes apply without a restart."
+    description: "AOF growth that triggers a rewrite (auto-aof-rewrite-percentage). 0 disables automatic rewrites. Changes apply without a restart."
     group: "Persistence – Expert"
     type: "int"
     min: 0
@@ -402,7 +402,7 @@ questions:
     if: "(persistence.mode == \"AppendOnly\" || persistence.mode == \"Both\")"
   - variable: persistence.rewriteLeastMegabytes
     label: "AOF rewrite minimum size (MB)"
-    description: "Minimum AOF size for an automatic rewrite (`auto-aof-rewrite-min-size`). Changes apply without a restart."
+    description: "Minimum AOF size for an automatic rewrite (auto-aof-rewrite-min-size). Changes apply without a restart."
     group: "Persistence – Expert"
     type: "int"
     min: 1
@@ -410,14 +410,14 @@ questions:
     if: "(persistence.mode == \"AppendOnly\" || persistence.mode == \"Both\")"
   - variable: persistence.storage.accessMode
     label: "Storage: Access mode"
-    description: "Access mode of the PVCs (`accessModes`). Cannot be changed after installation."
+    description: "Access mode of the PVCs (accessModes). Cannot be changed after installation."
     group: "Persistence – Expert"
     type: "enum"
     options: ["ReadWriteOnce", "ReadWriteOncePod", "ReadWriteMany"]
     show_if: "persistence.storage.mode=StorageClass"
   - variable: persistence.storage.hostPath
     label: "Storage: Host path"
-    description: "Base directory on the node (`hostPath`). Each pod uses the subdirectory `NAMESPACE/POD`. Cannot be changed after installation."
+    description: "Base directory on the node (hostPath). Each pod uses the subdirectory NAMESPACE/POD. Cannot be changed after installation."
     group: "Persistence – Expert"
     type: "string"
     max_length: 1024
@@ -425,54 +425,54 @@ questions:
     show_if: "persistence.storage.mode=HostPath"
   - variable: persistence.storage.lostNodes
     label: "Storage: Lost nodes"
-    description: "Names of nodes that are permanently gone. Pods whose `HostPath` data was on them start empty on another node. Changes apply without a restart."
+    description: "Names of nodes that are permanently gone. Pods whose HostPath data was on them start empty on another node. Changes apply without a restart."
     group: "Persistence – Expert"
     type: "array[string]"
     show_if: "persistence.storage.mode=HostPath"
   - variable: tuning.timeoutSeconds
     label: "Idle timeout (s)"
-    description: "Close client connections that are idle for this long (`timeout`). 0 disables the timeout. Changes apply without a restart."
+    description: "Close client connections that are idle for this long (timeout). 0 disables the timeout. Changes apply without a restart."
     group: "Tuning – Advanced"
     type: "int"
     min: 0
     max: 604800
   - variable: tuning.maxClients
     label: "Max clients"
-    description: "Maximum number of client connections (`maxclients`). The node's open file limit can lower it. Changes apply without a restart."
+    description: "Maximum number of client connections (maxclients). The node's open file limit can lower it. Changes apply without a restart."
     group: "Tuning – Advanced"
     type: "int"
     min: 10
     max: 1000000
   - variable: tuning.databases
     label: "Databases"
-    description: "Number of logical databases (`databases`). Before lowering it, move or delete all keys in the databases to be removed. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Number of logical databases (databases). Before lowering it, move or delete all keys in the databases to be removed. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Tuning – Advanced"
     type: "int"
     min: 1
     max: 16384
   - variable: tuning.slowMicroseconds
     label: "Slow log threshold (µs)"
-    description: "Log commands slower than this (`slowlog-log-slower-than`). 0 logs every command and -1 disables the log. Changes apply without a restart."
+    description: "Log commands slower than this (slowlog-log-slower-than). 0 logs every command and -1 disables the log. Changes apply without a restart."
     group: "Tuning – Advanced"
     type: "int"
     min: -1
     max: 60000000
   - variable: tuning.slowRemembered
     label: "Slow log length"
-    description: "Maximum number of slow log entries (`slowlog-max-len`). Changes apply without a restart."
+    description: "Maximum number of slow log entries (slowlog-max-len). Changes apply without a restart."
     group: "Tuning – Advanced"
     type: "int"
     min: 0
     max: 100000
   - variable: tuning.keyspaceEvents
     label: "Keyspace notifications"
-    description: "Event classes to publish (`notify-keyspace-events`), such as `Ex` for expired keys. Leave empty to disable. Changes apply without a restart."
+    description: "Event classes to publish (notify-keyspace-events), such as Ex for expired keys. Leave empty to disable. Changes apply without a restart."
     group: "Tuning – Advanced"
     type: "string"
     max_length: 16
   - variable: tuning.lazyFreeing
     label: "Lazy freeing"
-    description: "Free the memory of deleted keys in the background, so that large keys do not block clients (`lazyfree-*`). Changes apply without a restart."
+    description: "Free the memory of deleted keys in the background, so that large keys do not block clients (lazyfree-*). Changes apply without a restart."
     group: "Tuning – Advanced"
     type: "boolean"
   - variable: tuning.bundledModules
@@ -483,76 +483,76 @@ questions:
     options: ["Auto", "Enabled", "Disabled"]
   - variable: tuning.disabledCommands
     label: "Disabled commands"
-    description: "Commands that no client can run, such as `FLUSHALL`, `FLUSHDB` and `KEYS` (`rename-command`). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Commands that no client can run, such as FLUSHALL, FLUSHDB and KEYS (rename-command). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Tuning – Advanced"
     type: "array[string]"
   - variable: tuning.configuration
     label: "Extra configuration"
-    description: "Additional `redis.conf` directives, such as `maxmemory-samples: 10`; booleans become `yes` and `no`, and directives managed by the chart are rejected. Common runtime settings, such as `lfu-decay-time`, apply without a restart. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Additional redis.conf directives, such as maxmemory-samples: 10; booleans become yes and no, and directives managed by the chart are rejected. Common runtime settings, such as lfu-decay-time, apply without a restart. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Tuning – Advanced"
     type: "map[string]"
   - variable: tuning.tcpKeepaliveSeconds
     label: "TCP keepalive (s)"
-    description: "Interval of the keepalive probes that detect dead peers (`tcp-keepalive`). 0 disables them. Changes apply without a restart."
+    description: "Interval of the keepalive probes that detect dead peers (tcp-keepalive). 0 disables them. Changes apply without a restart."
     group: "Tuning – Expert"
     type: "int"
     min: 0
     max: 86400
   - variable: tuning.threads
     label: "I/O threads"
-    description: "Number of client I/O threads (`io-threads`; version 6.0 or later). Threads beyond the CPU limit bring no benefit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Number of client I/O threads (io-threads; version 6.0 or later). Threads beyond the CPU limit bring no benefit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Tuning – Expert"
     type: "int"
     min: 1
     max: 64
   - variable: tuning.latencyMilliseconds
     label: "Latency monitor threshold (ms)"
-    description: "Record events slower than this for the `LATENCY` command (`latency-monitor-threshold`). 0 disables the monitor. Changes apply without a restart."
+    description: "Record events slower than this for the LATENCY command (latency-monitor-threshold). 0 disables the monitor. Changes apply without a restart."
     group: "Tuning – Expert"
     type: "int"
     min: 0
     max: 60000
   - variable: tuning.activeDefragmentation
     label: "Active defragmentation"
-    description: "Defragment memory while serving (`activedefrag`). Requires an image built with jemalloc, such as the official ones. Changes apply without a restart."
+    description: "Defragment memory while serving (activedefrag). Requires an image built with jemalloc, such as the official ones. Changes apply without a restart."
     group: "Tuning – Expert"
     type: "boolean"
   - variable: tuning.compactHashFields
     label: "Hash max ziplist entries"
-    description: "Maximum number of fields in a compactly encoded hash (`hash-max-ziplist-entries`). Changes apply without a restart."
+    description: "Maximum number of fields in a compactly encoded hash (hash-max-ziplist-entries). Changes apply without a restart."
     group: "Tuning – Expert"
     type: "int"
     min: 0
     max: 1000000
   - variable: tuning.compactHashBytes
     label: "Hash max ziplist value (B)"
-    description: "Maximum field or value length in a compactly encoded hash (`hash-max-ziplist-value`). Changes apply without a restart."
+    description: "Maximum field or value length in a compactly encoded hash (hash-max-ziplist-value). Changes apply without a restart."
     group: "Tuning – Expert"
     type: "int"
     min: 0
     max: 1000000
   - variable: tuning.compactSortedSetMembers
     label: "Sorted set max ziplist entries"
-    description: "Maximum number of members in a compactly encoded sorted set (`zset-max-ziplist-entries`). Changes apply without a restart."
+    description: "Maximum number of members in a compactly encoded sorted set (zset-max-ziplist-entries). Changes apply without a restart."
     group: "Tuning – Expert"
     type: "int"
     min: 0
     max: 1000000
   - variable: tuning.compactSortedSetBytes
     label: "Sorted set max ziplist value (B)"
-    description: "Maximum member length in a compactly encoded sorted set (`zset-max-ziplist-value`). Changes apply without a restart."
+    description: "Maximum member length in a compactly encoded sorted set (zset-max-ziplist-value). Changes apply without a restart."
     group: "Tuning – Expert"
     type: "int"
     min: 0
     max: 1000000
   - variable: tuning.modules
     label: "Extra modules"
-    description: "Other modules to load: an absolute path in the container, optionally followed by arguments (`loadmodule`). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Other modules to load: an absolute path in the container, optionally followed by arguments (loadmodule). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Tuning – Expert"
     type: "array[string]"
   - variable: authentication.source
     label: "Password source"
-    description: "Source of the client password (`requirepass`). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Source of the client password (requirepass). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Authentication"
     type: "enum"
     options: ["Generated", "Secret", "None"]
@@ -566,20 +566,20 @@ questions:
     show_if: "authentication.source=Secret"
   - variable: authentication.secretKey
     label: "Password key"
-    description: "Key of the password in the Secret; its value must be one non-empty line. On version 6.2 or later, a password under `previous-KEY` is also accepted, for rotation. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Key of the password in the Secret; its value must be one non-empty line. On version 6.2 or later, a password under previous-KEY is also accepted, for rotation. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Authentication – Advanced"
     type: "string"
     max_length: 244
     show_if: "authentication.source=Secret"
   - variable: tls.secretName
     label: "TLS Secret"
-    description: "Secret with `tls.crt`, `tls.key` and `ca.crt`; enables TLS on ports 6380 (Redis) and 26380 (Sentinel) and between all pods (version 6.0 or later). Sentinel then returns the TLS port to clients. Cannot be changed after installation."
+    description: "Secret with tls.crt, tls.key and ca.crt; enables TLS on ports 6380 (Redis) and 26380 (Sentinel) and between all pods (version 6.0 or later). Sentinel then returns the TLS port to clients. Cannot be changed after installation."
     group: "TLS"
     type: "string"
     max_length: 253
   - variable: tls.enforced
     label: "Require TLS"
-    description: "Close the plaintext port 6379. On a running release, first set `tls.secretName` and move clients to port 6380. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Close the plaintext port 6379. On a running release, first set tls.secretName and move clients to port 6380. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "TLS"
     type: "boolean"
   - variable: networkPolicy.enabled
@@ -599,13 +599,13 @@ questions:
     type: "array[string]"
   - variable: outside.type
     label: "Service type"
-    description: "Type of the per-pod Services. Sentinel returns in-cluster host names (IPs before 6.2), so external DNS or the client must map them to these Services; otherwise use `haproxy`. Changes apply without a restart."
+    description: "Type of the per-pod Services. Sentinel returns in-cluster host names (IPs before 6.2), so external DNS or the client must map them to these Services; otherwise use haproxy. Changes apply without a restart."
     group: "External access – Advanced"
     type: "enum"
     options: ["ClusterIP", "NodePort", "LoadBalancer"]
   - variable: outside.firstNodePort
     label: "First NodePort"
-    description: "`nodePort` of the first server; the other servers use the following ports. Sentinel ports start 10 higher. Changes apply without a restart."
+    description: "nodePort of the first server; the other servers use the following ports. Sentinel ports start 10 higher. Changes apply without a restart."
     group: "External access – Advanced"
     type: "int"
     min: 30000
@@ -613,20 +613,20 @@ questions:
     show_if: "outside.type=NodePort"
   - variable: outside.loadBalancerClass
     label: "Load balancer class"
-    description: "`loadBalancerClass` of the Services; leave empty for the cluster default. Immutable while load balancers are enabled. Changes apply without a restart. When outside.type == LoadBalancer: Cannot be changed after installation."
+    description: "loadBalancerClass of the Services; leave empty for the cluster default. Immutable while load balancers are enabled. Changes apply without a restart. When outside.type == LoadBalancer: Cannot be changed after installation."
     group: "External access – Advanced"
     type: "string"
     max_length: 317
     show_if: "outside.type=LoadBalancer"
   - variable: outside.sourceRanges
     label: "Allowed source ranges"
-    description: "Client CIDRs allowed by the load balancer, such as `192.0.2.0/24` (`loadBalancerSourceRanges`). Leave empty to allow all. Changes apply without a restart."
+    description: "Client CIDRs allowed by the load balancer, such as 192.0.2.0/24 (loadBalancerSourceRanges). Leave empty to allow all. Changes apply without a restart."
     group: "External access – Advanced"
     type: "array[string]"
     show_if: "outside.type=LoadBalancer"
   - variable: outside.externalDns
     label: "ExternalDNS annotations"
-    description: "Annotate each external Service for `ExternalDNS` with the host name that Sentinel returns (version 6.2 or later). Changes apply without a restart."
+    description: "Annotate each external Service for ExternalDNS with the host name that Sentinel returns (version 6.2 or later). Changes apply without a restart."
     group: "External access – Advanced"
     type: "boolean"
     show_if: "outside.type=LoadBalancer"
@@ -658,13 +658,13 @@ questions:
     show_if: "haproxy.enabled=true"
   - variable: haproxy.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changing this replaces the pods in a rolling update, closing their connections."
     group: "HAProxy"
     type: "string"
     show_if: "haproxy.enabled=true"
   - variable: haproxy.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "HAProxy"
     type: "string"
     show_if: "haproxy.enabled=true"
@@ -676,7 +676,7 @@ questions:
     show_if: "haproxy.enabled=true"
   - variable: haproxy.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "HAProxy"
     type: "string"
     show_if: "haproxy.enabled=true"
@@ -688,14 +688,14 @@ questions:
     show_if: "haproxy.enabled=true"
   - variable: haproxy.pod.antiAffinity
     label: "Pod settings: Pod anti-affinity"
-    description: "How strictly HAProxy pods are scheduled on different nodes (`podAntiAffinity`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "How strictly HAProxy pods are scheduled on different nodes (podAntiAffinity). Changing this replaces the pods in a rolling update, closing their connections."
     group: "HAProxy"
     type: "enum"
     options: ["Soft", "Hard", "None"]
     show_if: "haproxy.enabled=true"
   - variable: haproxy.maxConnections
     label: "Max connections"
-    description: "Maximum concurrent connections per HAProxy pod (`maxconn`). Further connections wait. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Maximum concurrent connections per HAProxy pod (maxconn). Further connections wait. Changing this replaces the pods in a rolling update, closing their connections."
     group: "HAProxy – Advanced"
     type: "int"
     min: 10
@@ -703,7 +703,7 @@ questions:
     show_if: "haproxy.enabled=true"
   - variable: haproxy.service.nodePort
     label: "Service: NodePort"
-    description: "Plaintext `nodePort` for the master, from 30000 to 32767, or 0 to let Kubernetes assign one. Unused when TLS is enforced. Changes apply without a restart."
+    description: "Plaintext nodePort for the master, from 30000 to 32767, or 0 to let Kubernetes assign one. Unused when TLS is enforced. Changes apply without a restart."
     group: "HAProxy – Advanced"
     type: "int"
     min: 0
@@ -711,7 +711,7 @@ questions:
     show_if: "haproxy.enabled=true&&haproxy.service.type=NodePort"
   - variable: haproxy.service.tlsNodePort
     label: "Service: TLS NodePort"
-    description: "TLS `nodePort`, from 30000 to 32767, or 0 to let Kubernetes assign one. Used when `tls.secretName` is set. Changes apply without a restart."
+    description: "TLS nodePort, from 30000 to 32767, or 0 to let Kubernetes assign one. Used when tls.secretName is set. Changes apply without a restart."
     group: "HAProxy – Advanced"
     type: "int"
     min: 0
@@ -719,7 +719,7 @@ questions:
     show_if: "haproxy.enabled=true&&haproxy.service.type=NodePort"
   - variable: haproxy.service.readNodePort
     label: "Service: Read-only NodePort"
-    description: "Plaintext `nodePort` for the replicas, from 30000 to 32767, or 0 to let Kubernetes assign one. Changes apply without a restart."
+    description: "Plaintext nodePort for the replicas, from 30000 to 32767, or 0 to let Kubernetes assign one. Changes apply without a restart."
     group: "HAProxy – Advanced"
     type: "int"
     min: 0
@@ -727,7 +727,7 @@ questions:
     show_if: "haproxy.enabled=true&&haproxy.service.type=NodePort"
   - variable: haproxy.service.readTlsNodePort
     label: "Service: Read-only TLS NodePort"
-    description: "TLS `nodePort` for the replicas, from 30000 to 32767, or 0 to let Kubernetes assign one. Changes apply without a restart."
+    description: "TLS nodePort for the replicas, from 30000 to 32767, or 0 to let Kubernetes assign one. Changes apply without a restart."
     group: "HAProxy – Advanced"
     type: "int"
     min: 0
@@ -735,14 +735,14 @@ questions:
     show_if: "haproxy.enabled=true&&haproxy.service.type=NodePort"
   - variable: haproxy.service.loadBalancerClass
     label: "Service: Load balancer class"
-    description: "`loadBalancerClass` of the Service; leave empty for the cluster default. Immutable while the Service type is `LoadBalancer`. Changes apply without a restart. When haproxy.service.type == LoadBalancer: Cannot be changed after installation."
+    description: "loadBalancerClass of the Service; leave empty for the cluster default. Immutable while the Service type is LoadBalancer. Changes apply without a restart. When haproxy.service.type == LoadBalancer: Cannot be changed after installation."
     group: "HAProxy – Advanced"
     type: "string"
     max_length: 317
     show_if: "haproxy.enabled=true&&haproxy.service.type=LoadBalancer"
   - variable: haproxy.service.sourceRanges
     label: "Service: Allowed source ranges"
-    description: "Client CIDRs allowed by the load balancer, such as `192.0.2.0/24` (`loadBalancerSourceRanges`). Leave empty to allow all. Changes apply without a restart."
+    description: "Client CIDRs allowed by the load balancer, such as 192.0.2.0/24 (loadBalancerSourceRanges). Leave empty to allow all. Changes apply without a restart."
     group: "HAProxy – Advanced"
     type: "array[string]"
     show_if: "haproxy.enabled=true&&haproxy.service.type=LoadBalancer"
@@ -754,7 +754,7 @@ questions:
     show_if: "haproxy.enabled=true"
   - variable: haproxy.image.repository
     label: "Image: Repository"
-    description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Image repository. imageRegistry is prepended unless it starts with a registry host (a name with a dot or a port, or localhost). Changing this replaces the pods in a rolling update, closing their connections."
     group: "HAProxy – Advanced"
     type: "string"
     max_length: 255
@@ -773,51 +773,51 @@ questions:
     show_if: "haproxy.enabled=true"
   - variable: haproxy.pod.nodeSelector
     label: "Pod settings: Node selector"
-    description: "Labels that a node must have to run the pods (`nodeSelector`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Labels that a node must have to run the pods (nodeSelector). Changing this replaces the pods in a rolling update, closing their connections."
     group: "HAProxy – Advanced"
     type: "map[string]"
     show_if: "haproxy.enabled=true"
   - variable: haproxy.pod.priorityClassName
     label: "Pod settings: Priority class"
-    description: "Pod `priorityClassName`. Leave empty for the cluster default. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Pod priorityClassName. Leave empty for the cluster default. Changing this replaces the pods in a rolling update, closing their connections."
     group: "HAProxy – Advanced"
     type: "string"
     max_length: 253
     show_if: "haproxy.enabled=true"
   - variable: haproxy.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changing this replaces the pods in a rolling update, closing their connections."
     group: "HAProxy – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "haproxy.enabled=true"
   - variable: haproxy.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "HAProxy – Expert"
     type: "map[string]"
     show_if: "haproxy.enabled=true"
   - variable: haproxy.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "HAProxy – Expert"
     type: "map[string]"
     show_if: "haproxy.enabled=true"
   - variable: haproxy.pod.hostNetwork
     label: "Pod settings: Host network"
-    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Use the node's network. Needs one node per pod, the privileged Pod Security Standard and usually networkPolicy.enabled: false. Changing this replaces the pods in a rolling update, closing their connections."
     group: "HAProxy – Expert"
     type: "boolean"
     show_if: "haproxy.enabled=true"
   - variable: metrics.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics"
     type: "string"
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics"
     type: "string"
     show_if: "metrics.enabled=true"
@@ -829,7 +829,7 @@ questions:
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics"
     type: "string"
     show_if: "metrics.enabled=true"
@@ -841,25 +841,25 @@ questions:
     show_if: "metrics.enabled=true"
   - variable: metrics.enabled
     label: "Enable metrics"
-    description: "Run a `redis_exporter` sidecar that serves Prometheus metrics on port 9121. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Run a redis_exporter sidecar that serves Prometheus metrics on port 9121. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics – Advanced"
     type: "boolean"
   - variable: metrics.image.repository
     label: "Image: Repository"
-    description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Image repository. imageRegistry is prepended unless it starts with a registry host (a name with a dot or a port, or localhost). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics – Advanced"
     type: "string"
     max_length: 255
     show_if: "metrics.enabled=true"
   - variable: metrics.serviceMonitor.enabled
     label: "ServiceMonitor: Create ServiceMonitor"
-    description: "Create a `ServiceMonitor`; requires the Prometheus Operator CRDs. When false, pods get Prometheus scrape annotations instead. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Create a ServiceMonitor; requires the Prometheus Operator CRDs. When false, pods get Prometheus scrape annotations instead. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics – Advanced"
     type: "boolean"
     show_if: "metrics.enabled=true"
   - variable: metrics.serviceMonitor.intervalSeconds
     label: "ServiceMonitor: Scrape interval (s)"
-    description: "How often Prometheus scrapes the metrics (`interval`). Changes apply without a restart."
+    description: "How often Prometheus scrapes the metrics (interval). Changes apply without a restart."
     group: "Metrics – Advanced"
     type: "int"
     min: 5
@@ -867,56 +867,56 @@ questions:
     show_if: "metrics.enabled=true&&metrics.serviceMonitor.enabled=true"
   - variable: metrics.serviceMonitor.labels
     label: "ServiceMonitor: Labels"
-    description: "Labels of the `ServiceMonitor`, to match the `serviceMonitorSelector` of Prometheus. Changes apply without a restart."
+    description: "Labels of the ServiceMonitor, to match the serviceMonitorSelector of Prometheus. Changes apply without a restart."
     group: "Metrics – Advanced"
     type: "map[string]"
     show_if: "metrics.enabled=true&&metrics.serviceMonitor.enabled=true"
   - variable: metrics.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics – Expert"
     type: "map[string]"
     show_if: "metrics.enabled=true"
   - variable: metrics.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Metrics – Expert"
     type: "map[string]"
     show_if: "metrics.enabled=true"
   - variable: alerts.enabled
     label: "Enable alerts"
-    description: "Create alert rules for this release. Requires `metrics.enabled`. Changing this triggers a rolling restart of the Sentinels only."
+    description: "Create alert rules for this release. Requires metrics.enabled. Changing this triggers a rolling restart of the Sentinels only."
     group: "Alerts – Advanced"
     type: "boolean"
   - variable: alerts.format
     label: "Format"
-    description: "Kind of object that holds the rules. `PrometheusRule` requires the Prometheus Operator CRDs. Changes apply without a restart."
+    description: "Kind of object that holds the rules. PrometheusRule requires the Prometheus Operator CRDs. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "enum"
     options: ["PrometheusRule", "ConfigMap"]
     show_if: "alerts.enabled=true"
   - variable: alerts.resourceLabels
     label: "Resource labels"
-    description: "Labels of the created objects, to match `ruleSelector` and `alertmanagerConfigSelector`. Changes apply without a restart."
+    description: "Labels of the created objects, to match ruleSelector and alertmanagerConfigSelector. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "map[string]"
     show_if: "alerts.enabled=true"
   - variable: alerts.labels
     label: "Alert labels"
-    description: "Extra labels of every alert, such as `team`. Values are plain text, not templates. Changes apply without a restart."
+    description: "Extra labels of every alert, such as team. Values are plain text, not templates. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "map[string]"
     show_if: "alerts.enabled=true"
   - variable: alerts.runbookUrl
     label: "Runbook URL"
-    description: "URL at which you host `docs/runbook.md`. Each alert links to its section. Changes apply without a restart."
+    description: "URL at which you host docs/runbook.md. Each alert links to its section. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "string"
     max_length: 1024
@@ -953,7 +953,7 @@ questions:
     show_if: "alerts.enabled=true"
   - variable: alerts.thresholds.connectionsPercent
     label: "Thresholds: Connection usage (%)"
-    description: "Connected clients, as a percentage of `maxclients`. Changes apply without a restart."
+    description: "Connected clients, as a percentage of maxclients. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "int"
     min: 1
@@ -961,7 +961,7 @@ questions:
     show_if: "alerts.enabled=true"
   - variable: alerts.thresholds.replicationLagSeconds
     label: "Thresholds: Replication lag (s)"
-    description: "Time since a replica last acknowledged the replication stream. Redis disconnects it after `repl-timeout`. Changes apply without a restart."
+    description: "Time since a replica last acknowledged the replication stream. Redis disconnects it after repl-timeout. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "int"
     min: 1
@@ -1003,41 +1003,41 @@ questions:
     show_if: "alerts.enabled=true"
   - variable: alerts.severities
     label: "Severities"
-    description: "Severity overrides by alert name: `info`, `warning` or `critical`. Changes apply without a restart."
+    description: "Severity overrides by alert name: info, warning or critical. Changes apply without a restart."
     group: "Alerts – Expert"
     type: "map[string]"
     show_if: "alerts.enabled=true"
   - variable: alerts.durations
     label: "Pending periods"
-    description: "Overrides by alert name of how long a condition must hold before the alert fires (`for`), such as `10m`. Changes apply without a restart."
+    description: "Overrides by alert name of how long a condition must hold before the alert fires (for), such as 10m. Changes apply without a restart."
     group: "Alerts – Expert"
     type: "map[string]"
     show_if: "alerts.enabled=true"
   - variable: grafanaDashboard.enabled
     label: "Create dashboard"
-    description: "Create a ConfigMap for Grafana's dashboard sidecar. The dashboard shows releases that have `metrics.enabled`. Changes apply without a restart."
+    description: "Create a ConfigMap for Grafana's dashboard sidecar. The dashboard shows releases that have metrics.enabled. Changes apply without a restart."
     group: "Grafana dashboard – Advanced"
     type: "boolean"
   - variable: grafanaDashboard.labels
     label: "Labels"
-    description: "Labels of the ConfigMap, merged over `grafana_dashboard: \"1\"`. Changes apply without a restart."
+    description: "Labels of the ConfigMap, merged over grafana_dashboard: \"1\". Changes apply without a restart."
     group: "Grafana dashboard – Expert"
     type: "map[string]"
     show_if: "grafanaDashboard.enabled=true"
   - variable: grafanaDashboard.annotations
     label: "Annotations"
-    description: "Annotations of the ConfigMap, such as `grafana_folder`. Changes apply without a restart."
+    description: "Annotations of the ConfigMap, such as grafana_folder. Changes apply without a restart."
     group: "Grafana dashboard – Expert"
     type: "map[string]"
     show_if: "grafanaDashboard.enabled=true"
   - variable: zones.enabled
     label: "Spread across zones"
-    description: "Spread pods evenly by the node label `topology.kubernetes.io/zone`, and refuse a layout that cannot survive the loss of a zone. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Spread pods evenly by the node label topology.kubernetes.io/zone, and refuse a layout that cannot survive the loss of a zone. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Availability zones – Advanced"
     type: "boolean"
   - variable: zones.count
     label: "Number of zones"
-    description: "Number of zones that have eligible nodes (`minDomains`). With fewer zones, pods stay Pending. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Number of zones that have eligible nodes (minDomains). With fewer zones, pods stay Pending. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Availability zones – Advanced"
     type: "int"
     min: 2
@@ -1045,13 +1045,13 @@ questions:
     show_if: "zones.enabled=true"
   - variable: replication.role
     label: "Site role"
-    description: "Role of this release. To switch over, first make the primary a standby, then make the standby a primary. Both releases need the same password and TLS settings. Changing this promotes or demotes the site (change_role); a standby rejects writes. With Sentinel, changing the role from or to None triggers a rolling restart."
+    description: "Role of this release. To switch over, first make the primary a standby, then make the standby a primary. Both releases need the same password and TLS settings. Changing this promotes or demotes the site; a standby rejects writes. With Sentinel, changing the role from or to None triggers a rolling restart."
     group: "Cross-site replication – Advanced"
     type: "enum"
     options: ["None", "Primary", "Standby"]
   - variable: replication.primaryHost
     label: "Primary host"
-    description: "DNS name or IP address of the primary, without a port: its external Service, or with Sentinel its HAProxy Service. Changing this promotes or demotes the site (change_role); a standby rejects writes. With Sentinel, changing the role from or to None triggers a rolling restart."
+    description: "DNS name or IP address of the primary, without a port: its external Service, or with Sentinel its HAProxy Service. Changing this promotes or demotes the site; a standby rejects writes. With Sentinel, changing the role from or to None triggers a rolling restart."
     group: "Cross-site replication – Advanced"
     type: "string"
     max_length: 253
@@ -1059,7 +1059,7 @@ questions:
     show_if: "replication.role=Standby"
   - variable: replication.primaryPort
     label: "Primary port"
-    description: "Port of the primary. With `tls.secretName`, use its TLS port, usually 6380. Changing this promotes or demotes the site (change_role); a standby rejects writes. With Sentinel, changing the role from or to None triggers a rolling restart."
+    description: "Port of the primary. With tls.secretName, use its TLS port, usually 6380. Changing this promotes or demotes the site; a standby rejects writes. With Sentinel, changing the role from or to None triggers a rolling restart."
     group: "Cross-site replication – Advanced"
     type: "int"
     min: 2
@@ -1079,7 +1079,7 @@ questions:
     if: "(replication.role == \"Primary\" || replication.role == \"Standby\")"
   - variable: takeover.enabled
     label: "Take over a master"
-    description: "Treat `replication.primaryHost` as a master that midships does not manage. Install with the role Standby, then change the role to Primary to cut over. Changes apply without a restart."
+    description: "Treat replication.primaryHost as a master that midships does not manage. Install with the role Standby, then change the role to Primary to cut over. Changes apply without a restart."
     group: "Takeover – Advanced"
     type: "boolean"
   - variable: takeover.sourceWrites
@@ -1098,7 +1098,7 @@ questions:
     show_if: "takeover.enabled=true"
   - variable: takeover.authentication.secretKey
     label: "Source authentication: Password key"
-    description: "Key of the password in the Secret. Bitnami uses `redis-password` or `valkey-password`. Changes apply without a restart."
+    description: "Key of the password in the Secret. Bitnami uses redis-password or valkey-password. Changes apply without a restart."
     group: "Takeover – Advanced"
     type: "string"
     max_length: 244
@@ -1117,7 +1117,7 @@ questions:
     type: "boolean"
   - variable: selfHealing.schedule
     label: "Schedule"
-    description: "When repairs run, in cron format (`spec.schedule` of the `CronJob`). Changes apply without a restart."
+    description: "When repairs run, in cron format (spec.schedule of the CronJob). Changes apply without a restart."
     group: "Self-healing – Advanced"
     type: "string"
     max_length: 255
@@ -1136,7 +1136,7 @@ questions:
     show_if: "backup.enabled=true"
   - variable: backup.beforeUpgrade
     label: "Back up before upgrades"
-    description: "Take a backup before every `helm upgrade`, and refuse the upgrade if it fails. Rollbacks are not affected. Changes apply without a restart."
+    description: "Take a backup before every helm upgrade, and refuse the upgrade if it fails. Rollbacks are not affected. Changes apply without a restart."
     group: "Backup"
     type: "boolean"
     show_if: "backup.enabled=true"
@@ -1179,7 +1179,7 @@ questions:
     show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: backup.destination.s3.secretName
     label: "Destination: S3: Credentials Secret"
-    description: "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Changes apply without a restart."
+    description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. Changes apply without a restart."
     group: "Backup"
     type: "string"
     max_length: 253
@@ -1226,14 +1226,14 @@ questions:
     show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: backup.destination.s3.caSecretName
     label: "Destination: S3: CA Secret"
-    description: "Secret whose `ca.crt` is trusted in addition to the public CAs. Changes apply without a restart."
+    description: "Secret whose ca.crt is trusted in addition to the public CAs. Changes apply without a restart."
     group: "Backup – Advanced"
     type: "string"
     max_length: 253
     show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: backup.destination.prefix
     label: "Destination: Path prefix"
-    description: "Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Changes apply without a restart."
+    description: "Directory in the bucket or volume. Backups are stored under PREFIX/NAMESPACE/FULLNAME. Changes apply without a restart."
     group: "Backup – Advanced"
     type: "string"
     max_length: 255
@@ -1247,20 +1247,20 @@ questions:
     show_if: "backup.enabled=true"
   - variable: backup.encryption.recipients
     label: "Encryption: Public keys"
-    description: "Public keys from `age-keygen`. Without one of the private keys, a backup cannot be restored. Leave empty to disable encryption. Changes apply without a restart."
+    description: "Public keys from age-keygen. Without one of the private keys, a backup cannot be restored. Leave empty to disable encryption. Changes apply without a restart."
     group: "Backup – Advanced"
     type: "array[string]"
     show_if: "backup.enabled=true"
   - variable: backup.encryption.identitySecretName
     label: "Encryption: Private key Secret"
-    description: "Secret whose key `identity` holds a private key, used to check the content of backups. Without it, `backup verify` checks only checksums. Changes apply without a restart."
+    description: "Secret whose key identity holds a private key, used to check the content of backups. Without it, backup verify checks only checksums. Changes apply without a restart."
     group: "Backup – Advanced"
     type: "string"
     max_length: 253
     show_if: "backup.enabled=true"
   - variable: backup.timeoutMinutes
     label: "Timeout (min)"
-    description: "Time limit of a backup Job, including retries and the wait for other operations (`activeDeadlineSeconds`). Changes apply without a restart."
+    description: "Time limit of a backup Job, including retries and the wait for other operations (activeDeadlineSeconds). Changes apply without a restart."
     group: "Backup – Advanced"
     type: "int"
     min: 1
@@ -1281,7 +1281,7 @@ questions:
     show_if: "backup.enabled=true&&backup.drill.enabled=true"
   - variable: backup.destination.s3.stsEndpoint
     label: "Destination: S3: STS endpoint"
-    description: "URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region. Changes apply without a restart."
+    description: "URL of the token service. Leave empty to use endpoint if that is set, or else AWS STS in the region. Changes apply without a restart."
     group: "Backup – Expert"
     type: "string"
     max_length: 255
@@ -1352,7 +1352,7 @@ questions:
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: restore.source.s3.secretName
     label: "Source: S3: Credentials Secret"
-    description: "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Changes apply without a restart."
+    description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. Changes apply without a restart."
     group: "Restore"
     type: "string"
     max_length: 253
@@ -1376,14 +1376,14 @@ questions:
     show_if: "restore.enabled=true&&restore.source.type=PVC"
   - variable: restore.release
     label: "Backed-up release"
-    description: "Release that was backed up, as `NAMESPACE/FULLNAME`, such as `shop/orders-redis`. Leave empty for this release. Changes apply without a restart."
+    description: "Release that was backed up, as NAMESPACE/FULLNAME, such as shop/orders-redis. Leave empty for this release. Changes apply without a restart."
     group: "Restore"
     type: "string"
     max_length: 127
     show_if: "restore.enabled=true"
   - variable: restore.backup
     label: "Backup ID"
-    description: "ID from `midships-hook backup list`, or `latest`. Changes apply without a restart."
+    description: "ID from midships-hook backup list, or latest. Changes apply without a restart."
     group: "Restore"
     type: "string"
     show_if: "restore.enabled=true"
@@ -1396,34 +1396,34 @@ questions:
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: restore.source.s3.caSecretName
     label: "Source: S3: CA Secret"
-    description: "Secret whose `ca.crt` is trusted in addition to the public CAs. Changes apply without a restart."
+    description: "Secret whose ca.crt is trusted in addition to the public CAs. Changes apply without a restart."
     group: "Restore – Advanced"
     type: "string"
     max_length: 253
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: restore.source.prefix
     label: "Source: Path prefix"
-    description: "Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Changes apply without a restart."
+    description: "Directory in the bucket or volume. Backups are stored under PREFIX/NAMESPACE/FULLNAME. Changes apply without a restart."
     group: "Restore – Advanced"
     type: "string"
     max_length: 255
     show_if: "restore.enabled=true"
   - variable: restore.files
     label: "Plain files"
-    description: "Files to restore instead of a backup, relative to the source's prefix, such as `dump.rdb` for Redis. They may be compressed with gzip or zstd and encrypted with age. Changes apply without a restart."
+    description: "Files to restore instead of a backup, relative to the source's prefix, such as dump.rdb for Redis. They may be compressed with gzip or zstd and encrypted with age. Changes apply without a restart."
     group: "Restore – Advanced"
     type: "array[string]"
     show_if: "restore.enabled=true"
   - variable: restore.identitySecretName
     label: "Private key Secret"
-    description: "Secret whose key `identity` holds the age private key. Required for an encrypted backup. Changes apply without a restart."
+    description: "Secret whose key identity holds the age private key. Required for an encrypted backup. Changes apply without a restart."
     group: "Restore – Advanced"
     type: "string"
     max_length: 253
     show_if: "restore.enabled=true"
   - variable: restore.timeoutMinutes
     label: "Timeout (min)"
-    description: "Time limit of a restore Job, including retries and the wait for other operations (`activeDeadlineSeconds`). Changes apply without a restart."
+    description: "Time limit of a restore Job, including retries and the wait for other operations (activeDeadlineSeconds). Changes apply without a restart."
     group: "Restore – Advanced"
     type: "int"
     min: 1
@@ -1431,7 +1431,7 @@ questions:
     show_if: "restore.enabled=true"
   - variable: restore.source.s3.stsEndpoint
     label: "Source: S3: STS endpoint"
-    description: "URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region. Changes apply without a restart."
+    description: "URL of the token service. Leave empty to use endpoint if that is set, or else AWS STS in the region. Changes apply without a restart."
     group: "Restore – Expert"
     type: "string"
     max_length: 255
@@ -1460,12 +1460,12 @@ questions:
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: hook.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changes apply without a restart."
+    description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changes apply without a restart."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.requests.memory
@@ -1475,7 +1475,7 @@ questions:
     type: "string"
   - variable: hook.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changes apply without a restart."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changes apply without a restart."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.limits.memory
@@ -1485,37 +1485,37 @@ questions:
     type: "string"
   - variable: hook.image.repository
     label: "Image: Repository"
-    description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). Changes apply without a restart."
+    description: "Image repository. imageRegistry is prepended unless it starts with a registry host (a name with a dot or a port, or localhost). Changes apply without a restart."
     group: "Hook Jobs – Advanced"
     type: "string"
     max_length: 255
   - variable: hook.deadlineSeconds
     label: "Job deadline (s)"
-    description: "Time limit of a hook Job, including retries and independent of Helm's timeout (`activeDeadlineSeconds`). 0 means one hour, or the longest estimate in the release's NOTES plus ten minutes if that is longer. Changes apply without a restart."
+    description: "Time limit of a hook Job, including retries and independent of Helm's timeout (activeDeadlineSeconds). 0 means one hour, or the longest estimate in the release's NOTES plus ten minutes if that is longer. Changes apply without a restart."
     group: "Hook Jobs – Advanced"
     type: "int"
     min: 0
     max: 604800
   - variable: hook.outputLogs
     label: "Print Job logs"
-    description: "When Helm prints hook Job logs (`helm.sh/hook-output-log-policy`). `Auto` omits the annotation if the Flux API is present, because it crashes helm-controller 1.4 to 1.6. Changes apply without a restart."
+    description: "When Helm prints hook Job logs (helm.sh/hook-output-log-policy). Auto omits the annotation if the Flux API is present, because it crashes helm-controller 1.4 to 1.6. Changes apply without a restart."
     group: "Hook Jobs – Advanced"
     type: "enum"
     options: ["Auto", "OnFailure", "Always", "Never"]
   - variable: hook.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changes apply without a restart."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changes apply without a restart."
     group: "Hook Jobs – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: hook.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changes apply without a restart."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changes apply without a restart."
     group: "Hook Jobs – Expert"
     type: "map[string]"
   - variable: hook.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changes apply without a restart."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changes apply without a restart."
     group: "Hook Jobs – Expert"
     type: "map[string]"
   - variable: hook.labels
@@ -1530,57 +1530,57 @@ questions:
     type: "map[string]"
   - variable: hook.nodeSelector
     label: "Node selector"
-    description: "Labels that a node must have to run hook pods (`nodeSelector`). Changes apply without a restart."
+    description: "Labels that a node must have to run hook pods (nodeSelector). Changes apply without a restart."
     group: "Hook Jobs – Expert"
     type: "map[string]"
   - variable: serviceAccount.annotations
     label: "Annotations"
-    description: "Annotations of the `ServiceAccount`, for example for workload identity. An existing one is not changed. Changes apply without a restart."
+    description: "Annotations of the ServiceAccount, for example for workload identity. An existing one is not changed. Changes apply without a restart."
     group: "ServiceAccount – Expert"
     type: "map[string]"
   - variable: serviceAccount.name
     label: "Name"
-    description: "Run the servers with this `ServiceAccount`. Leave empty for the chart's own. Jobs always use their own. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Run the servers with this ServiceAccount. Leave empty for the chart's own. Jobs always use their own. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "ServiceAccount – Expert"
     type: "string"
     max_length: 253
   - variable: serviceAccount.create
     label: "Create"
-    description: "Create the named `ServiceAccount` instead of using an existing one. Changes apply without a restart."
+    description: "Create the named ServiceAccount instead of using an existing one. Changes apply without a restart."
     group: "ServiceAccount – Expert"
     type: "boolean"
   - variable: platform.openShift
     label: "OpenShift"
-    description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Omit the default user and group IDs so that the cluster assigns them. Auto detects the security.openshift.io API. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.serviceMesh
     label: "Service mesh"
-    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio and Linkerd. Changes apply without a restart."
+    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. Auto detects Istio and Linkerd. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.uniqueObjects
     label: "Unique object names"
-    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs, `helm template` and clusters with Flux. Changes apply without a restart."
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. Auto applies to installs, helm template and clusters with Flux. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
+    description: "Keep short image names and fixed user IDs, and ignore global, so that a release from an older chart upgrades without a restart. Auto detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: connectionSecret.enabled
     label: "Create a connection Secret"
-    description: "Create the Secret `FULLNAME-connection` with the host, port, username, password and URI. It follows password rotation. Changes apply without a restart."
+    description: "Create the Secret FULLNAME-connection with the host, port, username, password and URI. It follows password rotation. Changes apply without a restart."
     group: "Connection Secret"
     type: "boolean"
   - variable: podDisruptionBudget.enabled
     label: "Enable disruption budgets"
-    description: "Create a `PodDisruptionBudget` for each replicated component. Without one, node drains can stop all replicas at once. Changes apply without a restart."
+    description: "Create a PodDisruptionBudget for each replicated component. Without one, node drains can stop all replicas at once. Changes apply without a restart."
     group: "Pod disruption budgets – Expert"
     type: "boolean"
   - variable: podDisruptionBudget.maxUnavailable

@@ -2,7 +2,7 @@
 questions:
   - variable: topic
     label: "Topic"
-    description: "Name of the topic to transfer. Required unless `topics` is set. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
+    description: "Name of the topic to transfer. Required unless topics is set. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
     group: "General"
     type: "string"
     max_length: 127
@@ -49,14 +49,14 @@ questions:
     options: ["Refuse", "Move"]
   - variable: clientRouteRefreshSeconds
     label: "Client route refresh interval (s)"
-    description: "How often your clients refresh topic routes (`pollNameServerInterval`). Drain waits are derived from it. Changes apply without a restart."
+    description: "How often your clients refresh topic routes (pollNameServerInterval). Drain waits are derived from it. Changes apply without a restart."
     group: "General – Advanced"
     type: "int"
     min: 5
     max: 600
   - variable: imagePullSecrets
     label: "Image pull Secrets"
-    description: "Names of the Secrets used to pull images (`imagePullSecrets`). Changes apply without a restart."
+    description: "Names of the Secrets used to pull images (imagePullSecrets). Changes apply without a restart."
     group: "General – Advanced"
     type: "array[string]"
   - variable: commonLabels
@@ -77,7 +77,7 @@ questions:
     max_length: 60
   - variable: nameOverride
     label: "Name override"
-    description: "Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice. Cannot be changed after installation."
+    description: "Replaces the chart name in object names (RELEASE-NAME). Required when a parent chart includes this chart twice. Cannot be changed after installation."
     group: "General – Expert"
     type: "string"
     max_length: 63
@@ -89,7 +89,7 @@ questions:
     max_length: 63
   - variable: source.release
     label: "Release name"
-    description: "Release of the `rocketmq` chart, as `RELEASE/FULLNAME` if its names are overridden. Leave empty to select brokers by `cluster`. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
+    description: "Release of the rocketmq chart, as RELEASE/FULLNAME if its names are overridden. Leave empty to select brokers by cluster. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
     group: "Source"
     type: "string"
     max_length: 117
@@ -101,18 +101,18 @@ questions:
     max_length: 63
   - variable: source.cluster
     label: "Cluster name"
-    description: "RocketMQ cluster name (`brokerClusterName`). The cluster need not be managed by midships. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
+    description: "RocketMQ cluster name (brokerClusterName). The cluster need not be managed by midships. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
     group: "Source – Advanced"
     type: "string"
     max_length: 64
   - variable: source.groups
     label: "Broker groups"
-    description: "Broker group names (`brokerName`). Leave empty for all groups. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
+    description: "Broker group names (brokerName). Leave empty for all groups. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
     group: "Source – Advanced"
     type: "array[string]"
   - variable: target.release
     label: "Release name"
-    description: "Release of the `rocketmq` chart, as `RELEASE/FULLNAME` if its names are overridden. Leave empty to select brokers by `cluster`. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
+    description: "Release of the rocketmq chart, as RELEASE/FULLNAME if its names are overridden. Leave empty to select brokers by cluster. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
     group: "Target"
     type: "string"
     max_length: 117
@@ -124,29 +124,29 @@ questions:
     max_length: 63
   - variable: target.cluster
     label: "Cluster name"
-    description: "RocketMQ cluster name (`brokerClusterName`). The cluster need not be managed by midships. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
+    description: "RocketMQ cluster name (brokerClusterName). The cluster need not be managed by midships. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
     group: "Target – Advanced"
     type: "string"
     max_length: 64
   - variable: target.groups
     label: "Broker groups"
-    description: "Broker group names (`brokerName`). Leave empty for all groups. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
+    description: "Broker group names (brokerName). Leave empty for all groups. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
     group: "Target – Advanced"
     type: "array[string]"
   - variable: nameServers.addresses
     label: "Addresses"
-    description: "Name server addresses as `host:port`; one is enough to discover the rest. Leave empty for the first name server of the source release. Changes apply without a restart."
+    description: "Name server addresses as host:port; one is enough to discover the rest. Leave empty for the first name server of the source release. Changes apply without a restart."
     group: "Name servers – Advanced"
     type: "array[string]"
   - variable: accessControl.secretName
     label: "Credentials Secret"
-    description: "Secret with the `accessKey` and `secretKey` of an administrator of both source and target. Leave empty if ACL is disabled. Changes apply without a restart."
+    description: "Secret with the accessKey and secretKey of an administrator of both source and target. Leave empty if ACL is disabled. Changes apply without a restart."
     group: "Access control"
     type: "string"
     max_length: 253
   - variable: tls.secretName
     label: "CA Secret"
-    description: "Secret whose `ca.crt` holds the CAs of all source and target servers. Leave empty for plaintext connections. Changes apply without a restart."
+    description: "Secret whose ca.crt holds the CAs of all source and target servers. Leave empty for plaintext connections. Changes apply without a restart."
     group: "TLS"
     type: "string"
     max_length: 253
@@ -164,19 +164,19 @@ questions:
     options: ["Wait", "Refuse", "Discard"]
   - variable: messages.retry
     label: "Retry messages"
-    description: "How to handle retry messages (`%RETRY%`) of consumer groups that are removed from the source. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
+    description: "How to handle retry messages (%RETRY%) of consumer groups that are removed from the source. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
     group: "Pending messages – Advanced"
     type: "enum"
     options: ["Wait", "Discard"]
   - variable: messages.deadLetters
     label: "Dead letters"
-    description: "How to handle dead-letter messages (`%DLQ%`) of consumer groups that are removed from the source. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
+    description: "How to handle dead-letter messages (%DLQ%) of consumer groups that are removed from the source. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
     group: "Pending messages – Advanced"
     type: "enum"
     options: ["Keep", "Refuse", "Discard"]
   - variable: consumers.broadcasting
     label: "Broadcasting consumers"
-    description: "How to handle consumer groups in `BROADCASTING` mode. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
+    description: "How to handle consumer groups in BROADCASTING mode. Changing this plans a new transfer. An unfinished transfer is first completed or rolled back."
     group: "Consumers – Advanced"
     type: "enum"
     options: ["Refuse", "Ignore"]
@@ -188,12 +188,12 @@ questions:
     options: ["Wait", "Refuse"]
   - variable: hook.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changes apply without a restart."
+    description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changes apply without a restart."
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changes apply without a restart."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changes apply without a restart."
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.requests.memory
@@ -203,7 +203,7 @@ questions:
     type: "string"
   - variable: hook.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changes apply without a restart."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changes apply without a restart."
     group: "Hook Job"
     type: "string"
   - variable: hook.resources.limits.memory
@@ -213,37 +213,37 @@ questions:
     type: "string"
   - variable: hook.image.repository
     label: "Image: Repository"
-    description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). Changes apply without a restart."
+    description: "Image repository. imageRegistry is prepended unless it starts with a registry host (a name with a dot or a port, or localhost). Changes apply without a restart."
     group: "Hook Job – Advanced"
     type: "string"
     max_length: 255
   - variable: hook.deadlineSeconds
     label: "Job deadline (s)"
-    description: "Time limit of a hook Job, including retries and independent of Helm's timeout (`activeDeadlineSeconds`). 0 means one hour, or the longest estimate in the release's NOTES plus ten minutes if that is longer. Changes apply without a restart."
+    description: "Time limit of a hook Job, including retries and independent of Helm's timeout (activeDeadlineSeconds). 0 means one hour, or the longest estimate in the release's NOTES plus ten minutes if that is longer. Changes apply without a restart."
     group: "Hook Job – Advanced"
     type: "int"
     min: 0
     max: 604800
   - variable: hook.outputLogs
     label: "Print Job logs"
-    description: "When Helm prints hook Job logs (`helm.sh/hook-output-log-policy`). `Auto` omits the annotation if the Flux API is present, because it crashes helm-controller 1.4 to 1.6. Changes apply without a restart."
+    description: "When Helm prints hook Job logs (helm.sh/hook-output-log-policy). Auto omits the annotation if the Flux API is present, because it crashes helm-controller 1.4 to 1.6. Changes apply without a restart."
     group: "Hook Job – Advanced"
     type: "enum"
     options: ["Auto", "OnFailure", "Always", "Never"]
   - variable: hook.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changes apply without a restart."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changes apply without a restart."
     group: "Hook Job – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: hook.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changes apply without a restart."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changes apply without a restart."
     group: "Hook Job – Expert"
     type: "map[string]"
   - variable: hook.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changes apply without a restart."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changes apply without a restart."
     group: "Hook Job – Expert"
     type: "map[string]"
   - variable: hook.labels
@@ -258,35 +258,35 @@ questions:
     type: "map[string]"
   - variable: hook.nodeSelector
     label: "Node selector"
-    description: "Labels that a node must have to run hook pods (`nodeSelector`). Changes apply without a restart."
+    description: "Labels that a node must have to run hook pods (nodeSelector). Changes apply without a restart."
     group: "Hook Job – Expert"
     type: "map[string]"
   - variable: serviceAccount.annotations
     label: "Annotations"
-    description: "Annotations of the `ServiceAccount`, for example for workload identity. Changes apply without a restart."
+    description: "Annotations of the ServiceAccount, for example for workload identity. Changes apply without a restart."
     group: "ServiceAccount – Expert"
     type: "map[string]"
   - variable: platform.openShift
     label: "OpenShift"
-    description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changes apply without a restart."
+    description: "Omit the default user and group IDs so that the cluster assigns them. Auto detects the security.openshift.io API. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.serviceMesh
     label: "Service mesh"
-    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio and Linkerd. Changes apply without a restart."
+    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. Auto detects Istio and Linkerd. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.uniqueObjects
     label: "Unique object names"
-    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs, `helm template` and clusters with Flux. Changes apply without a restart."
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. Auto applies to installs, helm template and clusters with Flux. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changes apply without a restart."
+    description: "Keep short image names and fixed user IDs, and ignore global, so that a release from an older chart upgrades without a restart. Auto detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]

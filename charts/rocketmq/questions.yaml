@@ -8,7 +8,7 @@ questions:
     max_length: 255
   - variable: imagePullSecrets
     label: "Image pull Secrets"
-    description: "Names of the Secrets used to pull images (`imagePullSecrets`). Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Names of the Secrets used to pull images (imagePullSecrets). Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "General – Advanced"
     type: "array[string]"
   - variable: commonLabels
@@ -29,7 +29,7 @@ questions:
     max_length: 60
   - variable: nameOverride
     label: "Name override"
-    description: "Replaces the chart name in object names (`RELEASE-NAME`). Required when a parent chart includes this chart twice. Cannot be changed after installation."
+    description: "Replaces the chart name in object names (RELEASE-NAME). Required when a parent chart includes this chart twice. Cannot be changed after installation."
     group: "General – Expert"
     type: "string"
     max_length: 63
@@ -46,7 +46,7 @@ questions:
     type: "boolean"
   - variable: nameLabel
     label: "Name label"
-    description: "Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service selects that label. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Replaces the chart name in the pod label app.kubernetes.io/name. Set it if another system's Service selects that label. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
     group: "General – Expert"
     type: "string"
     max_length: 63
@@ -67,13 +67,13 @@ questions:
     type: "array[string]"
   - variable: nameServers.source
     label: "Name server source"
-    description: "Deploy name servers, or use existing ones (`namesrvAddr`). Cannot be changed after installation."
+    description: "Deploy name servers, or use existing ones (namesrvAddr). Cannot be changed after installation."
     group: "Name servers"
     type: "enum"
     options: ["Own", "Release", "Addresses"]
   - variable: nameServers.count
     label: "Replicas"
-    description: "Number of name servers. Every broker receives the new list before the upgrade finishes. Changing this updates the name server list of every broker (change_name_servers). Brokers before 4.9.4 need a rolling restart."
+    description: "Number of name servers. Every broker receives the new list before the upgrade finishes. Changing this updates the name server list of every broker. Brokers before 4.9.4 need a rolling restart."
     group: "Name servers"
     type: "int"
     min: 1
@@ -81,13 +81,13 @@ questions:
     show_if: "nameServers.source=Own"
   - variable: nameServers.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers"
     type: "string"
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers"
     type: "string"
     show_if: "nameServers.source=Own"
@@ -99,7 +99,7 @@ questions:
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers"
     type: "string"
     show_if: "nameServers.source=Own"
@@ -111,33 +111,33 @@ questions:
     show_if: "nameServers.source=Own"
   - variable: nameServers.storage.mode
     label: "Storage: Storage type"
-    description: "Type of the data volume: a PVC from a storage class (including NFS), a `hostPath` or an `emptyDir`. Cannot be changed after installation."
+    description: "Type of the data volume: a PVC from a storage class (including NFS), a hostPath or an emptyDir. Cannot be changed after installation."
     group: "Name servers"
     type: "enum"
     options: ["EmptyDir", "HostPath", "StorageClass"]
     show_if: "nameServers.source=Own"
   - variable: nameServers.storage.size
     label: "Storage: Volume size"
-    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`, the `sizeLimit` above which the pod is evicted. Increasing this expands the PVCs online (grow_volumes). Volumes cannot shrink. When nameServers.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. Volumes cannot shrink. When nameServers.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
     group: "Name servers"
     type: "string"
     if: "nameServers.source == \"Own\" && (nameServers.storage.mode == \"EmptyDir\" || nameServers.storage.mode == \"StorageClass\")"
   - variable: nameServers.storage.className
     label: "Storage: Storage class"
-    description: "`storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class. Cannot be changed after installation."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Cannot be changed after installation."
     group: "Name servers"
     type: "storageclass"
     show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
   - variable: nameServers.pod.antiAffinity
     label: "Pod settings: Pod anti-affinity"
-    description: "How strictly pods are scheduled on different nodes. For brokers, `Hard` applies within each broker group. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "How strictly pods are scheduled on different nodes. For brokers, Hard applies within each broker group. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers"
     type: "enum"
     options: ["Soft", "Hard", "None"]
     show_if: "nameServers.source=Own"
   - variable: nameServers.release.name
     label: "Name server release: Release name"
-    description: "Name of the release that runs the name servers, as `RELEASE/FULLNAME` if its names are overridden. Changing this updates the name server list of every broker (change_name_servers). Brokers before 4.9.4 need a rolling restart."
+    description: "Name of the release that runs the name servers, as RELEASE/FULLNAME if its names are overridden. Changing this updates the name server list of every broker. Brokers before 4.9.4 need a rolling restart."
     group: "Name servers – Advanced"
     type: "string"
     max_length: 117
@@ -145,14 +145,14 @@ questions:
     show_if: "nameServers.source=Release"
   - variable: nameServers.release.namespace
     label: "Name server release: Namespace"
-    description: "Namespace of that release. Leave empty for the current namespace. Changing this updates the name server list of every broker (change_name_servers). Brokers before 4.9.4 need a rolling restart."
+    description: "Namespace of that release. Leave empty for the current namespace. Changing this updates the name server list of every broker. Brokers before 4.9.4 need a rolling restart."
     group: "Name servers – Advanced"
     type: "string"
     max_length: 63
     show_if: "nameServers.source=Release"
   - variable: nameServers.release.count
     label: "Name server release: Name server count"
-    description: "Number of name servers in that release. Changing this updates the name server list of every broker (change_name_servers). Brokers before 4.9.4 need a rolling restart."
+    description: "Number of name servers in that release. Changing this updates the name server list of every broker. Brokers before 4.9.4 need a rolling restart."
     group: "Name servers – Advanced"
     type: "int"
     min: 1
@@ -160,32 +160,32 @@ questions:
     show_if: "nameServers.source=Release"
   - variable: nameServers.addresses
     label: "Addresses"
-    description: "Name server addresses as `host:port` (`namesrvAddr`). Changing this updates the name server list of every broker (change_name_servers). Brokers before 4.9.4 need a rolling restart."
+    description: "Name server addresses as host:port (namesrvAddr). Changing this updates the name server list of every broker. Brokers before 4.9.4 need a rolling restart."
     group: "Name servers – Advanced"
     type: "array[string]"
     required: true
     show_if: "nameServers.source=Addresses"
   - variable: nameServers.keyValueNamespaces
     label: "KV config namespaces"
-    description: "KV config namespaces to copy to new name servers, in addition to `ORDER_TOPIC_CONFIG`. RocketMQ has no API to discover them. Changes apply without a restart."
+    description: "KV config namespaces to copy to new name servers, in addition to ORDER_TOPIC_CONFIG. RocketMQ has no API to discover them. Changes apply without a restart."
     group: "Name servers – Advanced"
     type: "array[string]"
   - variable: nameServers.configuration
     label: "Extra configuration"
-    description: "Additional name server properties, such as `serverWorkerThreads: 16`. `orderMessageEnable` defaults to true. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "Additional name server properties, such as serverWorkerThreads: 16. orderMessageEnable defaults to true. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers – Advanced"
     type: "map[string]"
     show_if: "nameServers.source=Own"
   - variable: nameServers.image.repository
     label: "Image: Repository"
-    description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "Image repository. imageRegistry is prepended unless it starts with a registry host (a name with a dot or a port, or localhost). Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers – Advanced"
     type: "string"
     max_length: 255
     show_if: "nameServers.source=Own"
   - variable: nameServers.heapMegabytes
     label: "JVM heap size (MB)"
-    description: "JVM heap (`-Xmx`); 0 means half the memory limit. Direct memory is a quarter of the remainder. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "JVM heap (-Xmx); 0 means half the memory limit. Direct memory is a quarter of the remainder. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers – Advanced"
     type: "int"
     min: 0
@@ -193,20 +193,20 @@ questions:
     show_if: "nameServers.source=Own"
   - variable: nameServers.jvmOptions
     label: "JVM options"
-    description: "Additional JVM options, such as `-XX:MaxGCPauseMillis=50`. Heap and direct memory sizes are rejected. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "Additional JVM options, such as -XX:MaxGCPauseMillis=50. Heap and direct memory sizes are rejected. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers – Advanced"
     type: "array[string]"
     show_if: "nameServers.source=Own"
   - variable: nameServers.storage.onScaleIn
     label: "Storage: PVC retention on scale-in"
-    description: "Whether to keep the PVC of a pod that scale-in removes (`whenScaled`). Changes apply without a restart."
+    description: "Whether to keep the PVC of a pod that scale-in removes (whenScaled). Changes apply without a restart."
     group: "Name servers – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
     show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
   - variable: nameServers.storage.onUninstall
     label: "Storage: PVC retention on uninstall"
-    description: "Whether to keep the PVCs when the release is uninstalled (`whenDeleted`). Changes apply without a restart."
+    description: "Whether to keep the PVCs when the release is uninstalled (whenDeleted). Changes apply without a restart."
     group: "Name servers – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
@@ -225,46 +225,46 @@ questions:
     show_if: "nameServers.source=Own"
   - variable: nameServers.pod.nodeSelector
     label: "Pod settings: Node selector"
-    description: "Labels that a node must have to run the pods (`nodeSelector`). Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "Labels that a node must have to run the pods (nodeSelector). Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers – Advanced"
     type: "map[string]"
     show_if: "nameServers.source=Own"
   - variable: nameServers.pod.priorityClassName
     label: "Pod settings: Priority class"
-    description: "Pod `priorityClassName`. Leave empty for the cluster default. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "Pod priorityClassName. Leave empty for the cluster default. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers – Advanced"
     type: "string"
     max_length: 253
     show_if: "nameServers.source=Own"
   - variable: nameServers.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers – Expert"
     type: "map[string]"
     show_if: "nameServers.source=Own"
   - variable: nameServers.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers – Expert"
     type: "map[string]"
     show_if: "nameServers.source=Own"
   - variable: nameServers.storage.accessMode
     label: "Storage: Access mode"
-    description: "Access mode of the PVCs (`accessModes`). Cannot be changed after installation."
+    description: "Access mode of the PVCs (accessModes). Cannot be changed after installation."
     group: "Name servers – Expert"
     type: "enum"
     options: ["ReadWriteOnce", "ReadWriteOncePod", "ReadWriteMany"]
     show_if: "nameServers.source=Own&&nameServers.storage.mode=StorageClass"
   - variable: nameServers.storage.hostPath
     label: "Storage: Host path"
-    description: "Base directory on the node (`hostPath`). Each pod uses the subdirectory `NAMESPACE/POD`. Cannot be changed after installation."
+    description: "Base directory on the node (hostPath). Each pod uses the subdirectory NAMESPACE/POD. Cannot be changed after installation."
     group: "Name servers – Expert"
     type: "string"
     max_length: 1024
@@ -272,13 +272,13 @@ questions:
     show_if: "nameServers.source=Own&&nameServers.storage.mode=HostPath"
   - variable: nameServers.storage.lostNodes
     label: "Storage: Lost nodes"
-    description: "Names of nodes that are permanently gone. Pods whose `HostPath` data was on them start empty on another node. Changes apply without a restart."
+    description: "Names of nodes that are permanently gone. Pods whose HostPath data was on them start empty on another node. Changes apply without a restart."
     group: "Name servers – Expert"
     type: "array[string]"
     show_if: "nameServers.source=Own&&nameServers.storage.mode=HostPath"
   - variable: nameServers.pod.terminationGracePeriodSeconds
     label: "Pod settings: Termination grace period (s)"
-    description: "Time allowed for a pod to stop (`terminationGracePeriodSeconds`). 0 derives it from the drain and shutdown times. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "Time allowed for a pod to stop (terminationGracePeriodSeconds). 0 derives it from the drain and shutdown times. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers – Expert"
     type: "int"
     min: 0
@@ -294,7 +294,7 @@ questions:
     show_if: "nameServers.source=Own"
   - variable: nameServers.pod.hostNetwork
     label: "Pod settings: Host network"
-    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
+    description: "Use the node's network. Needs one node per pod, the privileged Pod Security Standard and usually networkPolicy.enabled: false. Changing this triggers a rolling restart of the name servers. With only one, it causes downtime for new clients."
     group: "Name servers – Expert"
     type: "boolean"
     show_if: "nameServers.source=Own"
@@ -305,7 +305,7 @@ questions:
     type: "boolean"
   - variable: brokers.groups
     label: "Broker groups"
-    description: "Number of broker groups, each with one master. Scale-in drains and removes the highest-numbered groups. Scale-out copies topics to the new groups (add_brokers). Scale-in drains groups, then removes them (remove_brokers)."
+    description: "Number of broker groups, each with one master. Scale-in drains and removes the highest-numbered groups. Scale-out copies topics to the new groups. Scale-in drains groups, then removes them."
     group: "Brokers"
     type: "int"
     min: 1
@@ -313,7 +313,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.replicasPerGroup
     label: "Replicas per group"
-    description: "Number of replicas (slaves) of each master. Replicas are added without a restart. Before replicas are removed, remove_brokers verifies that the masters have all messages."
+    description: "Number of replicas (slaves) of each master. Replicas are added without a restart. Before replicas are removed, the upgrade verifies that the masters have all messages."
     group: "Brokers"
     type: "int"
     min: 0
@@ -321,14 +321,14 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.replication
     label: "Replication mode"
-    description: "Whether a send waits for a replica (`brokerRole`). With `Asynchronous`, losing a master's volume loses unreplicated messages. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Whether a send waits for a replica (brokerRole). With Asynchronous, losing a master's volume loses unreplicated messages. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers"
     type: "enum"
     options: ["Asynchronous", "Synchronous"]
     show_if: "brokers.enabled=true"
   - variable: brokers.flush
     label: "Flush mode"
-    description: "Whether a send waits for the disk flush (`flushDiskType`). With `Asynchronous`, a broker crash loses nothing, but a node power failure can lose the last ten seconds. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Whether a send waits for the disk flush (flushDiskType). With Asynchronous, a broker crash loses nothing, but a node power failure can lose the last ten seconds. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers"
     type: "enum"
     options: ["Asynchronous", "Synchronous"]
@@ -341,13 +341,13 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers"
     type: "string"
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers"
     type: "string"
     show_if: "brokers.enabled=true"
@@ -359,7 +359,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers"
     type: "string"
     show_if: "brokers.enabled=true"
@@ -371,40 +371,40 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.storage.mode
     label: "Storage: Storage type"
-    description: "Type of the data volume: a PVC from a storage class (including NFS), a `hostPath` or an `emptyDir`. Cannot be changed after installation."
+    description: "Type of the data volume: a PVC from a storage class (including NFS), a hostPath or an emptyDir. Cannot be changed after installation."
     group: "Brokers"
     type: "enum"
     options: ["EmptyDir", "HostPath", "StorageClass"]
     show_if: "brokers.enabled=true"
   - variable: brokers.storage.size
     label: "Storage: Volume size"
-    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`, the `sizeLimit` above which the pod is evicted. Increasing this expands the PVCs online (grow_volumes). Volumes cannot shrink. When brokers.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. Volumes cannot shrink. When brokers.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
     group: "Brokers"
     type: "string"
     if: "brokers.enabled == true && (brokers.storage.mode == \"EmptyDir\" || brokers.storage.mode == \"StorageClass\")"
   - variable: brokers.storage.className
     label: "Storage: Storage class"
-    description: "`storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class. Cannot be changed after installation."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Cannot be changed after installation."
     group: "Brokers"
     type: "storageclass"
     show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
   - variable: brokers.pod.antiAffinity
     label: "Pod settings: Pod anti-affinity"
-    description: "How strictly pods are scheduled on different nodes. For brokers, `Hard` applies within each broker group. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "How strictly pods are scheduled on different nodes. For brokers, Hard applies within each broker group. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers"
     type: "enum"
     options: ["Soft", "Hard", "None"]
     show_if: "brokers.enabled=true"
   - variable: brokers.clusterName
     label: "Cluster name"
-    description: "RocketMQ cluster name (`brokerClusterName`). Leave empty for the release's full name. Cannot be changed after installation."
+    description: "RocketMQ cluster name (brokerClusterName). Leave empty for the release's full name. Cannot be changed after installation."
     group: "Brokers – Advanced"
     type: "string"
     max_length: 64
     show_if: "brokers.enabled=true"
   - variable: brokers.namePrefix
     label: "Broker name prefix"
-    description: "Broker groups are named `PREFIX-0`, `PREFIX-1` and so on (`brokerName`); leave empty to use the namespace and release. Sites that share name servers need different names. Cannot be changed after installation."
+    description: "Broker groups are named PREFIX-0, PREFIX-1 and so on (brokerName); leave empty to use the namespace and release. Sites that share name servers need different names. Cannot be changed after installation."
     group: "Brokers – Advanced"
     type: "string"
     max_length: 64
@@ -419,7 +419,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.orderedTopics
     label: "Ordered topics on scale-out"
-    description: "Whether new groups receive topics that are marked as ordered by their config, message type or `ORDER_TOPIC_CONFIG`. Changes apply without a restart."
+    description: "Whether new groups receive topics that are marked as ordered by their config, message type or ORDER_TOPIC_CONFIG. Changes apply without a restart."
     group: "Brokers – Advanced"
     type: "enum"
     options: ["Leave", "Spread"]
@@ -441,7 +441,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.discardDeadLetters
     label: "Discard dead letters"
-    description: "Allow scale-in to drop dead-letter messages (`%DLQ%`). When false, they block the scale-in. Changes apply without a restart."
+    description: "Allow scale-in to drop dead-letter messages (%DLQ%). When false, they block the scale-in. Changes apply without a restart."
     group: "Brokers – Advanced"
     type: "boolean"
     show_if: "brokers.enabled=true"
@@ -453,7 +453,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.clientRouteRefreshSeconds
     label: "Client route refresh interval (s)"
-    description: "How often your clients refresh topic routes (`pollNameServerInterval`). Drain waits are derived from it. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "How often your clients refresh topic routes (pollNameServerInterval). Drain waits are derived from it. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Advanced"
     type: "int"
     min: 1
@@ -461,20 +461,20 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.configuration
     label: "Extra configuration"
-    description: "Additional `broker.conf` properties, such as `autoCreateTopicEnable: true`; numbers take no units, and properties managed by the chart are rejected. Common runtime settings, such as `fileReservedTime`, apply without a restart. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Additional broker.conf properties, such as autoCreateTopicEnable: true; numbers take no units, and properties managed by the chart are rejected. Common runtime settings, such as fileReservedTime, apply without a restart. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Advanced"
     type: "map[string]"
     show_if: "brokers.enabled=true"
   - variable: brokers.image.repository
     label: "Image: Repository"
-    description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Image repository. imageRegistry is prepended unless it starts with a registry host (a name with a dot or a port, or localhost). Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Advanced"
     type: "string"
     max_length: 255
     show_if: "brokers.enabled=true"
   - variable: brokers.heapMegabytes
     label: "JVM heap size (MB)"
-    description: "JVM heap (`-Xmx`); 0 means 40% of the memory limit. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "JVM heap (-Xmx); 0 means 40% of the memory limit. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Advanced"
     type: "int"
     min: 0
@@ -482,7 +482,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.directMemoryMegabytes
     label: "JVM direct memory (MB)"
-    description: "JVM direct memory (`-XX:MaxDirectMemorySize`); 0 means 25% of the memory limit. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "JVM direct memory (-XX:MaxDirectMemorySize); 0 means 25% of the memory limit. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Advanced"
     type: "int"
     min: 0
@@ -490,20 +490,20 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.jvmOptions
     label: "JVM options"
-    description: "Additional JVM options, such as `-XX:MaxGCPauseMillis=50`. Heap and direct memory sizes are rejected. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Additional JVM options, such as -XX:MaxGCPauseMillis=50. Heap and direct memory sizes are rejected. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Advanced"
     type: "array[string]"
     show_if: "brokers.enabled=true"
   - variable: brokers.storage.onScaleIn
     label: "Storage: PVC retention on scale-in"
-    description: "Whether to keep the PVC of a pod that scale-in removes (`whenScaled`). Changes apply without a restart."
+    description: "Whether to keep the PVC of a pod that scale-in removes (whenScaled). Changes apply without a restart."
     group: "Brokers – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
     show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
   - variable: brokers.storage.onUninstall
     label: "Storage: PVC retention on uninstall"
-    description: "Whether to keep the PVCs when the release is uninstalled (`whenDeleted`). Changes apply without a restart."
+    description: "Whether to keep the PVCs when the release is uninstalled (whenDeleted). Changes apply without a restart."
     group: "Brokers – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
@@ -522,20 +522,20 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.pod.nodeSelector
     label: "Pod settings: Node selector"
-    description: "Labels that a node must have to run the pods (`nodeSelector`). Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Labels that a node must have to run the pods (nodeSelector). Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Advanced"
     type: "map[string]"
     show_if: "brokers.enabled=true"
   - variable: brokers.pod.priorityClassName
     label: "Pod settings: Priority class"
-    description: "Pod `priorityClassName`. Leave empty for the cluster default. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Pod priorityClassName. Leave empty for the cluster default. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Advanced"
     type: "string"
     max_length: 253
     show_if: "brokers.enabled=true"
   - variable: brokers.commitLogFileMegabytes
     label: "Commit log file size (MB)"
-    description: "Size of each commit log file (`mappedFileSizeCommitLog`); index files scale with it. Must match any existing data on the volumes. Cannot be changed after installation."
+    description: "Size of each commit log file (mappedFileSizeCommitLog); index files scale with it. Must match any existing data on the volumes. Cannot be changed after installation."
     group: "Brokers – Expert"
     type: "int"
     min: 8
@@ -543,33 +543,33 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Expert"
     type: "map[string]"
     show_if: "brokers.enabled=true"
   - variable: brokers.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Expert"
     type: "map[string]"
     show_if: "brokers.enabled=true"
   - variable: brokers.storage.accessMode
     label: "Storage: Access mode"
-    description: "Access mode of the PVCs (`accessModes`). Cannot be changed after installation."
+    description: "Access mode of the PVCs (accessModes). Cannot be changed after installation."
     group: "Brokers – Expert"
     type: "enum"
     options: ["ReadWriteOnce", "ReadWriteOncePod", "ReadWriteMany"]
     show_if: "brokers.enabled=true&&brokers.storage.mode=StorageClass"
   - variable: brokers.storage.hostPath
     label: "Storage: Host path"
-    description: "Base directory on the node (`hostPath`). Each pod uses the subdirectory `NAMESPACE/POD`. Cannot be changed after installation."
+    description: "Base directory on the node (hostPath). Each pod uses the subdirectory NAMESPACE/POD. Cannot be changed after installation."
     group: "Brokers – Expert"
     type: "string"
     max_length: 1024
@@ -577,13 +577,13 @@ questions:
     show_if: "brokers.enabled=true&&brokers.storage.mode=HostPath"
   - variable: brokers.storage.lostNodes
     label: "Storage: Lost nodes"
-    description: "Names of nodes that are permanently gone. Pods whose `HostPath` data was on them start empty on another node. Changes apply without a restart."
+    description: "Names of nodes that are permanently gone. Pods whose HostPath data was on them start empty on another node. Changes apply without a restart."
     group: "Brokers – Expert"
     type: "array[string]"
     show_if: "brokers.enabled=true&&brokers.storage.mode=HostPath"
   - variable: brokers.pod.terminationGracePeriodSeconds
     label: "Pod settings: Termination grace period (s)"
-    description: "Time allowed for a pod to stop (`terminationGracePeriodSeconds`). 0 derives it from the drain and shutdown times. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Time allowed for a pod to stop (terminationGracePeriodSeconds). 0 derives it from the drain and shutdown times. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Expert"
     type: "int"
     min: 0
@@ -599,13 +599,13 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.pod.hostNetwork
     label: "Pod settings: Host network"
-    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Use the node's network. Needs one node per pod, the privileged Pod Security Standard and usually networkPolicy.enabled: false. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Brokers – Expert"
     type: "boolean"
     show_if: "brokers.enabled=true"
   - variable: controllers.enabled
     label: "Enable controllers"
-    description: "Promote an in-sync replica when a master fails (`enableControllerMode`); otherwise its group accepts no messages until the master returns. Failover loses unreplicated messages unless `brokers.replication` is `Synchronous`. Cannot be changed after installation."
+    description: "Promote an in-sync replica when a master fails (enableControllerMode); otherwise its group accepts no messages until the master returns. Failover loses unreplicated messages unless brokers.replication is Synchronous. Cannot be changed after installation."
     group: "Controllers"
     type: "boolean"
   - variable: controllers.count
@@ -618,13 +618,13 @@ questions:
     show_if: "controllers.enabled=true"
   - variable: controllers.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers"
     type: "string"
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers"
     type: "string"
     show_if: "controllers.enabled=true"
@@ -636,7 +636,7 @@ questions:
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers"
     type: "string"
     show_if: "controllers.enabled=true"
@@ -648,47 +648,47 @@ questions:
     show_if: "controllers.enabled=true"
   - variable: controllers.storage.mode
     label: "Storage: Storage type"
-    description: "Type of the data volume: a PVC from a storage class (including NFS), a `hostPath` or an `emptyDir`. Cannot be changed after installation."
+    description: "Type of the data volume: a PVC from a storage class (including NFS), a hostPath or an emptyDir. Cannot be changed after installation."
     group: "Controllers"
     type: "enum"
     options: ["EmptyDir", "HostPath", "StorageClass"]
     show_if: "controllers.enabled=true"
   - variable: controllers.storage.size
     label: "Storage: Volume size"
-    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With `EmptyDir`, the `sizeLimit` above which the pod is evicted. Increasing this expands the PVCs online (grow_volumes). Volumes cannot shrink. When controllers.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Size of each PVC; it can be expanded if the storage class allows it, but never reduced. With EmptyDir, the sizeLimit above which the pod is evicted. Increasing this expands the PVCs online. Volumes cannot shrink. When controllers.storage.mode == EmptyDir: Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
     group: "Controllers"
     type: "string"
     if: "controllers.enabled == true && (controllers.storage.mode == \"EmptyDir\" || controllers.storage.mode == \"StorageClass\")"
   - variable: controllers.storage.className
     label: "Storage: Storage class"
-    description: "`storageClassName` of the PVCs. Leave empty for the cluster default, or set `-` for volumes without a class. Cannot be changed after installation."
+    description: "storageClassName of the PVCs. Leave empty for the cluster default, or set - for volumes without a class. Cannot be changed after installation."
     group: "Controllers"
     type: "storageclass"
     show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
   - variable: controllers.pod.antiAffinity
     label: "Pod settings: Pod anti-affinity"
-    description: "How strictly pods are scheduled on different nodes. For brokers, `Hard` applies within each broker group. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "How strictly pods are scheduled on different nodes. For brokers, Hard applies within each broker group. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers"
     type: "enum"
     options: ["Soft", "Hard", "None"]
     show_if: "controllers.enabled=true"
   - variable: controllers.consensus
     label: "Consensus implementation"
-    description: "Raft implementation (`controllerType`). The two use incompatible storage formats. Cannot be changed after installation."
+    description: "Raft implementation (controllerType). The two use incompatible storage formats. Cannot be changed after installation."
     group: "Controllers – Advanced"
     type: "enum"
     options: ["DLedger", "JRaft"]
     show_if: "controllers.enabled=true"
   - variable: controllers.image.repository
     label: "Image: Repository"
-    description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Image repository. imageRegistry is prepended unless it starts with a registry host (a name with a dot or a port, or localhost). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers – Advanced"
     type: "string"
     max_length: 255
     show_if: "controllers.enabled=true"
   - variable: controllers.heapMegabytes
     label: "JVM heap size (MB)"
-    description: "JVM heap (`-Xmx`); 0 means half the memory limit. Direct memory is a quarter of the remainder. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "JVM heap (-Xmx); 0 means half the memory limit. Direct memory is a quarter of the remainder. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers – Advanced"
     type: "int"
     min: 0
@@ -696,20 +696,20 @@ questions:
     show_if: "controllers.enabled=true"
   - variable: controllers.jvmOptions
     label: "JVM options"
-    description: "Additional JVM options, such as `-XX:MaxGCPauseMillis=50`. Heap and direct memory sizes are rejected. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Additional JVM options, such as -XX:MaxGCPauseMillis=50. Heap and direct memory sizes are rejected. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers – Advanced"
     type: "array[string]"
     show_if: "controllers.enabled=true"
   - variable: controllers.storage.onScaleIn
     label: "Storage: PVC retention on scale-in"
-    description: "Whether to keep the PVC of a pod that scale-in removes (`whenScaled`). Changes apply without a restart."
+    description: "Whether to keep the PVC of a pod that scale-in removes (whenScaled). Changes apply without a restart."
     group: "Controllers – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
     show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
   - variable: controllers.storage.onUninstall
     label: "Storage: PVC retention on uninstall"
-    description: "Whether to keep the PVCs when the release is uninstalled (`whenDeleted`). Changes apply without a restart."
+    description: "Whether to keep the PVCs when the release is uninstalled (whenDeleted). Changes apply without a restart."
     group: "Controllers – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
@@ -728,46 +728,46 @@ questions:
     show_if: "controllers.enabled=true"
   - variable: controllers.pod.nodeSelector
     label: "Pod settings: Node selector"
-    description: "Labels that a node must have to run the pods (`nodeSelector`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Labels that a node must have to run the pods (nodeSelector). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers – Advanced"
     type: "map[string]"
     show_if: "controllers.enabled=true"
   - variable: controllers.pod.priorityClassName
     label: "Pod settings: Priority class"
-    description: "Pod `priorityClassName`. Leave empty for the cluster default. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Pod priorityClassName. Leave empty for the cluster default. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers – Advanced"
     type: "string"
     max_length: 253
     show_if: "controllers.enabled=true"
   - variable: controllers.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers – Expert"
     type: "map[string]"
     show_if: "controllers.enabled=true"
   - variable: controllers.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers – Expert"
     type: "map[string]"
     show_if: "controllers.enabled=true"
   - variable: controllers.storage.accessMode
     label: "Storage: Access mode"
-    description: "Access mode of the PVCs (`accessModes`). Cannot be changed after installation."
+    description: "Access mode of the PVCs (accessModes). Cannot be changed after installation."
     group: "Controllers – Expert"
     type: "enum"
     options: ["ReadWriteOnce", "ReadWriteOncePod", "ReadWriteMany"]
     show_if: "controllers.enabled=true&&controllers.storage.mode=StorageClass"
   - variable: controllers.storage.hostPath
     label: "Storage: Host path"
-    description: "Base directory on the node (`hostPath`). Each pod uses the subdirectory `NAMESPACE/POD`. Cannot be changed after installation."
+    description: "Base directory on the node (hostPath). Each pod uses the subdirectory NAMESPACE/POD. Cannot be changed after installation."
     group: "Controllers – Expert"
     type: "string"
     max_length: 1024
@@ -775,13 +775,13 @@ questions:
     show_if: "controllers.enabled=true&&controllers.storage.mode=HostPath"
   - variable: controllers.storage.lostNodes
     label: "Storage: Lost nodes"
-    description: "Names of nodes that are permanently gone. Pods whose `HostPath` data was on them start empty on another node. Changes apply without a restart."
+    description: "Names of nodes that are permanently gone. Pods whose HostPath data was on them start empty on another node. Changes apply without a restart."
     group: "Controllers – Expert"
     type: "array[string]"
     show_if: "controllers.enabled=true&&controllers.storage.mode=HostPath"
   - variable: controllers.pod.terminationGracePeriodSeconds
     label: "Pod settings: Termination grace period (s)"
-    description: "Time allowed for a pod to stop (`terminationGracePeriodSeconds`). 0 derives it from the drain and shutdown times. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Time allowed for a pod to stop (terminationGracePeriodSeconds). 0 derives it from the drain and shutdown times. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers – Expert"
     type: "int"
     min: 0
@@ -797,7 +797,7 @@ questions:
     show_if: "controllers.enabled=true"
   - variable: controllers.pod.hostNetwork
     label: "Pod settings: Host network"
-    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Use the node's network. Needs one node per pod, the privileged Pod Security Standard and usually networkPolicy.enabled: false. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Controllers – Expert"
     type: "boolean"
     show_if: "controllers.enabled=true"
@@ -823,13 +823,13 @@ questions:
     show_if: "proxy.enabled=true"
   - variable: proxy.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy"
     type: "string"
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy"
     type: "string"
     show_if: "proxy.enabled=true"
@@ -841,7 +841,7 @@ questions:
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy"
     type: "string"
     show_if: "proxy.enabled=true"
@@ -853,20 +853,20 @@ questions:
     show_if: "proxy.enabled=true"
   - variable: proxy.pod.antiAffinity
     label: "Pod settings: Pod anti-affinity"
-    description: "How strictly pods are scheduled on different nodes. For brokers, `Hard` applies within each broker group. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "How strictly pods are scheduled on different nodes. For brokers, Hard applies within each broker group. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy"
     type: "enum"
     options: ["Soft", "Hard", "None"]
     show_if: "proxy.enabled=true"
   - variable: proxy.configuration
     label: "Extra configuration"
-    description: "Additional `rmq-proxy.json` properties, such as `maxMessageSize: 8388608`. Properties managed by the chart are rejected. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Additional rmq-proxy.json properties, such as maxMessageSize: 8388608. Properties managed by the chart are rejected. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy – Advanced"
     type: "map[string]"
     show_if: "proxy.enabled=true"
   - variable: proxy.service.grpcNodePort
     label: "Service: gRPC NodePort"
-    description: "gRPC `nodePort`, from 30000 to 32767, or 0 to let Kubernetes assign one. Changes apply without a restart."
+    description: "gRPC nodePort, from 30000 to 32767, or 0 to let Kubernetes assign one. Changes apply without a restart."
     group: "Proxy – Advanced"
     type: "int"
     min: 0
@@ -874,7 +874,7 @@ questions:
     show_if: "proxy.enabled=true&&proxy.service.type=NodePort"
   - variable: proxy.service.loadBalancerClass
     label: "Service: Load balancer class"
-    description: "`loadBalancerClass` of the Service; leave empty for the cluster default. Immutable while the Service type is `LoadBalancer`. Changes apply without a restart. When proxy.service.type == LoadBalancer: Cannot be changed after installation."
+    description: "loadBalancerClass of the Service; leave empty for the cluster default. Immutable while the Service type is LoadBalancer. Changes apply without a restart. When proxy.service.type == LoadBalancer: Cannot be changed after installation."
     group: "Proxy – Advanced"
     type: "string"
     max_length: 317
@@ -887,21 +887,21 @@ questions:
     show_if: "proxy.enabled=true"
   - variable: proxy.remotingHost
     label: "Advertised remoting host"
-    description: "Host advertised to remoting clients, on port 8080 (`remotingAccessAddr`); gRPC clients are unaffected. Leave empty for the in-cluster Service name. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Host advertised to remoting clients, on port 8080 (remotingAccessAddr); gRPC clients are unaffected. Leave empty for the in-cluster Service name. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy – Advanced"
     type: "string"
     max_length: 253
     show_if: "proxy.enabled=true"
   - variable: proxy.image.repository
     label: "Image: Repository"
-    description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Image repository. imageRegistry is prepended unless it starts with a registry host (a name with a dot or a port, or localhost). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy – Advanced"
     type: "string"
     max_length: 255
     show_if: "proxy.enabled=true"
   - variable: proxy.heapMegabytes
     label: "JVM heap size (MB)"
-    description: "JVM heap (`-Xmx`); 0 means 40% of the memory limit. Direct memory is an eighth of the limit. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "JVM heap (-Xmx); 0 means 40% of the memory limit. Direct memory is an eighth of the limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy – Advanced"
     type: "int"
     min: 0
@@ -909,7 +909,7 @@ questions:
     show_if: "proxy.enabled=true"
   - variable: proxy.jvmOptions
     label: "JVM options"
-    description: "Additional JVM options, such as `-XX:MaxGCPauseMillis=50`. Heap and direct memory sizes are rejected. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Additional JVM options, such as -XX:MaxGCPauseMillis=50. Heap and direct memory sizes are rejected. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy – Advanced"
     type: "array[string]"
     show_if: "proxy.enabled=true"
@@ -927,39 +927,39 @@ questions:
     show_if: "proxy.enabled=true"
   - variable: proxy.pod.nodeSelector
     label: "Pod settings: Node selector"
-    description: "Labels that a node must have to run the pods (`nodeSelector`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Labels that a node must have to run the pods (nodeSelector). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy – Advanced"
     type: "map[string]"
     show_if: "proxy.enabled=true"
   - variable: proxy.pod.priorityClassName
     label: "Pod settings: Priority class"
-    description: "Pod `priorityClassName`. Leave empty for the cluster default. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Pod priorityClassName. Leave empty for the cluster default. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy – Advanced"
     type: "string"
     max_length: 253
     show_if: "proxy.enabled=true"
   - variable: proxy.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy – Expert"
     type: "map[string]"
     show_if: "proxy.enabled=true"
   - variable: proxy.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy – Expert"
     type: "map[string]"
     show_if: "proxy.enabled=true"
   - variable: proxy.pod.terminationGracePeriodSeconds
     label: "Pod settings: Termination grace period (s)"
-    description: "Time allowed for a pod to stop (`terminationGracePeriodSeconds`). 0 derives it from the drain and shutdown times. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Time allowed for a pod to stop (terminationGracePeriodSeconds). 0 derives it from the drain and shutdown times. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy – Expert"
     type: "int"
     min: 0
@@ -975,18 +975,18 @@ questions:
     show_if: "proxy.enabled=true"
   - variable: proxy.pod.hostNetwork
     label: "Pod settings: Host network"
-    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Use the node's network. Needs one node per pod, the privileged Pod Security Standard and usually networkPolicy.enabled: false. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Proxy – Expert"
     type: "boolean"
     show_if: "proxy.enabled=true"
   - variable: console.enabled
     label: "Enable dashboard"
-    description: "Deploy RocketMQ Dashboard, available in the cluster at the Service ending in `-console`. Changes apply without a restart."
+    description: "Deploy RocketMQ Dashboard, available in the cluster at the Service ending in -console. Changes apply without a restart."
     group: "Dashboard"
     type: "boolean"
   - variable: console.usersSecretName
     label: "Users Secret"
-    description: "Secret whose key `users.properties` lists the logins: `NAME=PASSWORD` to view and send messages, `NAME=PASSWORD,1` for administrators. With ACL enabled, every dashboard user can see the administrator's keys and change ACL users. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Secret whose key users.properties lists the logins: NAME=PASSWORD to view and send messages, NAME=PASSWORD,1 for administrators. With ACL enabled, every dashboard user can see the administrator's keys and change ACL users. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard"
     type: "string"
     max_length: 253
@@ -994,13 +994,13 @@ questions:
     show_if: "console.enabled=true"
   - variable: console.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Image tag, optionally followed by a digest (TAG@sha256:…). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard"
     type: "string"
     show_if: "console.enabled=true"
   - variable: console.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard"
     type: "string"
     show_if: "console.enabled=true"
@@ -1012,7 +1012,7 @@ questions:
     show_if: "console.enabled=true"
   - variable: console.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard"
     type: "string"
     show_if: "console.enabled=true"
@@ -1024,21 +1024,21 @@ questions:
     show_if: "console.enabled=true"
   - variable: console.pod.antiAffinity
     label: "Pod settings: Pod anti-affinity"
-    description: "How strictly pods are scheduled on different nodes. For brokers, `Hard` applies within each broker group. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "How strictly pods are scheduled on different nodes. For brokers, Hard applies within each broker group. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard"
     type: "enum"
     options: ["Soft", "Hard", "None"]
     show_if: "console.enabled=true"
   - variable: console.image.repository
     label: "Image: Repository"
-    description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Image repository. imageRegistry is prepended unless it starts with a registry host (a name with a dot or a port, or localhost). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard – Advanced"
     type: "string"
     max_length: 255
     show_if: "console.enabled=true"
   - variable: console.heapMegabytes
     label: "JVM heap size (MB)"
-    description: "JVM heap (`-Xmx`); 0 means half the memory limit. Direct memory is a quarter of the remainder. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "JVM heap (-Xmx); 0 means half the memory limit. Direct memory is a quarter of the remainder. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard – Advanced"
     type: "int"
     min: 0
@@ -1058,39 +1058,39 @@ questions:
     show_if: "console.enabled=true"
   - variable: console.pod.nodeSelector
     label: "Pod settings: Node selector"
-    description: "Labels that a node must have to run the pods (`nodeSelector`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Labels that a node must have to run the pods (nodeSelector). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard – Advanced"
     type: "map[string]"
     show_if: "console.enabled=true"
   - variable: console.pod.priorityClassName
     label: "Pod settings: Priority class"
-    description: "Pod `priorityClassName`. Leave empty for the cluster default. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Pod priorityClassName. Leave empty for the cluster default. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard – Advanced"
     type: "string"
     max_length: 253
     show_if: "console.enabled=true"
   - variable: console.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). Changing this replaces the pods in a rolling update, closing their connections."
+    description: "When the kubelet pulls the image (imagePullPolicy). Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
     show_if: "console.enabled=true"
   - variable: console.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard – Expert"
     type: "map[string]"
     show_if: "console.enabled=true"
   - variable: console.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard – Expert"
     type: "map[string]"
     show_if: "console.enabled=true"
   - variable: console.pod.terminationGracePeriodSeconds
     label: "Pod settings: Termination grace period (s)"
-    description: "Time allowed for a pod to stop (`terminationGracePeriodSeconds`). 0 derives it from the drain and shutdown times. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Time allowed for a pod to stop (terminationGracePeriodSeconds). 0 derives it from the drain and shutdown times. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard – Expert"
     type: "int"
     min: 0
@@ -1106,23 +1106,23 @@ questions:
     show_if: "console.enabled=true"
   - variable: console.pod.hostNetwork
     label: "Pod settings: Host network"
-    description: "Use the node's network. Needs one node per pod, the `privileged` Pod Security Standard and usually `networkPolicy.enabled: false`. Changing this replaces the pods in a rolling update, closing their connections."
+    description: "Use the node's network. Needs one node per pod, the privileged Pod Security Standard and usually networkPolicy.enabled: false. Changing this replaces the pods in a rolling update, closing their connections."
     group: "Dashboard – Expert"
     type: "boolean"
     show_if: "console.enabled=true"
   - variable: outside.loadBalancers
     label: "Enable load balancers"
-    description: "Create one `LoadBalancer` Service for the name servers and one per broker. Changes apply without a restart."
+    description: "Create one LoadBalancer Service for the name servers and one per broker. Changes apply without a restart."
     group: "External access"
     type: "boolean"
   - variable: outside.nodePorts
     label: "Enable NodePorts"
-    description: "Create one `NodePort` Service for the name servers and one per broker. Each broker then listens on its node port number (`listenPort`). Cannot be changed after installation."
+    description: "Create one NodePort Service for the name servers and one per broker. Each broker then listens on its node port number (listenPort). Cannot be changed after installation."
     group: "External access"
     type: "boolean"
   - variable: outside.advertise
     label: "Advertised broker address"
-    description: "Address that brokers give to all clients, in-cluster ones included (`brokerIP1`). Change it if external clients cannot resolve cluster DNS names. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Address that brokers give to all clients, in-cluster ones included (brokerIP1). Change it if external clients cannot resolve cluster DNS names. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "External access"
     type: "enum"
     options: ["ClusterDNS", "NodeIP", "LoadBalancer", "Host"]
@@ -1137,20 +1137,20 @@ questions:
     show_if: "brokers.enabled=true&&outside.advertise=Host"
   - variable: outside.loadBalancerClass
     label: "Load balancer class"
-    description: "`loadBalancerClass` of the Services; leave empty for the cluster default. Immutable while load balancers are enabled. Changes apply without a restart. When outside.loadBalancers == true: Cannot be changed after installation."
+    description: "loadBalancerClass of the Services; leave empty for the cluster default. Immutable while load balancers are enabled. Changes apply without a restart. When outside.loadBalancers == true: Cannot be changed after installation."
     group: "External access – Advanced"
     type: "string"
     max_length: 317
     show_if: "outside.loadBalancers=true"
   - variable: outside.sourceRanges
     label: "Allowed source ranges"
-    description: "Client CIDRs allowed by the load balancers, such as `192.0.2.0/24` (`loadBalancerSourceRanges`); leave empty to allow all. Node ports are not restricted. Changes apply without a restart."
+    description: "Client CIDRs allowed by the load balancers, such as 192.0.2.0/24 (loadBalancerSourceRanges); leave empty to allow all. Node ports are not restricted. Changes apply without a restart."
     group: "External access – Advanced"
     type: "array[string]"
     show_if: "outside.loadBalancers=true"
   - variable: outside.firstNodePort
     label: "First NodePort"
-    description: "`nodePort` of the name servers. Brokers use every fourth port after it and the port two below that; each group reserves 20 ports. Cannot be changed after installation."
+    description: "nodePort of the name servers. Brokers use every fourth port after it and the port two below that; each group reserves 20 ports. Cannot be changed after installation."
     group: "External access – Advanced"
     type: "int"
     min: 1
@@ -1158,7 +1158,7 @@ questions:
     show_if: "outside.nodePorts=true"
   - variable: outside.externalDns
     label: "ExternalDNS annotations"
-    description: "Annotate each external Service with its advertised host name for `ExternalDNS`. Changes apply without a restart."
+    description: "Annotate each external Service with its advertised host name for ExternalDNS. Changes apply without a restart."
     group: "External access – Advanced"
     type: "boolean"
   - variable: outside.annotations
@@ -1168,40 +1168,40 @@ questions:
     type: "map[string]"
   - variable: accessControl.secretName
     label: "Credentials Secret"
-    description: "Secret with the administrator's `accessKey` and `secretKey`, used by servers and hook Jobs, and optionally application accounts in `plain_acl.yml`. Leave empty to disable ACL; on RocketMQ 4, ACL requires `brokers.replicasPerGroup: 0`. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Secret with the administrator's accessKey and secretKey, used by servers and hook Jobs, and optionally application accounts in plain_acl.yml. Leave empty to disable ACL; on RocketMQ 4, ACL requires brokers.replicasPerGroup: 0. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Access control"
     type: "string"
     max_length: 253
   - variable: accessControl.enforced
     label: "Enforce ACL"
-    description: "Reject unauthenticated and unauthorized requests (`authenticationEnabled`, `authorizationEnabled`). On a running release, first set `accessControl.secretName` and give clients their credentials. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Reject unauthenticated and unauthorized requests (authenticationEnabled, authorizationEnabled). On a running release, first set accessControl.secretName and give clients their credentials. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Access control"
     type: "boolean"
   - variable: tls.secretName
     label: "TLS Secret"
-    description: "Secret with `tls.crt`, `tls.key` (PKCS#8) and the trusted CAs in `ca.crt`; also encrypts traffic between servers, except replication and `JRaft`. If empty, servers use self-signed certificates. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Secret with tls.crt, tls.key (PKCS#8) and the trusted CAs in ca.crt; also encrypts traffic between servers, except replication and JRaft. If empty, servers use self-signed certificates. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "TLS"
     type: "string"
     max_length: 253
   - variable: tls.enforced
     label: "Require TLS"
-    description: "Reject plaintext connections on name servers, brokers, controllers and proxies (`tls.server.mode`). On a running release, first set `tls.secretName` and move clients to TLS. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Reject plaintext connections on name servers, brokers, controllers and proxies (tls.server.mode). On a running release, first set tls.secretName and move clients to TLS. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "TLS"
     type: "boolean"
   - variable: metrics.enabled
     label: "Enable metrics"
-    description: "Serve Prometheus metrics from brokers and proxies on port 5557 (`metricsExporterType`). Requires RocketMQ 5.1 or later. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Serve Prometheus metrics from brokers and proxies on port 5557 (metricsExporterType). Requires RocketMQ 5.1 or later. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Metrics – Advanced"
     type: "boolean"
   - variable: metrics.serviceMonitor.enabled
     label: "ServiceMonitor: Create ServiceMonitor"
-    description: "Create a `ServiceMonitor`; requires the Prometheus Operator CRDs. When false, pods get Prometheus scrape annotations instead. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Create a ServiceMonitor; requires the Prometheus Operator CRDs. When false, pods get Prometheus scrape annotations instead. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Metrics – Advanced"
     type: "boolean"
     show_if: "metrics.enabled=true"
   - variable: metrics.serviceMonitor.intervalSeconds
     label: "ServiceMonitor: Scrape interval (s)"
-    description: "How often Prometheus scrapes the metrics (`interval`). Changes apply without a restart."
+    description: "How often Prometheus scrapes the metrics (interval). Changes apply without a restart."
     group: "Metrics – Advanced"
     type: "int"
     min: 5
@@ -1209,37 +1209,37 @@ questions:
     show_if: "metrics.enabled=true&&metrics.serviceMonitor.enabled=true"
   - variable: metrics.serviceMonitor.labels
     label: "ServiceMonitor: Labels"
-    description: "Labels of the `ServiceMonitor`, to match the `serviceMonitorSelector` of Prometheus. Changes apply without a restart."
+    description: "Labels of the ServiceMonitor, to match the serviceMonitorSelector of Prometheus. Changes apply without a restart."
     group: "Metrics – Advanced"
     type: "map[string]"
     show_if: "metrics.enabled=true&&metrics.serviceMonitor.enabled=true"
   - variable: alerts.enabled
     label: "Enable alerts"
-    description: "Create alert rules for this release. Requires `metrics.enabled`. Changes apply without a restart."
+    description: "Create alert rules for this release. Requires metrics.enabled. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "boolean"
   - variable: alerts.format
     label: "Format"
-    description: "Kind of object that holds the rules. `PrometheusRule` requires the Prometheus Operator CRDs. Changes apply without a restart."
+    description: "Kind of object that holds the rules. PrometheusRule requires the Prometheus Operator CRDs. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "enum"
     options: ["PrometheusRule", "ConfigMap"]
     show_if: "alerts.enabled=true"
   - variable: alerts.resourceLabels
     label: "Resource labels"
-    description: "Labels of the created objects, to match `ruleSelector` and `alertmanagerConfigSelector`. Changes apply without a restart."
+    description: "Labels of the created objects, to match ruleSelector and alertmanagerConfigSelector. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "map[string]"
     show_if: "alerts.enabled=true"
   - variable: alerts.labels
     label: "Alert labels"
-    description: "Extra labels of every alert, such as `team`. Values are plain text, not templates. Changes apply without a restart."
+    description: "Extra labels of every alert, such as team. Values are plain text, not templates. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "map[string]"
     show_if: "alerts.enabled=true"
   - variable: alerts.runbookUrl
     label: "Runbook URL"
-    description: "URL at which you host `docs/runbook.md`. Each alert links to its section. Changes apply without a restart."
+    description: "URL at which you host docs/runbook.md. Each alert links to its section. Changes apply without a restart."
     group: "Alerts – Advanced"
     type: "string"
     max_length: 1024
@@ -1342,41 +1342,41 @@ questions:
     show_if: "alerts.enabled=true"
   - variable: alerts.severities
     label: "Severities"
-    description: "Severity overrides by alert name: `info`, `warning` or `critical`. Changes apply without a restart."
+    description: "Severity overrides by alert name: info, warning or critical. Changes apply without a restart."
     group: "Alerts – Expert"
     type: "map[string]"
     show_if: "alerts.enabled=true"
   - variable: alerts.durations
     label: "Pending periods"
-    description: "Overrides by alert name of how long a condition must hold before the alert fires (`for`), such as `10m`. Changes apply without a restart."
+    description: "Overrides by alert name of how long a condition must hold before the alert fires (for), such as 10m. Changes apply without a restart."
     group: "Alerts – Expert"
     type: "map[string]"
     show_if: "alerts.enabled=true"
   - variable: grafanaDashboard.enabled
     label: "Create dashboard"
-    description: "Create a ConfigMap for Grafana's dashboard sidecar. The dashboard shows releases that have `metrics.enabled`. Changes apply without a restart."
+    description: "Create a ConfigMap for Grafana's dashboard sidecar. The dashboard shows releases that have metrics.enabled. Changes apply without a restart."
     group: "Grafana dashboard – Advanced"
     type: "boolean"
   - variable: grafanaDashboard.labels
     label: "Labels"
-    description: "Labels of the ConfigMap, merged over `grafana_dashboard: \"1\"`. Changes apply without a restart."
+    description: "Labels of the ConfigMap, merged over grafana_dashboard: \"1\". Changes apply without a restart."
     group: "Grafana dashboard – Expert"
     type: "map[string]"
     show_if: "grafanaDashboard.enabled=true"
   - variable: grafanaDashboard.annotations
     label: "Annotations"
-    description: "Annotations of the ConfigMap, such as `grafana_folder`. Changes apply without a restart."
+    description: "Annotations of the ConfigMap, such as grafana_folder. Changes apply without a restart."
     group: "Grafana dashboard – Expert"
     type: "map[string]"
     show_if: "grafanaDashboard.enabled=true"
   - variable: zones.enabled
     label: "Spread across zones"
-    description: "Spread pods evenly by the node label `topology.kubernetes.io/zone`, and refuse a layout that cannot survive the loss of a zone. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Spread pods evenly by the node label topology.kubernetes.io/zone, and refuse a layout that cannot survive the loss of a zone. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Availability zones – Advanced"
     type: "boolean"
   - variable: zones.count
     label: "Number of zones"
-    description: "Number of zones that have eligible nodes (`minDomains`). With fewer zones, pods stay Pending. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Number of zones that have eligible nodes (minDomains). With fewer zones, pods stay Pending. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Availability zones – Advanced"
     type: "int"
     min: 2
@@ -1389,7 +1389,7 @@ questions:
     type: "boolean"
   - variable: selfHealing.schedule
     label: "Schedule"
-    description: "When repairs run, in cron format (`spec.schedule` of the `CronJob`). Changes apply without a restart."
+    description: "When repairs run, in cron format (spec.schedule of the CronJob). Changes apply without a restart."
     group: "Self-healing – Advanced"
     type: "string"
     max_length: 255
@@ -1408,7 +1408,7 @@ questions:
     show_if: "backup.enabled=true"
   - variable: backup.beforeUpgrade
     label: "Back up before upgrades"
-    description: "Take a backup before every `helm upgrade`, and refuse the upgrade if it fails. Rollbacks are not affected. Changes apply without a restart."
+    description: "Take a backup before every helm upgrade, and refuse the upgrade if it fails. Rollbacks are not affected. Changes apply without a restart."
     group: "Metadata backup"
     type: "boolean"
     show_if: "backup.enabled=true"
@@ -1451,7 +1451,7 @@ questions:
     show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: backup.destination.s3.secretName
     label: "Destination: S3: Credentials Secret"
-    description: "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Changes apply without a restart."
+    description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. Changes apply without a restart."
     group: "Metadata backup"
     type: "string"
     max_length: 253
@@ -1498,14 +1498,14 @@ questions:
     show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: backup.destination.s3.caSecretName
     label: "Destination: S3: CA Secret"
-    description: "Secret whose `ca.crt` is trusted in addition to the public CAs. Changes apply without a restart."
+    description: "Secret whose ca.crt is trusted in addition to the public CAs. Changes apply without a restart."
     group: "Metadata backup – Advanced"
     type: "string"
     max_length: 253
     show_if: "backup.enabled=true&&backup.destination.type=S3"
   - variable: backup.destination.prefix
     label: "Destination: Path prefix"
-    description: "Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Changes apply without a restart."
+    description: "Directory in the bucket or volume. Backups are stored under PREFIX/NAMESPACE/FULLNAME. Changes apply without a restart."
     group: "Metadata backup – Advanced"
     type: "string"
     max_length: 255
@@ -1519,20 +1519,20 @@ questions:
     show_if: "backup.enabled=true"
   - variable: backup.encryption.recipients
     label: "Encryption: Public keys"
-    description: "Public keys from `age-keygen`. Without one of the private keys, a backup cannot be restored. Leave empty to disable encryption. Changes apply without a restart."
+    description: "Public keys from age-keygen. Without one of the private keys, a backup cannot be restored. Leave empty to disable encryption. Changes apply without a restart."
     group: "Metadata backup – Advanced"
     type: "array[string]"
     show_if: "backup.enabled=true"
   - variable: backup.encryption.identitySecretName
     label: "Encryption: Private key Secret"
-    description: "Secret whose key `identity` holds a private key, used to check the content of backups. Without it, `backup verify` checks only checksums. Changes apply without a restart."
+    description: "Secret whose key identity holds a private key, used to check the content of backups. Without it, backup verify checks only checksums. Changes apply without a restart."
     group: "Metadata backup – Advanced"
     type: "string"
     max_length: 253
     show_if: "backup.enabled=true"
   - variable: backup.timeoutMinutes
     label: "Timeout (min)"
-    description: "Time limit of a backup Job, including retries and the wait for other operations (`activeDeadlineSeconds`). Changes apply without a restart."
+    description: "Time limit of a backup Job, including retries and the wait for other operations (activeDeadlineSeconds). Changes apply without a restart."
     group: "Metadata backup – Advanced"
     type: "int"
     min: 1
@@ -1540,7 +1540,7 @@ questions:
     show_if: "backup.enabled=true"
   - variable: backup.destination.s3.stsEndpoint
     label: "Destination: S3: STS endpoint"
-    description: "URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region. Changes apply without a restart."
+    description: "URL of the token service. Leave empty to use endpoint if that is set, or else AWS STS in the region. Changes apply without a restart."
     group: "Metadata backup – Expert"
     type: "string"
     max_length: 255
@@ -1611,7 +1611,7 @@ questions:
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: restore.source.s3.secretName
     label: "Source: S3: Credentials Secret"
-    description: "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Changes apply without a restart."
+    description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. Changes apply without a restart."
     group: "Metadata restore"
     type: "string"
     max_length: 253
@@ -1635,14 +1635,14 @@ questions:
     show_if: "restore.enabled=true&&restore.source.type=PVC"
   - variable: restore.release
     label: "Backed-up release"
-    description: "Release that was backed up, as `NAMESPACE/FULLNAME`, such as `shop/orders-redis`. Leave empty for this release. Changes apply without a restart."
+    description: "Release that was backed up, as NAMESPACE/FULLNAME, such as shop/orders-redis. Leave empty for this release. Changes apply without a restart."
     group: "Metadata restore"
     type: "string"
     max_length: 127
     show_if: "restore.enabled=true"
   - variable: restore.backup
     label: "Backup ID"
-    description: "ID from `midships-hook backup list`, or `latest`. Changes apply without a restart."
+    description: "ID from midships-hook backup list, or latest. Changes apply without a restart."
     group: "Metadata restore"
     type: "string"
     show_if: "restore.enabled=true"
@@ -1655,34 +1655,34 @@ questions:
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: restore.source.s3.caSecretName
     label: "Source: S3: CA Secret"
-    description: "Secret whose `ca.crt` is trusted in addition to the public CAs. Changes apply without a restart."
+    description: "Secret whose ca.crt is trusted in addition to the public CAs. Changes apply without a restart."
     group: "Metadata restore – Advanced"
     type: "string"
     max_length: 253
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: restore.source.prefix
     label: "Source: Path prefix"
-    description: "Directory in the bucket or volume. Backups are stored under `PREFIX/NAMESPACE/FULLNAME`. Changes apply without a restart."
+    description: "Directory in the bucket or volume. Backups are stored under PREFIX/NAMESPACE/FULLNAME. Changes apply without a restart."
     group: "Metadata restore – Advanced"
     type: "string"
     max_length: 255
     show_if: "restore.enabled=true"
   - variable: restore.files
     label: "Plain files"
-    description: "Files to restore instead of a backup, relative to the source's prefix, such as `dump.rdb` for Redis. They may be compressed with gzip or zstd and encrypted with age. Changes apply without a restart."
+    description: "Files to restore instead of a backup, relative to the source's prefix, such as dump.rdb for Redis. They may be compressed with gzip or zstd and encrypted with age. Changes apply without a restart."
     group: "Metadata restore – Advanced"
     type: "array[string]"
     show_if: "restore.enabled=true"
   - variable: restore.identitySecretName
     label: "Private key Secret"
-    description: "Secret whose key `identity` holds the age private key. Required for an encrypted backup. Changes apply without a restart."
+    description: "Secret whose key identity holds the age private key. Required for an encrypted backup. Changes apply without a restart."
     group: "Metadata restore – Advanced"
     type: "string"
     max_length: 253
     show_if: "restore.enabled=true"
   - variable: restore.timeoutMinutes
     label: "Timeout (min)"
-    description: "Time limit of a restore Job, including retries and the wait for other operations (`activeDeadlineSeconds`). Changes apply without a restart."
+    description: "Time limit of a restore Job, including retries and the wait for other operations (activeDeadlineSeconds). Changes apply without a restart."
     group: "Metadata restore – Advanced"
     type: "int"
     min: 1
@@ -1690,7 +1690,7 @@ questions:
     show_if: "restore.enabled=true"
   - variable: restore.source.s3.stsEndpoint
     label: "Source: S3: STS endpoint"
-    description: "URL of the token service. Leave empty to use `endpoint` if that is set, or else AWS STS in the region. Changes apply without a restart."
+    description: "URL of the token service. Leave empty to use endpoint if that is set, or else AWS STS in the region. Changes apply without a restart."
     group: "Metadata restore – Expert"
     type: "string"
     max_length: 255
@@ -1719,12 +1719,12 @@ questions:
     show_if: "restore.enabled=true&&restore.source.type=S3"
   - variable: hook.image.tag
     label: "Image: Tag"
-    description: "Image tag, optionally followed by a digest (`TAG@sha256:…`). With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
+    description: "Image tag, optionally followed by a digest (TAG@sha256:…). With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.requests.cpu
     label: "Resources: Requests: CPU request"
-    description: "CPU reserved for the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no request. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
+    description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.requests.memory
@@ -1734,7 +1734,7 @@ questions:
     type: "string"
   - variable: hook.resources.limits.cpu
     label: "Resources: Limits: CPU limit"
-    description: "Maximum CPU of the container, in cores (`0.5`) or millicores (`500m`). Leave empty for no limit. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
+    description: "Maximum CPU of the container, in cores (0.5) or millicores (500m). Leave empty for no limit. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs"
     type: "string"
   - variable: hook.resources.limits.memory
@@ -1744,37 +1744,37 @@ questions:
     type: "string"
   - variable: hook.image.repository
     label: "Image: Repository"
-    description: "Image repository. `imageRegistry` is prepended unless it starts with a registry host (a name with a dot or a port, or `localhost`). With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
+    description: "Image repository. imageRegistry is prepended unless it starts with a registry host (a name with a dot or a port, or localhost). With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs – Advanced"
     type: "string"
     max_length: 255
   - variable: hook.deadlineSeconds
     label: "Job deadline (s)"
-    description: "Time limit of a hook Job, including retries and independent of Helm's timeout (`activeDeadlineSeconds`). 0 means one hour, or the longest estimate in the release's NOTES plus ten minutes if that is longer. Changes apply without a restart."
+    description: "Time limit of a hook Job, including retries and independent of Helm's timeout (activeDeadlineSeconds). 0 means one hour, or the longest estimate in the release's NOTES plus ten minutes if that is longer. Changes apply without a restart."
     group: "Hook Jobs – Advanced"
     type: "int"
     min: 0
     max: 604800
   - variable: hook.outputLogs
     label: "Print Job logs"
-    description: "When Helm prints hook Job logs (`helm.sh/hook-output-log-policy`). `Auto` omits the annotation if the Flux API is present, because it crashes helm-controller 1.4 to 1.6. Changes apply without a restart."
+    description: "When Helm prints hook Job logs (helm.sh/hook-output-log-policy). Auto omits the annotation if the Flux API is present, because it crashes helm-controller 1.4 to 1.6. Changes apply without a restart."
     group: "Hook Jobs – Advanced"
     type: "enum"
     options: ["Auto", "OnFailure", "Always", "Never"]
   - variable: hook.image.pullPolicy
     label: "Image: Pull policy"
-    description: "When the kubelet pulls the image (`imagePullPolicy`). With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
+    description: "When the kubelet pulls the image (imagePullPolicy). With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs – Expert"
     type: "enum"
     options: ["Always", "IfNotPresent", "Never"]
   - variable: hook.resources.requests.other
     label: "Resources: Requests: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs – Expert"
     type: "map[string]"
   - variable: hook.resources.limits.other
     label: "Resources: Limits: Other resources"
-    description: "Other resources, such as `ephemeral-storage`. They can also be written next to `cpu` and `memory`. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
+    description: "Other resources, such as ephemeral-storage. They can also be written next to cpu and memory. With TLS enabled, changing this triggers a rolling restart of brokers and proxies, with downtime for topics on a single broker group or without replicas."
     group: "Hook Jobs – Expert"
     type: "map[string]"
   - variable: hook.labels
@@ -1789,57 +1789,57 @@ questions:
     type: "map[string]"
   - variable: hook.nodeSelector
     label: "Node selector"
-    description: "Labels that a node must have to run hook pods (`nodeSelector`). Changes apply without a restart."
+    description: "Labels that a node must have to run hook pods (nodeSelector). Changes apply without a restart."
     group: "Hook Jobs – Expert"
     type: "map[string]"
   - variable: serviceAccount.annotations
     label: "Annotations"
-    description: "Annotations of the `ServiceAccount`, for example for workload identity. An existing one is not changed. Changes apply without a restart."
+    description: "Annotations of the ServiceAccount, for example for workload identity. An existing one is not changed. Changes apply without a restart."
     group: "ServiceAccount – Expert"
     type: "map[string]"
   - variable: serviceAccount.name
     label: "Name"
-    description: "Run the servers with this `ServiceAccount`. Leave empty for the chart's own. Jobs always use their own. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Run the servers with this ServiceAccount. Leave empty for the chart's own. Jobs always use their own. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "ServiceAccount – Expert"
     type: "string"
     max_length: 253
   - variable: serviceAccount.create
     label: "Create"
-    description: "Create the named `ServiceAccount` instead of using an existing one. Changes apply without a restart."
+    description: "Create the named ServiceAccount instead of using an existing one. Changes apply without a restart."
     group: "ServiceAccount – Expert"
     type: "boolean"
   - variable: platform.openShift
     label: "OpenShift"
-    description: "Omit the default user and group IDs so that the cluster assigns them. `Auto` detects the `security.openshift.io` API. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Omit the default user and group IDs so that the cluster assigns them. Auto detects the security.openshift.io API. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.serviceMesh
     label: "Service mesh"
-    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. `Auto` detects Istio and Linkerd. Changes apply without a restart."
+    description: "Request native sidecars for Jobs, and allow mesh tunnel ports in network policies. Auto detects Istio and Linkerd. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.uniqueObjects
     label: "Unique object names"
-    description: "Never render two hooks with the same kind and name, which kustomize rejects. `Auto` applies to installs, `helm template` and clusters with Flux. Changes apply without a restart."
+    description: "Never render two hooks with the same kind and name, which kustomize rejects. Auto applies to installs, helm template and clusters with Flux. Changes apply without a restart."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: platform.legacyDefaults
     label: "Legacy defaults"
-    description: "Keep short image names and fixed user IDs, and ignore `global`, so that a release from an older chart upgrades without a restart. `Auto` detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
+    description: "Keep short image names and fixed user IDs, and ignore global, so that a release from an older chart upgrades without a restart. Auto detects such releases. Under Argo CD, their pods get the new defaults at their next restart. Changing this triggers a rolling restart, with downtime for topics on a single broker group or without replicas. With EmptyDir broker storage it is refused, to prevent data loss."
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
   - variable: connectionSecret.enabled
     label: "Create a connection Secret"
-    description: "Create the Secret `FULLNAME-connection` with the host, port, username, password and URI. It follows password rotation. Changes apply without a restart."
+    description: "Create the Secret FULLNAME-connection with the host, port, username, password and URI. It follows password rotation. Changes apply without a restart."
     group: "Connection Secret"
     type: "boolean"
   - variable: podDisruptionBudget.enabled
     label: "Enable disruption budgets"
-    description: "Create a `PodDisruptionBudget` for each replicated component. Without one, node drains can stop all replicas at once. Changes apply without a restart."
+    description: "Create a PodDisruptionBudget for each replicated component. Without one, node drains can stop all replicas at once. Changes apply without a restart."
     group: "Pod disruption budgets – Expert"
     type: "boolean"
   - variable: podDisruptionBudget.maxUnavailable

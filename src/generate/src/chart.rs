@@ -17,7 +17,7 @@ use snafu::{ResultExt, Snafu, ensure};
 use crate::docs_url::{self, DocsUrl};
 use crate::forms::{self, Language};
 use crate::lint::{self, LintError};
-use crate::offering::Completion;
+use crate::offering::{Completion, short};
 use crate::registry::{ABOUT, ABOUT_OFFERING, CHARTS, Entry};
 use crate::template::{Context, Renderer};
 use crate::{definitions, normalize, readme, schema, values_file, versions};
@@ -260,7 +260,7 @@ pub(crate) fn files_of(plan: &Plan<'_>) -> Result<BTreeMap<String, Vec<u8>>, Err
 fn files_of_forms(plan: &Plan<'_>) -> Result<BTreeMap<String, Vec<u8>>, Error> {
     let mut files = BTreeMap::new();
     let name = &plan.name;
-    for (kind, schema) in forms::schemas(plan.forms) {
+    for (kind, schema) in forms::schemas(plan.forms, &published_fields(plan)) {
         let bytes = schema::file(&schema).context(JsonSnafu)?;
         files.insert(format!("schemas/{name}.{kind}"), bytes);
     }
@@ -269,7 +269,23 @@ fn files_of_forms(plan: &Plan<'_>) -> Result<BTreeMap<String, Vec<u8>>, Error> {
         format!("schemas/{name}.questions.zh-CN.yaml"),
         questions.into_bytes(),
     );
+    if let Some(source) = short::source(name).filter(|_| plan.completion.is_none()) {
+        let fields = short::describe(source, plan.base).context(DescribeSnafu)?;
+        let forms = forms::short::files(&fields).context(JsonSnafu)?;
+        for (kind, bytes) in forms.into_iter().chain([("offering.yaml", source.into())]) {
+            files.insert(format!("schemas/{name}.short.{kind}"), bytes);
+        }
+    }
     Ok(files)
+}
+
+/// The fields whose defaults publishing replaces.
+fn published_fields(plan: &Plan<'_>) -> Vec<String> {
+    let groups = plan.entry.own_image_groups(plan.base).into_iter();
+    groups
+        .flat_map(|group| ["repository", "tag"].map(|field| format!("{group}.image.{field}")))
+        .chain(["alerts.runbookUrl".to_owned()])
+        .collect()
 }
 
 /// Makes a chart.
@@ -322,9 +338,11 @@ pub(crate) fn make(plan: &Plan<'_>) -> Result<Chart, Error> {
     for (path, text) in texts {
         files.insert(path.to_owned(), text.into_bytes());
     }
+    let mut values_schema = schema::values(plan.described);
+    forms::plain_descriptions(&mut values_schema);
     files.insert(
         "values.schema.json".to_owned(),
-        schema::file(&schema::values(plan.described)).context(JsonSnafu)?,
+        schema::file(&values_schema).context(JsonSnafu)?,
     );
     files.insert(
         "fields.json".to_owned(),

@@ -18,8 +18,10 @@ mod offering;
 mod readme;
 mod registry;
 mod report;
+mod review;
 mod schema;
 mod template;
+mod totals;
 mod validate;
 mod values_file;
 mod versions;
@@ -40,6 +42,8 @@ pub use midships_model::rules::{Finding, Place, Related, Release, Severity, Sugg
 pub use offering::{Icon, Offering, OfferingError, Reading, icon_of, offering_schema};
 pub use registry::models;
 pub use report::{Report, render, report_schema};
+pub use review::{Review, review};
+pub use totals::Totals;
 pub use validate::advisories::end_of_life;
 pub use validate::{
     CHECKS, ValidateError, decode, forbidden_changes, merged, validate, without_effect,

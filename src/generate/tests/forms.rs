@@ -4,6 +4,7 @@
 #![cfg(test)]
 
 mod examples;
+mod install_forms;
 mod trees;
 
 use std::collections::BTreeSet;

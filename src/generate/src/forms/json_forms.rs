@@ -3,19 +3,64 @@
 //! Every group at the root is a category, and in it the advanced and the expert fields stand in groups of their own. A field
 //! is shown by a rule on the whole of the data. Texts are found by `i18n` keys, which are the fields' paths.
 
-use midships_model::condition::Condition;
+use midships_model::condition::{Condition, word};
 use midships_model::description::Description;
 use serde_json::{Map, Value, json};
 
+use super::prose::plain_text;
 use super::texts::Language;
 use super::{LEVELS, groups, options, plain};
-use crate::schema::{all_of, allowed, holds, object, requirements};
+use crate::schema::{all_of, allowed, holds, nested, object, requirements};
 
 /// The schema: all fields, and the conditions under which they must not be empty.
 pub(super) fn schema(description: &Description) -> Value {
     let mut schema = plain(description.schema());
-    all_of(&mut schema, requirements(description));
+    let mut conditions = requirements(description);
+    // Clearing an input removes its key, which a minimum length does not catch.
+    for field in description.fields() {
+        if field.is_required() && *field.default == "" {
+            let then = match field.path.rsplit_once('.') {
+                Some((group, name)) => nested(group, json!({ "required": [name] })),
+                None => json!({ "required": [field.path] }),
+            };
+            conditions.push(object([("if", holds(field.visible)), ("then", then)]));
+        }
+    }
+    all_of(&mut schema, conditions);
+    schema["default"] = initial_data(&schema);
     schema
+}
+
+/// The data that a new form starts with. JSON Forms does not fill in defaults itself.
+fn initial_data(schema: &Value) -> Value {
+    match schema["properties"].as_object() {
+        Some(fields) => fields
+            .iter()
+            .map(|(name, field)| (name.clone(), initial_data(field)))
+            .collect(),
+        None => schema["default"].clone(),
+    }
+}
+
+/// All fields in rows of two, with their help always visible.
+pub(super) fn flat_ui(description: &Description) -> Value {
+    let fields = description.fields();
+    let runs = fields.chunk_by(|one, next| one.visible == next.visible);
+    let rows = runs.flat_map(|run| run.chunks(2)).map(|row| {
+        let controls = row.iter().map(|field| {
+            let (mut control, _) = control(description, field.path);
+            control["options"]["showUnfocusedDescription"] = json!(true);
+            control
+        });
+        let layout = json!({ "type": "HorizontalLayout", "elements": controls.collect::<Value>() });
+        // Without a group, the Material renderers leave no space between rows.
+        let mut group = json!({ "type": "Group", "elements": [layout] });
+        if let Some(rule) = rule(std::slice::from_ref(row[0].visible)) {
+            group["rule"] = rule;
+        }
+        group
+    });
+    json!({ "type": "VerticalLayout", "elements": rows.collect::<Value>() })
 }
 
 /// What is shown, in which order and when.
@@ -188,15 +233,12 @@ fn describe(path: &str, schema: &Value, language: Language, put: &mut impl FnMut
         );
         let values = property["enum"].as_array().into_iter().flatten();
         for (value, text) in values.zip(language.choices(property)) {
-            put(
-                format!("{path}.{}", value.as_str().unwrap_or_default()),
-                text,
-            );
+            put(format!("{path}.{}", word(value)), text);
         }
         if language == Language::English && property["pattern"].is_string() {
             put(
                 format!("{path}.error.pattern"),
-                format!("allowed: {}", allowed(property)),
+                format!("allowed: {}", plain_text(&allowed(property))),
             );
         }
         if property["type"] == "array" {
@@ -226,9 +268,10 @@ fn of_lists(language: Language) -> [(&'static str, &'static str); 3] {
 }
 
 /// What is said of a value that the schema refuses, by the keyword that refuses it.
-fn refusals(language: Language) -> [(&'static str, &'static str); 9] {
+fn refusals(language: Language) -> [(&'static str, &'static str); 10] {
     match language {
         Language::English => [
+            ("required", "must not be empty"),
             ("minLength", "must not be empty"),
             ("maxLength", "is too long"),
             ("minimum", "is too small"),
@@ -240,6 +283,7 @@ fn refusals(language: Language) -> [(&'static str, &'static str); 9] {
             ("type", "has the wrong type"),
         ],
         Language::Chinese => [
+            ("required", "不能为空"),
             ("minLength", "不能为空"),
             ("maxLength", "过长"),
             ("minimum", "过小"),

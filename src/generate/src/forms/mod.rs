@@ -4,8 +4,11 @@
 //! value stays as it is and has no effect, so that nothing is lost when the field matters again.
 
 mod json_forms;
+mod prose;
+mod published;
 mod rancher;
 mod rjsf;
+pub(crate) mod short;
 mod texts;
 
 use std::collections::BTreeMap;
@@ -13,6 +16,7 @@ use std::collections::BTreeMap;
 use midships_model::description::Description;
 use serde_json::{Map, Value};
 
+pub(crate) use prose::plain_descriptions;
 pub(crate) use rancher::questions;
 pub(crate) use texts::Language;
 
@@ -46,19 +50,33 @@ fn options(schema: &Value) -> Map<String, Value> {
 }
 
 /// The schemas and descriptions of every dialect that is JSON, by the last part of the file's name.
-pub(crate) fn schemas(description: &Description) -> BTreeMap<&'static str, Value> {
+/// The fields in `set_by_publishing` start empty.
+pub(crate) fn schemas(
+    description: &Description,
+    set_by_publishing: &[String],
+) -> BTreeMap<&'static str, Value> {
     let mut empties = rjsf::Empties::new();
+    let mut ui = |language| {
+        let mut ui = rjsf::ui(description, language, &mut empties);
+        for path in set_by_publishing {
+            published::add_placeholder(&mut ui, path, language);
+        }
+        ui
+    };
+    let installable = |mut schema| {
+        for path in set_by_publishing {
+            published::omit_default(&mut schema, path);
+        }
+        schema
+    };
     BTreeMap::from([
-        ("rjsf.schema.json", rjsf::schema(description)),
+        ("rjsf.schema.json", installable(rjsf::schema(description))),
+        ("rjsf.ui.en.json", ui(Language::English)),
+        ("rjsf.ui.zh-CN.json", ui(Language::Chinese)),
         (
-            "rjsf.ui.en.json",
-            rjsf::ui(description, Language::English, &mut empties),
+            "json-forms.schema.json",
+            installable(json_forms::schema(description)),
         ),
-        (
-            "rjsf.ui.zh-CN.json",
-            rjsf::ui(description, Language::Chinese, &mut empties),
-        ),
-        ("json-forms.schema.json", json_forms::schema(description)),
         ("json-forms.ui.json", json_forms::ui(description)),
         (
             "json-forms.en.json",
@@ -94,6 +112,7 @@ fn plain(schema: &Value) -> Value {
                 Value::Object(shown.collect())
             }
             ("items" | "additionalProperties", inner) => plain(inner),
+            ("description", Value::String(text)) => prose::plain_text(text).into(),
             ("default", _) => object.get("x-recommended").unwrap_or(value).clone(),
             _ => value.clone(),
         };

@@ -1,8 +1,11 @@
 //! What forms say of a field: title, help, choices, and what a change takes, in English and in Chinese.
 
 use midships_model::change::{field_words, words};
+use midships_model::condition::word;
 use midships_model::description::{Description, GENERAL};
 use serde_json::Value;
+
+use super::prose::plain_text;
 
 /// The language of a form.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -14,7 +17,7 @@ pub(crate) enum Language {
 }
 
 impl Language {
-    fn choose<'a>(self, english: &'a str, chinese: &'a str) -> &'a str {
+    pub(super) fn choose<'a>(self, english: &'a str, chinese: &'a str) -> &'a str {
         match self {
             Self::English => english,
             Self::Chinese => chinese,
@@ -32,7 +35,7 @@ impl Language {
 
     /// What a field means, and that it will go away where that is so.
     pub(crate) fn help(self, schema: &Value) -> String {
-        let help = self.choose(text(schema, "description"), text(schema, "x-help-zh"));
+        let help = plain_text(self.choose(text(schema, "description"), text(schema, "x-help-zh")));
         let deprecated = &schema["x-deprecated"];
         match (
             deprecated["since"].as_str(),
@@ -42,7 +45,7 @@ impl Language {
                 Self::English => format!("{help} Deprecated since {since}: use {replacement}."),
                 Self::Chinese => format!("{help}自 {since} 起不推荐使用，请改用 {replacement}。"),
             },
-            _ => help.to_owned(),
+            _ => help,
         }
     }
 
@@ -50,10 +53,10 @@ impl Language {
     pub(crate) fn change(self, schema: &Value) -> String {
         let told = |mutability: &str| {
             let (english, chinese) = words(mutability);
-            self.choose(english, chinese)
+            plain_text(self.choose(english, chinese))
         };
         let (english, chinese) = field_words(schema);
-        let usual = self.choose(english, chinese);
+        let usual = plain_text(self.choose(english, chinese));
         let other = &schema["x-mutability-while"];
         match other["condition"].as_str() {
             Some(condition) => {
@@ -63,7 +66,7 @@ impl Language {
                     Self::Chinese => format!("{usual}当 {condition} 时：{other}"),
                 }
             }
-            None => usual.to_owned(),
+            None => usual,
         }
     }
 
@@ -83,10 +86,12 @@ impl Language {
         values
             .enumerate()
             .map(|(index, value)| {
-                let value = value.as_str().unwrap_or_default();
-                let help = schema[help][index].as_str().unwrap_or_default();
-                match help.trim_end_matches('.') {
-                    "" => value.to_owned(),
+                let value = word(value);
+                let help = plain_text(schema[help][index].as_str().unwrap_or_default());
+                match help.trim_end_matches(['.', '。']) {
+                    "" => value,
+                    // The help of a version starts with its name.
+                    help if value.contains(' ') && help.starts_with(&value) => help.to_owned(),
                     help => format!("{value} – {help}"),
                 }
             })

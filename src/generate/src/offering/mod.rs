@@ -7,6 +7,7 @@
 mod completion;
 mod file;
 mod narrowed;
+pub(crate) mod short;
 mod states;
 
 use std::collections::BTreeMap;
@@ -25,6 +26,7 @@ use crate::chart::{self, Chart, OwnImage, Plan};
 use crate::docs_url::{self, DocsUrl};
 use crate::lint::LintError;
 use crate::registry::{self, CHARTS, Entry};
+use crate::review::Review;
 use crate::validate::{self, Fields, Target, ValidateError, dotted};
 use crate::yaml;
 use completion::Choice;
@@ -291,6 +293,19 @@ impl Offering {
             }
         });
         Ok(told.collect())
+    }
+
+    /// Validates the values of an install or upgrade, as [`crate::review()`] does.
+    ///
+    /// # Errors
+    /// If the values cannot be validated, which is a bug.
+    pub fn review(
+        &self,
+        text: &str,
+        before: Option<&str>,
+        release: Option<&Release>,
+    ) -> Result<Review, ValidateError> {
+        crate::review::of(&self.target(), text, before, release)
     }
 
     /// Warns about a version without security fixes, as [`crate::end_of_life`] does.

@@ -98,6 +98,8 @@ pub(super) fn narrowed(
             "type": "string",
             "x-title-zh": sizes.title_zh,
             "x-help-zh": help.1,
+            "x-summary": sizes.help,
+            "x-summary-zh": sizes.help_zh,
             "x-level": "basic",
             "x-mutability": mutabilities[0],
             "enum": each(|size| &size.name),

@@ -1,0 +1,68 @@
+chart: redis
+name: redis-short
+version: 1.0.0
+title: Redis
+description: A single Redis or Valkey server.
+others: Locked
+hidden: [hook.image, imageRegistry, imagePullSecrets]
+presets:
+  version: Redis 8.8
+  connectionSecret: {enabled: true}
+exposed:
+  - path: version
+    help: Redis or Valkey release.
+    helpZh: Redis 或 Valkey 的版本。
+  - path: memory.policy
+    help: What happens when memory is full. For a cache, use allkeys-lru.
+    helpZh: 内存写满后的处理方式。用作缓存时请选 allkeys-lru。
+  - path: server.resources.limits.memory
+    title: Memory per server
+    titleZh: 每个节点的内存
+    help: The memory limit. Part of it is kept free for persistence and buffers.
+    helpZh: 即内存上限，其中一部分留给持久化和缓冲区。
+    choices: [512Mi, 1Gi, 2Gi, 4Gi, 8Gi, 16Gi, 32Gi, 64Gi]
+  - path: server.resources.requests.memory
+    title: Reserved memory per server
+    titleZh: 每个节点的预留内存
+    help: At most the limit. In production, set both the same.
+    helpZh: 不能超过内存上限。生产环境建议两者相同。
+    choices: [512Mi, 1Gi, 2Gi, 4Gi, 8Gi, 16Gi, 32Gi, 64Gi]
+  - path: persistence.storage.size
+    title: Storage per server
+    titleZh: 每个节点的存储容量
+    help: At least twice the memory. It cannot shrink later.
+    helpZh: 至少为内存的两倍。之后不能缩小。
+    choices: [2Gi, 4Gi, 8Gi, 16Gi, 32Gi, 64Gi, 128Gi, 256Gi]
+  - path: persistence.storage.className
+    help: Leave empty to use the cluster's default StorageClass.
+    helpZh: 留空则使用集群默认的 StorageClass。
+  - path: outside.type
+    title: Network access
+    titleZh: 访问方式
+    help: Where clients connect from. A password is generated for you.
+    helpZh: 客户端从何处连接。密码会自动生成。
+  - path: connectionSecret.enabled
+    title: Connection Secret
+    titleZh: 连接信息 Secret
+    help: Store the address and password in a Secret for your applications.
+    helpZh: 将地址和密码存入 Secret，供应用使用。
+  - path: metrics.enabled
+    title: Prometheus metrics
+    titleZh: Prometheus 监控指标
+    help: Serve metrics for Prometheus to scrape.
+    helpZh: 提供可由 Prometheus 抓取的指标。
+  - path: backup.enabled
+    title: Daily backup
+    titleZh: 每日备份
+    help: Back up the data to an S3 bucket.
+    helpZh: 将数据备份到 S3 存储桶。
+  - path: backup.destination.s3.bucket
+    title: S3 bucket
+    titleZh: S3 存储桶
+  - path: backup.destination.s3.secretName
+  - path: backup.destination.s3.endpoint
+    title: S3 endpoint
+    titleZh: S3 地址
+  - path: backup.destination.s3.region
+    title: S3 region
+    titleZh: S3 区域

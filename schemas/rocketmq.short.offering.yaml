@@ -1,0 +1,77 @@
+chart: rocketmq
+name: rocketmq-short
+version: 1.0.0
+title: RocketMQ
+description: A RocketMQ cluster.
+others: Locked
+hidden: [hook.image, imageRegistry, imagePullSecrets]
+presets:
+  connectionSecret: {enabled: true}
+exposed:
+  - path: brokers.image.tag
+    title: Broker version
+    titleZh: Broker 版本
+    help: The proxy and metrics need version 5.
+    helpZh: Proxy 和监控指标需要 5.x 版本。
+    choices: [4.9.7, 5.4.0, 5.5.0]
+  - path: brokers.groups
+    title: Broker groups
+    titleZh: Broker 组数
+    help: Each group has one master. More groups add throughput.
+    helpZh: 每组有一个主节点。组数越多，吞吐量越高。
+  - path: brokers.replicasPerGroup
+    help: Brokers that keep a copy of their master's messages.
+    helpZh: 保存主节点消息副本的 Broker 数量。
+  - path: brokers.storage.size
+    title: Storage per broker
+    titleZh: 每个 Broker 的存储容量
+    help: The size of each PVC. It cannot shrink later.
+    helpZh: 每个 PVC 的容量，之后不能缩小。
+    choices: [10Gi, 20Gi, 50Gi, 100Gi, 200Gi, 500Gi, 1Ti, 2Ti]
+  - path: brokers.resources.limits.memory
+    title: Memory per broker
+    titleZh: 每个 Broker 的内存
+    help: The memory limit. The JVM heap is sized from it.
+    helpZh: 即内存上限，JVM 堆大小据此计算。
+    choices: [1Gi, 2Gi, 4Gi, 8Gi, 16Gi, 32Gi, 64Gi]
+  - path: brokers.resources.requests.memory
+    title: Reserved memory per broker
+    titleZh: 每个 Broker 的预留内存
+    help: At most the limit. In production, set both the same.
+    helpZh: 不能超过内存上限。生产环境建议两者相同。
+    choices: [1Gi, 2Gi, 4Gi, 8Gi, 16Gi, 32Gi, 64Gi]
+  - path: proxy.enabled
+    title: Proxy
+    titleZh: Proxy
+    help: For gRPC clients and clients outside the cluster.
+    helpZh: 供 gRPC 客户端和集群外的客户端使用。
+  - path: proxy.service.type
+    title: Network access
+    titleZh: 访问方式
+    help: Where the proxy's clients connect from. They need no password until you set up ACL.
+    helpZh: Proxy 的客户端从何处连接。配置 ACL 之前，连接无需密码。
+  - path: connectionSecret.enabled
+    title: Connection Secret
+    titleZh: 连接信息 Secret
+    help: Store the name server addresses in a Secret for your applications.
+    helpZh: 将 NameServer 地址存入 Secret，供应用使用。
+  - path: metrics.enabled
+    title: Prometheus metrics
+    titleZh: Prometheus 监控指标
+    help: Serve metrics for Prometheus to scrape.
+    helpZh: 提供可由 Prometheus 抓取的指标。
+  - path: backup.enabled
+    title: Daily backup of metadata
+    titleZh: 每日备份元数据
+    help: Back up topics and consumer groups to S3, without messages.
+    helpZh: 将主题和消费者组备份到 S3，不含消息。
+  - path: backup.destination.s3.bucket
+    title: S3 bucket
+    titleZh: S3 存储桶
+  - path: backup.destination.s3.secretName
+  - path: backup.destination.s3.endpoint
+    title: S3 endpoint
+    titleZh: S3 地址
+  - path: backup.destination.s3.region
+    title: S3 region
+    titleZh: S3 区域

@@ -1,0 +1,76 @@
+//! The short install form of each server chart.
+//!
+//! A short form is a built-in offering without sizes or locked values of its own. Its fields therefore keep their paths, and its
+//! output is valid for the base chart.
+
+use midships_model::description::{Description, DescriptionError};
+use midships_model::rabbitmq;
+use serde_json::{Value, json};
+
+use super::file::File;
+use super::narrowed::{Reader, narrowed};
+use super::states::{Findings, States};
+use crate::yaml;
+
+/// Each file ends in its `exposed` list, which the shared backup fields continue.
+macro_rules! sources {
+    ($($chart:literal),+) => {
+        [$((
+            $chart,
+            concat!(
+                include_str!(concat!("short/", $chart, ".yaml")),
+                include_str!("short/backup-destination.yaml"),
+            ),
+        )),+]
+    };
+}
+
+const SOURCES: [(&str, &str); 5] = sources!(
+    "redis",
+    "redis-sentinel",
+    "redis-cluster",
+    "rabbitmq",
+    "rocketmq"
+);
+
+/// The offering file that defines a chart's short form, if it has one.
+pub(crate) fn source(chart: &str) -> Option<&'static str> {
+    let found = SOURCES.iter().find(|(name, _)| *name == chart);
+    found.map(|(_, source)| *source)
+}
+
+/// The fields of a short form.
+pub(crate) fn describe(source: &str, base: &Description) -> Result<Description, DescriptionError> {
+    let file: File = serde_json::from_value(yaml::compose(source).root.value())
+        .map_err(|source| DescriptionError::Defaults { source })?;
+    // The tests validate the files, which is too slow to repeat on every run.
+    let states = States::of_file(&file, base, &mut Findings::default());
+    let (mut schema, defaults) = narrowed(&file, base, &states, Reader::Forms);
+    for field in base.fields() {
+        let pointer = format!("/properties/{}", field.path.replace('.', "/properties/"));
+        let Some(own) = schema.pointer_mut(&pointer) else {
+            continue;
+        };
+        // The base chart does not know the presets, so each dialect must submit them.
+        if own["default"] != *field.default {
+            own["x-recommended"] = own["default"].clone();
+        }
+        match (file.chart.as_str(), field.path) {
+            // An offering can list only strings as choices.
+            (rabbitmq::CHART, "replicas") => {
+                let most = own["maximum"].as_u64().unwrap_or(1);
+                own["enum"] = (1..=most).step_by(2).collect::<Value>();
+            }
+            // These notes describe upgrade paths.
+            (rabbitmq::CHART, "version") => {
+                let count = own["enum"].as_array().map_or(0, Vec::len);
+                for key in ["x-enum-help", "x-enum-help-zh"] {
+                    own[key] = json!(vec![""; count]);
+                }
+            }
+            _ => {}
+        }
+    }
+    schema["description"] = json!(file.description);
+    Description::of_finished(&file.chart, schema, defaults)
+}

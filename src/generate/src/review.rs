@@ -1,0 +1,68 @@
+//! Everything that a form shows about its current values: errors, warnings and resource totals.
+
+use midships_model::model::full_name;
+use midships_model::rules::{Finding, Release};
+
+use crate::totals::{self, Totals};
+use crate::validate::{self, Target, ValidateError, advisories};
+
+/// The result of validating the values of an install or upgrade.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Review {
+    /// Errors, then warnings.
+    pub findings: Vec<Finding>,
+    /// The release's resources; `None` if the values are invalid.
+    pub totals: Option<Totals>,
+    /// The prefix of the release's object names; `None` without a release.
+    pub full_name: Option<String>,
+}
+
+/// Validates values as `midships check` does. `before` holds the current values of an existing release. Without it the release is
+/// new, so values that Helm tolerates only in existing releases are errors.
+///
+/// # Errors
+/// If no chart has that name.
+pub fn review(
+    chart: &str,
+    text: &str,
+    before: Option<&str>,
+    release: Option<&Release>,
+) -> Result<Review, ValidateError> {
+    of(&Target::named(chart)?, text, before, release)
+}
+
+pub(crate) fn of(
+    target: &Target<'_>,
+    text: &str,
+    before: Option<&str>,
+    release: Option<&Release>,
+) -> Result<Review, ValidateError> {
+    let chart = target.entry.model.chart;
+    let values = target.complete(&validate::laid_over(target.described(), text));
+    let mut findings = validate::check(target, text, release)?;
+    let totals = findings.is_empty().then(|| totals::of(chart, &values));
+    if findings.is_empty() {
+        findings = match before {
+            Some(before) => validate::forbidden(target, before, text),
+            None => advisories::introduced(target, target.base.defaults(), text),
+        };
+    }
+    let mut warnings = validate::idle(target, text);
+    warnings.extend(advisories::end_of_life_of(target, text));
+    warnings.retain(|warning| {
+        let mut errors = findings.iter();
+        !errors.any(|error| error.rule == warning.rule && error.path == warning.path)
+    });
+    findings.extend(warnings);
+    let name = |field: &str| values[field].as_str().filter(|name| !name.is_empty());
+    let full_name = release.map(|release| match name("fullnameOverride") {
+        Some(name) => name.to_owned(),
+        None => full_name(name("nameOverride").unwrap_or(chart), &release.name),
+    });
+    Ok(Review {
+        findings,
+        totals,
+        full_name,
+    })
+}
