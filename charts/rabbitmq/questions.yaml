@@ -201,7 +201,7 @@ questions:
     show_if: "persistence.storage.mode=StorageClass"
   - variable: tuning.memoryPercent
     label: "Memory high watermark (%)"
-    description: "Percentage of the container memory limit at which a node blocks publishers (vm_memory_high_watermark). Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    description: "Percentage of the container memory limit at which a node blocks publishers (vm_memory_high_watermark). The result is at least 180Mi. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
     group: "Tuning – Advanced"
     type: "int"
     min: 10

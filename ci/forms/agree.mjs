@@ -13,6 +13,7 @@ import validator from "@rjsf/validator-ajv8";
 import Ajv from "ajv";
 import jexl from "jexl";
 import yaml from "js-yaml";
+import { fieldsOf, isVisible as isShown } from "../../hooks/console/page/form-model.js";
 
 const [trees, root, chart, part = "0", parts = "1"] = process.argv.slice(2);
 const MOST_TOLD = 10;
@@ -141,7 +142,13 @@ function kubeapps() {
   };
 }
 
-const dialects = { rjsf: rjsf(), jsonForms: jsonForms(), rancher: rancher(), kubeapps: kubeapps() };
+/** The project's own renderer, which reads the model's conditions. */
+function own() {
+  const all = fieldsOf(json("model.json"));
+  return ({ values }) => ({ shown: all.filter((field) => isShown(field, values)).map(({ path }) => path) });
+}
+
+const dialects = { own: own(), rjsf: rjsf(), jsonForms: jsonForms(), rancher: rancher(), kubeapps: kubeapps() };
 const ajv = new Ajv({ strict: false, logger: false }).compile(json("values.json"));
 
 const counts = { trees: 0, accepted: 0, shown: 0, hidden: 0, required: 0 };

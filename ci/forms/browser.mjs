@@ -27,15 +27,23 @@ export async function open() {
   await new Promise((listening) => server.listen(0, "127.0.0.1", listening));
   const browser = await chromium.launch({ executablePath: "/usr/bin/chromium", args: ["--no-sandbox"] });
   const faults = [];
+  const address = `http://127.0.0.1:${server.address().port}`;
+  /** Opens an empty page whose errors are recorded under a name. */
+  const blank = async (name = "page") => {
+    const page = await browser.newPage({ viewport: { width: 1100, height: 900 } });
+    page.on("pageerror", (error) => faults.push(`${name}: ${error.message}`));
+    page.on("console", (message) => message.type() === "error" && faults.push(`${name}: ${message.text()}`));
+    return page;
+  };
   return {
+    address,
+    blank,
     /** What the pages have written to the console as errors. */
     faults,
     /** Opens the form of a chart, shown by a library, in a language. */
     async page(chart, library, language) {
-      const page = await browser.newPage({ viewport: { width: 1100, height: 900 } });
-      page.on("pageerror", (error) => faults.push(`${library}: ${error.message}`));
-      page.on("console", (message) => message.type() === "error" && faults.push(`${library}: ${message.text()}`));
-      await page.goto(`http://127.0.0.1:${server.address().port}/?chart=${chart}&library=${library}&language=${language}`);
+      const page = await blank(library);
+      await page.goto(`${address}/?chart=${chart}&library=${library}&language=${language}`);
       await page.waitForFunction(() => window.midships && document.querySelector("[data-path]"));
       return page;
     },

@@ -32,7 +32,7 @@ export async function browse(directory, use, expected = /401|net::ERR_/) {
   /** Keeps a picture of a view and has axe judge it. */
   const judge = async (name) => {
     number += 1;
-    await page.screenshot({ path: `${directory}/${number}-${name}.png` });
+    await page.screenshot({ path: `${directory}/${number}-${name}.png`, animations: "disabled" });
     // The page takes no scripts from elsewhere; the browser itself may bring one.
     await page.evaluate(axe.source);
     const { violations } = await page.evaluate(() => window.axe.run({ runOnly: ["wcag2a", "wcag2aa"] }));

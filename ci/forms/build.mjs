@@ -19,10 +19,12 @@ const libraries = {
 rmSync(built, { recursive: true, force: true });
 mkdirSync(built, { recursive: true });
 cpSync(resolve(here, "page/index.html"), resolve(built, "index.html"));
+cpSync(resolve(here, "page/plain.html"), resolve(built, "plain.html"));
 cpSync(resolve(here, "../../schemas"), resolve(built, "schemas"), { recursive: true });
 await build({
-  entryPoints: [resolve(here, "page/page.jsx")],
-  outfile: resolve(built, "page.js"),
+  entryPoints: [resolve(here, "page/page.jsx"), resolve(here, "page/plain.jsx")],
+  outdir: built,
+  format: "esm",
   bundle: true,
   minify: true,
   jsx: "automatic",

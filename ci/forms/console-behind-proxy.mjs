@@ -39,4 +39,10 @@ await browse(directory, async ({ page, judge, tab, faults }) => {
   await limit.getByText("Downtime", { exact: true }).waitFor();
   await page.locator('[data-risk="data-loss"]').waitFor({ state: "detached" });
   await judge("downtime");
+
+  await page.locator('header a[href="#/"]').click();
+  await page.getByRole("link", { name: "New release" }).click();
+  await page.locator('a[href="#/_new/rabbitmq"]').click();
+  await page.locator("#download:enabled").waitFor();
+  await judge("new-release");
 }, /403.*\/rotated-logs\//);

@@ -66,7 +66,7 @@ await browse(directory, async ({ page, judge, tab }) => {
   await tab("Overview");
   await page.getByRole("button", { name: "Scale or configure" }).click();
   await page.getByLabel("Shards", { exact: true }).fill("6");
-  await page.locator('[data-path="root.shards.count"]').getByText("rebalance_slots was 4").waitFor();
+  await page.locator('[data-path="root.shards.count"] [data-impact="rebalance_slots"]', { hasText: "was 4" }).waitFor();
   // The release is of an offering that shows this field alone.
   await page.getByText("REPOSITORY/trial-cache --version 1.0.0").waitFor();
   // A file of values that named the image of the operations would hold it fast in later versions.

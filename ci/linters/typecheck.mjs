@@ -14,6 +14,7 @@ const options = {
   module: ts.ModuleKind.Preserve,
   target: ts.ScriptTarget.ESNext,
   typeRoots: [types],
+  paths: { "js-yaml": [resolve(types, "js-yaml/index.d.ts")] },
   types: ["node"],
 };
 const host = ts.createCompilerHost(options);

@@ -17,7 +17,7 @@ function YamlField({ formData, onChange, fieldPathId, schema, uiSchema, formCont
   const language = (formContext ?? registry?.formContext)?.language ?? "en";
   const [text, setText] = useState(undefined);
   const isEmpty = formData === undefined || Object.keys(formData).length === 0;
-  const shown = text ?? (isEmpty ? "" : yaml.dump(formData));
+  const shown = text ?? (typeof formData === "string" ? formData : isEmpty ? "" : yaml.dump(formData));
   let wrong = "";
   try {
     yaml.load(shown);
@@ -30,10 +30,11 @@ function YamlField({ formData, onChange, fieldPathId, schema, uiSchema, formCont
       const read = yaml.load(event.target.value);
       onChange(read ?? schema.default, fieldPathId?.path);
     } catch {
-      // Told below the field.
+      // Pass the text on, so that validation fails instead of accepting the last valid value.
+      onChange(event.target.value, fieldPathId?.path);
     }
   };
-  const help = [uiSchema["ui:description"], uiSchema["ui:help"]].filter(Boolean).join(" ");
+  const help = uiSchema["ui:description"];
   return (
     <Box>
       <TextField fullWidth multiline minRows={2} label={uiSchema["ui:title"]} value={shown} onChange={change} error={wrong !== ""}
@@ -43,7 +44,7 @@ function YamlField({ formData, onChange, fieldPathId, schema, uiSchema, formCont
   );
 }
 
-/** A field with its path, and what a change of it takes. */
+/** A field with its path and help. */
 function FieldTemplate(properties) {
   const { id, children, schema, uiSchema, rawErrors, hidden } = properties;
   const options = uiSchema["ui:options"];
@@ -56,7 +57,6 @@ function FieldTemplate(properties) {
     <Box data-path={id} data-level={options.level}>
       {children}
       {!ownsHelp && <FormHelperText>{uiSchema["ui:description"]}</FormHelperText>}
-      {!ownsHelp && <FormHelperText sx={{ fontStyle: "italic" }}>{uiSchema["ui:help"]}</FormHelperText>}
       {(rawErrors ?? []).map((error) => <FormHelperText error key={error}>{error}</FormHelperText>)}
     </Box>
   );
@@ -91,7 +91,7 @@ function ObjectFieldTemplate({ title, description, properties, uiSchema, schema,
     const isWide = Boolean(property?.properties) || ["array", "object"].includes(property?.type);
     sorted[level].push({ name, content, isWide });
   }
-  const isRoot = fieldPathId?.$id === "root";
+  const isRoot = fieldPathId?.path.length === 0;
   return (
     <Box sx={isRoot ? {} : { borderLeft: "3px solid #dbe4ee", pl: 2, my: 1 }}>
       {!isRoot && <Typography variant="subtitle1" sx={{ fontWeight: 600 }}>{title}</Typography>}
@@ -121,7 +121,7 @@ export function useForm(chart, language) {
 }
 
 /** The form. */
-export function RjsfPage({ files, language, values, onChange }) {
+export function RjsfPage({ files, language, values, onChange, idPrefix = "root", liveValidate = true }) {
   return (
     <Form
       schema={files.schema}
@@ -130,7 +130,8 @@ export function RjsfPage({ files, language, values, onChange }) {
       formContext={{ language }}
       validator={validator}
       idSeparator="."
-      liveValidate
+      idPrefix={idPrefix}
+      liveValidate={liveValidate}
       showErrorList={false}
       onChange={(event) => onChange(event.formData)}
       fields={{ yaml: YamlField }}

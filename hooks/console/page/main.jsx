@@ -3,8 +3,9 @@ import { useEffect, useMemo, useState } from "react";
 import { createRoot } from "react-dom/client";
 import createCache from "@emotion/cache";
 import { CacheProvider } from "@emotion/react";
-import { AppBar, Box, Button, Container, CssBaseline, Paper, TextField, ThemeProvider, Toolbar, Typography, createTheme, useMediaQuery } from "@mui/material";
+import { AppBar, Box, Button, Container, CssBaseline, Link, Paper, TextField, ThemeProvider, Toolbar, Typography, createTheme, useMediaQuery } from "@mui/material";
 import { ask, signIn } from "./api.js";
+import { ChartList, Install } from "./install.jsx";
 import { Wrong } from "./parts.jsx";
 import { Release } from "./release.jsx";
 import { Releases } from "./releases.jsx";
@@ -12,6 +13,8 @@ import { Language, useWords } from "./words.js";
 
 // The security policy takes styles with the mark of this answer alone.
 const cache = createCache({ key: "m", nonce: document.querySelector("script[nonce]").nonce });
+// `midships form` serves this page without a cluster.
+const isFormsOnly = document.body.dataset.mode === "forms";
 
 function themeOf(mode) {
   return createTheme({
@@ -65,13 +68,21 @@ function usePlace() {
   return place;
 }
 
+function View() {
+  const [namespace, name] = usePlace();
+  // No namespace has an underscore in its name.
+  if (isFormsOnly || namespace === "_new") {
+    return name ? <Install key={name} chart={name} /> : <ChartList />;
+  }
+  return name ? <Release key={`${namespace}/${name}`} namespace={namespace} fullName={name} /> : <Releases />;
+}
+
 function Page({ onLanguage, onMode }) {
   const word = useWords();
   const [isIn, setIsIn] = useState(undefined);
-  const [namespace, fullName] = usePlace();
   useEffect(() => {
     // Behind a proxy that signs people in, no token is asked for.
-    ask("charts").then(() => setIsIn(true), () => setIsIn(false));
+    ask("charts").then(() => setIsIn(true), () => setIsIn(isFormsOnly));
   }, []);
   const leave = () => {
     signIn("");
@@ -81,15 +92,17 @@ function Page({ onLanguage, onMode }) {
     <>
       <AppBar position="static" elevation={0}>
         <Toolbar sx={{ gap: 1 }}>
-          <Typography sx={{ flexGrow: 1, fontWeight: 600 }}>midships {word("title")}</Typography>
+          <Typography sx={{ flexGrow: 1, fontWeight: 600 }}>
+            <Link href="#/" color="inherit" underline="none">midships {!isFormsOnly && word("title")}</Link>
+          </Typography>
           <Button color="inherit" onClick={onMode} aria-label={word("dark")}>◐</Button>
           <Button color="inherit" onClick={onLanguage}>{word("language")}</Button>
-          {isIn && <Button color="inherit" onClick={leave}>{word("signOut")}</Button>}
+          {isIn && !isFormsOnly && <Button color="inherit" onClick={leave}>{word("signOut")}</Button>}
         </Toolbar>
       </AppBar>
       <Container maxWidth="xl" component="main" sx={{ py: 3 }}>
         {isIn === false && <SignIn onDone={() => setIsIn(true)} />}
-        {isIn && (fullName ? <Release key={`${namespace}/${fullName}`} namespace={namespace} fullName={fullName} /> : <Releases />)}
+        {isIn && <View />}
       </Container>
     </>
   );

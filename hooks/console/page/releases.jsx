@@ -1,6 +1,6 @@
 // The list of releases, renewed every few seconds.
 import { useEffect, useState } from "react";
-import { Box, Link, TablePagination, TextField, Typography } from "@mui/material";
+import { Box, Button, Link, TablePagination, TextField, Typography } from "@mui/material";
 import { ask } from "./api.js";
 import { Health, Missing, Rows, Wrong } from "./parts.jsx";
 import { useWords } from "./words.js";
@@ -54,6 +54,7 @@ export function Releases() {
       <Box sx={{ display: "flex", flexWrap: "wrap", gap: 2, alignItems: "center", mb: 2 }}>
         <Typography variant="h5" component="h1" sx={{ flexGrow: 1 }}>{word("releases")}</Typography>
         <TextField type="search" size="small" label={word("search")} value={search} onChange={(event) => setSearch(event.target.value)} />
+        <Button variant="contained" href="#/_new">{word("newRelease")}</Button>
       </Box>
       <Wrong problem={problem} seen={seen} />
       <Missing unknown={answer?.unknown} />

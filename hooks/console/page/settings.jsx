@@ -1,14 +1,18 @@
 // The values of a release in its form, with what a change of them will do before anybody does it.
 import { useContext, useEffect, useMemo, useState } from "react";
-import { Alert, AlertTitle, Box, Button, Chip, LinearProgress, Paper, Portal, Typography } from "@mui/material";
+import { Alert, AlertTitle, Box, Button, Chip, LinearProgress, Paper, Typography } from "@mui/material";
 import yaml from "js-yaml";
 import { preview, save } from "./api.js";
 import { canonical, rebase } from "./edits.js";
-import { RjsfPage, useForm } from "./form.jsx";
+import { Prose } from "./form-field.jsx";
+import { withValue, withoutHiddenEdits } from "./form-model.js";
+import { Totals, useReview } from "./form-review.jsx";
+import { operationSummaries } from "./form-words.js";
 import { Wrong } from "./parts.jsx";
+import { ValuesForm, useChartForm } from "./values-form.jsx";
 import { Language, useStates, useWords } from "./words.js";
 
-const colours = { refused: "error", online: "success", restart: "warning", rollout: "warning", operation: "primary", nothing: "default" };
+const colours = { refused: "error", online: "success", restart: "warning", rollout: "warning", nothing: "default" };
 const severities = { "data-loss": "error", downtime: "warning", precondition: "info" };
 /** So long after the last letter it is asked what a change takes. */
 const PAUSE = 400;
@@ -43,7 +47,7 @@ function Taken({ change, risks }) {
   return (
     <>
       {risk && <><Chip size="small" color={severities[risk.kind]} label={state(risk.kind)} />{" "}</>}
-      <Chip size="small" color={colours[change.effect]} label={change.operation ?? state(change.effect)} />
+      {!change.operation && <Chip size="small" color={colours[change.effect]} label={state(change.effect)} />}
     </>
   );
 }
@@ -55,38 +59,40 @@ function Risk({ risk }) {
   return (
     <Alert severity={severities[risk.kind]} data-risk={risk.kind} sx={{ my: 1, overflowWrap: "anywhere" }}>
       <AlertTitle>{state(risk.kind)}</AlertTitle>
-      <div>{language === "en" ? risk.text : risk.textZh}</div>
+      <div><Prose text={language === "en" ? risk.text : risk.textZh} /></div>
       <code>{risk.paths.join(", ")}</code>
     </Alert>
   );
 }
 
-/** The field of the form that has a value: its own, or that of the mapping or list which it is in. */
-function fieldOf(path) {
-  const parts = `root.${path}`.split(/[.[]/);
-  const ways = parts.map((_, left) => parts.slice(0, parts.length - left).join("."));
-  return ways.map((way) => document.querySelector(`[data-path="${CSS.escape(way)}"]`)).find(Boolean);
+/** What a change does with these values. Risks are shown separately. */
+function Impact({ change }) {
+  const index = useContext(Language) === "en" ? 0 : 1;
+  const text = operationSummaries[change.operation]?.[index] ?? [change.text, change.textZh][index];
+  // The chip says all there is to an online change, and operation names mean nothing here.
+  return change.effect !== "online" && (
+    <Typography variant="body2" color="text.secondary"><Prose text={text.replace(/ ?[(（][a-z]+_[a-z_]+[)）]/g, "")} /></Typography>
+  );
 }
 
-/** The same beside each field that was changed, with the value that it had. */
-function BesideFields({ changes, risks }) {
+/** The same below an edited field, with its previous value. */
+function FieldImpact({ path, preview: { changes, risks } }) {
   const word = useWords();
-  return changes.map((change) => (
-    <Portal key={change.path} container={() => fieldOf(change.path)}>
-      <Typography variant="body2" component="div" sx={{ mt: 1, overflowWrap: "anywhere" }}>
-        <Taken change={change} risks={risks} /> {word("was")} {JSON.stringify(change.old)}
-      </Typography>
-    </Portal>
-  ));
+  const change = changes.find((one) => one.path === path);
+  return change && (
+    <Typography variant="body2" component="div" data-impact={change.operation ?? change.effect} sx={{ mt: 1 }}>
+      <Taken change={change} risks={risks} /> {word("was")} {JSON.stringify(change.old)}
+      {change.effect !== "refused" && <Impact change={change} />}
+    </Typography>
+  );
 }
 
 function Effect({ answer }) {
   const word = useWords();
-  const language = useContext(Language);
   if (answer.findings.length > 0) {
     return <Alert severity="error">{word("refused")}:{answer.findings.map(({ why }) => <div key={why}>{why}</div>)}</Alert>;
   }
-  const { changes, operations, risks } = answer.changes;
+  const { changes, risks } = answer.changes;
   if (changes.length === 0) {
     return <Typography color="text.secondary">{word("noChanges")}</Typography>;
   }
@@ -96,21 +102,18 @@ function Effect({ answer }) {
       {changes.map((change) => (
         <Box key={change.path} sx={{ my: 1 }}>
           <Taken change={change} risks={risks} /> <code>{change.path}</code>: {JSON.stringify(change.old)} → {JSON.stringify(change.new)}
-          <Typography variant="body2" color="text.secondary">{language === "en" ? change.text : change.textZh}</Typography>
+          <Impact change={change} />
         </Box>
       ))}
-      <BesideFields changes={changes} risks={risks} />
-      {operations.length > 0 && <Typography variant="body2">{word("operationsRun")}: {operations.join(", ")}</Typography>}
     </>
   );
 }
 
 export function Settings({ release }) {
   const word = useWords();
-  const language = useContext(Language);
   const { offering } = release;
   const chart = offering?.chart ?? release.chart;
-  const { files, problem } = useForm(chart, language);
+  const { form: files, problem } = useChartForm(chart);
   if (problem?.status === 404 && offering) {
     return <Alert severity="info">{word("unknownOffering")} {chart}</Alert>;
   }
@@ -122,13 +125,13 @@ export function Settings({ release }) {
 
 function Edited({ release, chart, version, files }) {
   const word = useWords();
-  const language = useContext(Language);
   const current = useMemo(
     () => (release.offering ? within({ ...release.values, ...release.offering.values }, files.model) : release.values),
     [release.offering, release.values, files.model],
   );
   // `generation` remounts the form, whose YAML fields keep their own text. `conflicts` is set once the release has changed.
-  const [{ old, values, generation, conflicts }, setDraft] = useState({ old: current, values: current, generation: 0 });
+  const [{ old, values: entered, generation, conflicts }, setDraft] = useState({ old: current, values: current, generation: 0 });
+  const values = useMemo(() => withoutHiddenEdits(files.fields, old, entered), [files, old, entered]);
   const [answer, setAnswer] = useState();
   const restart = (draft) => {
     setDraft({ old: current, generation: generation + 1, ...draft });
@@ -137,7 +140,9 @@ function Edited({ release, chart, version, files }) {
   if (canonical(current) !== canonical(old)) {
     restart(rebase(old, values, current, files.model));
   }
-  const setValues = (edited) => setDraft((draft) => (draft.generation === generation ? { ...draft, values: edited } : draft));
+  const setValue = (path, value) => setDraft((draft) => (
+    draft.generation === generation ? { ...draft, values: withValue(draft.values, path, value) } : draft
+  ));
   const [problem, setProblem] = useState();
   useEffect(() => {
     // What comes after the next change is of no interest.
@@ -155,15 +160,15 @@ function Edited({ release, chart, version, files }) {
     };
   }, [chart, old, values]);
   const text = yaml.dump(given(values, files.model, release.published));
+  const review = useReview(chart, { values: JSON.stringify(values), before: JSON.stringify(old) });
   const timeout = answer?.changes?.timeoutSeconds;
   const command = `helm upgrade ${release.name} REPOSITORY/${chart} --version ${version} --namespace ${release.namespace}`
     + ` --values values.yaml${timeout ? ` --timeout ${timeout}s` : ""}`;
   return (
-    <Box sx={{ display: "grid", gridTemplateColumns: { xs: "1fr", lg: "3fr 2fr" }, gap: 3, alignItems: "start" }}>
-      <Paper variant="outlined" sx={{ p: 2, minWidth: 0 }}>
-        <RjsfPage key={generation} files={files} language={language} values={values} onChange={setValues} />
-      </Paper>
-      <Box sx={{ position: { lg: "sticky" }, top: 16, minWidth: 0 }} id="effect">
+    <Box sx={{ display: "grid", gridTemplateColumns: { xs: "minmax(0, 1fr)", lg: "minmax(0, 1fr) 380px" }, gap: 2, alignItems: "start" }}>
+      <ValuesForm key={generation} form={files} values={entered} findings={review.findings} onChange={setValue}
+        note={(path) => answer?.changes && <FieldImpact path={path} preview={answer.changes} />} />
+      <Box sx={{ position: { lg: "sticky" }, top: 16, minWidth: 0, overflowWrap: "anywhere" }} id="effect">
         {release.comingRevision && <Alert severity="warning" sx={{ mb: 2 }}>{word("upgradePending")}</Alert>}
         {conflicts && (
           <Alert severity={conflicts.length > 0 ? "warning" : "info"} sx={{ mb: 2, overflowWrap: "anywhere" }}>
@@ -172,8 +177,9 @@ function Edited({ release, chart, version, files }) {
             {conflicts.length > 0 && <div>{word("conflicts")} <code>{conflicts.join(", ")}</code></div>}
           </Alert>
         )}
-        <Typography variant="h6" component="h2">{word("changes")}</Typography>
-        <Wrong problem={problem} />
+        <Totals totals={review.totals} />
+        <Typography variant="h6" component="h2" sx={{ mt: 2 }}>{word("changes")}</Typography>
+        <Wrong problem={problem ?? review.problem} />
         {answer && <Effect answer={answer} />}
         {release.values.extraManifests && <Alert severity="warning" sx={{ mt: 3 }}>{word("secretsOmitted")}</Alert>}
         <Typography sx={{ mt: 3 }}>{word("command")}</Typography>

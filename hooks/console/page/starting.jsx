@@ -28,9 +28,7 @@ function Wanted({ offer, values, onChange }) {
   if (!files) {
     return <><Wrong problem={problem} />{!problem && <LinearProgress aria-label={offer.operation} />}</>;
   }
-  // What a change of each field takes is of no interest before there is anything to change.
-  const ui = JSON.parse(JSON.stringify(files.ui, (key, value) => (key === "ui:help" ? undefined : value)));
-  return <RjsfPage files={{ schema: without(files.schema, offer.given), ui }} language={language} values={values} onChange={onChange} />;
+  return <RjsfPage files={{ schema: without(files.schema, offer.given), ui: files.ui }} language={language} values={values} onChange={onChange} />;
 }
 
 function Plan({ plan }) {

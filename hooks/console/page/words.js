@@ -1,7 +1,9 @@
 // All words of the page, in both languages.
 import { createContext, useContext } from "react";
+import { formWords } from "./form-words.js";
 
 const words = {
+  ...formWords,
   title: ["Console", "控制台"],
   signIn: ["Sign in", "登录"],
   signOut: ["Sign out", "退出"],
@@ -88,7 +90,6 @@ const words = {
   noChanges: ["No changes.", "暂无变更。"],
   refused: ["Invalid values", "配置无效"],
   command: ["To apply the changes, download values.yaml and run:", "如需应用变更，请下载 values.yaml 并执行："],
-  operationsRun: ["Upgrade operations", "升级将执行的操作"],
   copy: ["Copy", "复制"],
   language: ["中文", "English"],
   dark: ["Toggle dark mode", "切换深色模式"],

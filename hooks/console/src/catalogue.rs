@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::body::Bytes;
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
 use midships_generate::Offering;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -84,6 +86,36 @@ impl Catalogue {
             files: OnceCell::new(),
             offerings: offerings.collect(),
         })
+    }
+
+    /// The offering of that name, or `None` for a built-in chart. An unknown name is an error.
+    pub(crate) fn find(&self, chart: &str) -> Result<Option<Arc<Offering>>> {
+        if self.charts.iter().all(|one| one.name != chart) {
+            return Err(Problem::absent(format!(
+                "chart {chart} not found; /api/v1/charts lists the available charts"
+            )));
+        }
+        Ok(self.offerings.get(chart).cloned())
+    }
+
+    /// The charts with the names of their form files.
+    pub(crate) async fn list(&self) -> Result<Vec<Chart>> {
+        let files = self.files().await?;
+        let mut charts = self.charts.clone();
+        for chart in &mut charts {
+            let beginning = format!("{}.", chart.name);
+            let own = files.keys().filter(|name| name.starts_with(&beginning));
+            chart.files = own.cloned().collect();
+        }
+        Ok(charts)
+    }
+
+    /// One form file.
+    pub(crate) async fn file(&self, name: &str) -> Result<Response> {
+        let bytes = self.files().await?.get(name).cloned().ok_or_else(|| {
+            Problem::absent("form file not found; /api/v1/charts lists the `files` of each chart")
+        })?;
+        Ok(([(header::CONTENT_TYPE, "application/json")], bytes).into_response())
     }
 
     pub(crate) async fn files(&self) -> Result<&Files> {

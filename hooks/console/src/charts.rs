@@ -2,8 +2,7 @@
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::header;
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use midships_generate::{Answer, Changes, Finding};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -17,14 +16,14 @@ use crate::state::Shared;
 #[derive(Debug, Deserialize, JsonSchema)]
 pub struct File {
     /// File name, from a chart's `files`.
-    file: String,
+    pub(crate) file: String,
 }
 
 /// Selects a chart.
 #[derive(Debug, Deserialize, JsonSchema)]
 pub struct Which {
     /// Chart name.
-    chart: Name,
+    pub(crate) chart: Name,
 }
 
 /// Values before and after a change, each as a values file in YAML or JSON.
@@ -70,14 +69,7 @@ impl From<&Finding> for Wrong {
 /// # Errors
 /// When the token is not accepted.
 pub async fn charts(State(shared): State<Shared>, _: Known) -> Result<Json<Vec<Chart>>> {
-    let files = shared.catalogue().files().await?;
-    let mut charts = shared.catalogue().charts.clone();
-    for chart in &mut charts {
-        let beginning = format!("{}.", chart.name);
-        let own = files.keys().filter(|name| name.starts_with(&beginning));
-        chart.files = own.cloned().collect();
-    }
-    Ok(Json(charts))
+    shared.catalogue().list().await.map(Json)
 }
 
 /// Hands out a file that forms are made of.
@@ -89,11 +81,7 @@ pub async fn file(
     _: Known,
     At(File { file }): At<File>,
 ) -> Result<Response> {
-    let bytes = shared.catalogue().files().await?.get(&file).cloned();
-    let bytes = bytes.ok_or_else(|| {
-        Problem::absent("form file not found; /api/v1/charts lists the `files` of each chart")
-    })?;
-    Ok(([(header::CONTENT_TYPE, "application/json")], bytes).into_response())
+    shared.catalogue().file(&file).await
 }
 
 /// Tells what a change of values takes.
@@ -106,18 +94,8 @@ pub async fn changes(
     At(Which { chart }): At<Which>,
     Given(edited): Given<Edited>,
 ) -> Result<Json<Preview>> {
-    if !shared
-        .catalogue()
-        .charts
-        .iter()
-        .any(|one| one.name == chart.as_str())
-    {
-        return Err(Problem::absent(format!(
-            "chart {chart} not found; /api/v1/charts lists the available charts"
-        )));
-    }
+    let offering = shared.catalogue().find(chart.as_str())?;
     // Rules over large values take milliseconds in which others would wait.
-    let offering = shared.catalogue().offerings.get(chart.as_str()).cloned();
     let asked = move || match offering {
         Some(offering) => offering.change(&edited.old, &edited.new),
         None => midships_generate::change(chart.as_str(), &edited.old, &edited.new),

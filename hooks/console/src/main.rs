@@ -10,7 +10,7 @@ use midships_console::charts::Catalogue;
 use midships_console::cluster::Cluster;
 use midships_console::configuration::Configuration;
 use midships_console::server::{self, Shared};
-use midships_console::{certificate, offerings, policies};
+use midships_console::{certificate, local_form, offerings, policies};
 use tokio::signal::unix::{SignalKind, signal};
 
 /// Web console and HTTP API for midships releases. Requests use the caller's own RBAC permissions.
@@ -25,6 +25,8 @@ struct Arguments {
 enum Action {
     /// Serve the web console and its API.
     Serve(Serve),
+    /// Serve install forms on this machine, without a cluster.
+    Form(Form),
     /// Print the `OpenAPI` document.
     #[command(about = "Print the OpenAPI document")]
     Describe,
@@ -62,6 +64,19 @@ struct Serve {
         default_value = "/etc/midships-cluster/ca.crt"
     )]
     api_server_ca: PathBuf,
+}
+
+#[derive(Args, Debug)]
+struct Form {
+    /// Built-in chart to open; omit it to choose in the browser
+    #[arg(long, value_name = "NAME", group = "target")]
+    chart: Option<String>,
+    /// Offering file to open
+    #[arg(long, value_name = "FILE", group = "target")]
+    offering: Option<PathBuf>,
+    /// Port to listen on at 127.0.0.1; 0 selects a free port
+    #[arg(long, default_value_t = 0)]
+    port: u16,
 }
 
 /// The address that Kubernetes tells every pod.
@@ -119,6 +134,35 @@ fn serve(options: Serve) -> Result<(), String> {
     })
 }
 
+fn form(options: Form) -> Result<(), String> {
+    let offering = options
+        .offering
+        .as_deref()
+        .map(offerings::read_file)
+        .transpose()?;
+    let chart = offering
+        .as_ref()
+        .map(|offering| offering.name().to_owned())
+        .or(options.chart);
+    let catalogue = Catalogue::new(Vec::from_iter(offering)).map_err(|error| error.to_string())?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .map_err(|error| error.to_string())?;
+    let ready = |url: &str| {
+        complain("Open this address in a browser. Press Ctrl+C to stop.");
+        if let Err(error) = print(format!("{url}\n").as_bytes()) {
+            complain(&error);
+        }
+    };
+    runtime.block_on(local_form::serve(
+        catalogue,
+        chart.as_deref(),
+        options.port,
+        ready,
+    ))
+}
+
 fn complain(text: &str) {
     // Nobody may be listening any more.
     let _ = writeln!(std::io::stderr(), "{text}");
@@ -137,6 +181,7 @@ fn print(text: &[u8]) -> Result<(), String> {
 fn main() -> ExitCode {
     let done = match Arguments::parse().action {
         Action::Serve(options) => serve(options),
+        Action::Form(options) => form(options),
         Action::Describe => server::description()
             .map_err(|error| error.to_string())
             .and_then(|text| print(&text)),

@@ -41,11 +41,7 @@ pub enum Error {
 pub fn read(directory: &Path) -> Result<Vec<Offering>, Error> {
     let texts = mounted::texts(directory).context(ReadSnafu)?;
     let offerings = texts.into_iter().map(|(name, text)| {
-        let icon = icon_of(&text).and_then(|name| {
-            let bytes = std::fs::read(directory.join(&name)).ok()?;
-            Some(Icon { name, bytes })
-        });
-        let read = Offering::read(&text, icon.as_ref(), &[]);
+        let read = parse(&text, directory);
         match read.context(BugSnafu { name: &name })? {
             Reading::Offering(offering) => Ok(*offering),
             Reading::Refused(findings) => {
@@ -56,6 +52,31 @@ pub fn read(directory: &Path) -> Result<Vec<Offering>, Error> {
         }
     });
     offerings.collect()
+}
+
+/// Reads one offering file, with its icon in the same directory.
+///
+/// # Errors
+/// If the file is unreadable or invalid. The message shows each error at its line.
+pub fn read_file(path: &Path) -> Result<Offering, String> {
+    let name = path.display().to_string();
+    let text = std::fs::read_to_string(path)
+        .map_err(|error| format!("unable to read `{name}`: {error}"))?;
+    match parse(&text, path.parent().unwrap_or(path)).map_err(|error| error.to_string())? {
+        Reading::Offering(offering) => Ok(*offering),
+        Reading::Refused(findings) => {
+            let errors = midships_generate::render(&findings, &text, &name, false);
+            Err(format!("invalid offering file\n{errors}"))
+        }
+    }
+}
+
+fn parse(text: &str, directory: &Path) -> Result<Reading, OfferingError> {
+    let icon = icon_of(text).and_then(|name| {
+        let bytes = std::fs::read(directory.join(&name)).ok()?;
+        Some(Icon { name, bytes })
+    });
+    Offering::read(text, icon.as_ref(), &[])
 }
 
 #[cfg(test)]

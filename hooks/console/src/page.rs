@@ -8,16 +8,23 @@ use ring::rand::{SecureRandom, SystemRandom};
 use crate::problem::{Problem, Result};
 use crate::state::Shared;
 
-/// What the browser loads first. `@PREFIX@` and `@NONCE@` are put in for each answer.
+/// What the browser loads first. `@PREFIX@`, `@MODE@` and `@NONCE@` are put in for each answer.
 const INDEX: &str = include_str!("../page/index.html");
 /// The script, packed; nothing where it was not built.
 const SCRIPT: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/page.js.gz"));
+/// The mode in which the page shows install forms only, without sign-in.
+pub(crate) const FORMS_ONLY: &str = "forms";
 
 /// Hands out the page: scripts and styles run in it that bear the mark of this one answer, and it speaks to this server alone.
 ///
 /// # Errors
 /// When the machine has no random numbers.
 pub async fn index(State(shared): State<Shared>) -> Result<Response> {
+    render(&shared.configuration().path_prefix, "console")
+}
+
+/// The page for a path prefix and mode, with a fresh nonce.
+pub(crate) fn render(prefix: &str, mode: &str) -> Result<Response> {
     if SCRIPT.is_empty() {
         return Err(Problem::absent(
             "this midships-console binary was built without its web page and serves only the API; install Node.js 20+ and \
@@ -34,7 +41,8 @@ pub async fn index(State(shared): State<Shared>) -> Result<Response> {
          base-uri 'self'; form-action 'none'; frame-ancestors 'none'"
     );
     let page = INDEX
-        .replace("@PREFIX@", &shared.configuration().path_prefix)
+        .replace("@PREFIX@", prefix)
+        .replace("@MODE@", mode)
         .replace("@NONCE@", &nonce);
     let headers = [
         (CONTENT_TYPE, "text/html; charset=utf-8".to_owned()),

@@ -13,7 +13,7 @@ use crate::request::At;
 use crate::state::Shared;
 use crate::{
     archive, backups, charts, events, features, live, logs, monitoring, pods, policies, products,
-    rotated, starting, terminal,
+    review, rotated, starting, terminal,
 };
 
 const RELEASE: &str = "/api/v1/namespaces/{namespace}/releases/{release}";
@@ -86,6 +86,14 @@ pub(crate) fn endpoints() -> ApiRouter<Shared> {
             post_with(
                 charts::changes,
                 told("previewChange", "Preview the impact of a values change."),
+            )
+            .layer(DefaultBodyLimit::max(PREVIEW)),
+        )
+        .api_route(
+            "/api/v1/charts/{chart}/check",
+            post_with(
+                review::check,
+                told("checkValues", "Validate values and add up their resources."),
             )
             .layer(DefaultBodyLimit::max(PREVIEW)),
         )

@@ -136,7 +136,7 @@ pub fn application(shared: Shared) -> Router {
         nested.route(&format!("{prefix}/"), get(page::index))
     };
     let rates = Arc::new(Rates::new(limits.requests_per_second));
-    let mut router = router
+    let router = router
         // Not of what follows: probes may come from the address of a flood.
         .layer(axum::middleware::from_fn_with_state(rates, floods::limit))
         .route("/healthz", get(async || "ok\n"))
@@ -155,11 +155,16 @@ pub fn application(shared: Shared) -> Router {
         .layer(CatchPanicLayer::custom(|_| {
             Problem::bug("see the server's log").into_response()
         }));
+    with_security_headers(router.with_state(shared))
+}
+
+/// Adds the headers that restrict what browsers do with a response.
+pub(crate) fn with_security_headers(mut router: Router) -> Router {
     for (name, value) in SECURITY {
         let value = HeaderValue::from_static(value);
         router = router.layer(SetResponseHeaderLayer::if_not_present(name, value));
     }
-    router.with_state(shared)
+    router
 }
 
 /// Says which limit a request has run into: the layers that keep them answer without a problem document.

@@ -26,6 +26,8 @@ pub enum Command {
     Change(Change),
     /// Generate a standalone chart with a reduced form from an offering file
     Offering(Offering),
+    /// Fill in an install form in your browser, without a cluster
+    Form(Form),
     /// Package the charts as reproducible Helm archives
     Package(Package),
     /// Push the charts, and optionally their images, to an OCI registry
@@ -63,6 +65,24 @@ pub struct Generate {
     /// Overwrite conflicting files that midships did not generate
     #[arg(long, conflicts_with = "check")]
     pub force: bool,
+}
+
+/// Options of `midships form`.
+#[derive(Debug, Args)]
+#[command(after_help = "Needs midships-console, next to this binary or on PATH.")]
+pub struct Form {
+    /// Built-in chart to open; omit it to choose in the browser
+    #[arg(value_name = "CHART", group = "target")]
+    pub name: Option<String>,
+    /// Same as CHART
+    #[arg(long, value_name = "NAME", group = "target")]
+    pub chart: Option<String>,
+    /// Offering file to open
+    #[arg(long, value_name = "FILE", group = "target")]
+    pub offering: Option<PathBuf>,
+    /// Port to listen on at 127.0.0.1; 0 selects a free port
+    #[arg(long, default_value_t = 0)]
+    pub port: u16,
 }
 
 /// Options of `midships offering`.

@@ -14,8 +14,8 @@ use clap::Parser;
 
 use crate::arguments::{Arguments, Command};
 use crate::commands::{
-    Verdict, change, check, completions, generate, image, index, offering, package, post_render,
-    publish,
+    Verdict, change, check, completions, form, generate, image, index, offering, package,
+    post_render, publish,
 };
 use crate::printer::Printer;
 
@@ -30,6 +30,7 @@ fn main() -> ExitCode {
         Command::Check(options) => check::run(options, &mut printer),
         Command::Change(options) => change::run(options, &mut printer),
         Command::Offering(options) => offering::run(options, &mut printer),
+        Command::Form(options) => form::run(options),
         Command::Package(options) => package::run(options, &mut printer),
         Command::Publish(options) => publish::run(options, &mut printer),
         Command::PostRender(options) => post_render::run(options, &mut printer),

@@ -3,6 +3,7 @@
 pub mod change;
 pub mod check;
 pub mod completions;
+pub mod form;
 pub mod generate;
 pub mod image;
 pub mod index;
@@ -37,6 +38,14 @@ pub enum Error {
     /// The current directory is not known.
     #[snafu(display("unable to find the current directory: {source}; pass --out"))]
     Directory {
+        /// Why.
+        source: io::Error,
+    },
+    /// The console binary cannot be started.
+    #[snafu(display(
+        "unable to run midships-console, which serves the form: {source}; install it next to midships or on PATH"
+    ))]
+    Console {
         /// Why.
         source: io::Error,
     },

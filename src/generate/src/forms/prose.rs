@@ -39,7 +39,7 @@ pub(crate) fn plain_descriptions(schema: &mut Value) {
         match (key.as_str(), value) {
             ("description", Value::String(text)) => *text = plain_text(text),
             ("properties", Value::Object(fields)) => {
-                fields.values_mut().for_each(plain_descriptions)
+                fields.values_mut().for_each(plain_descriptions);
             }
             ("items" | "additionalProperties", inner) => plain_descriptions(inner),
             _ => {}

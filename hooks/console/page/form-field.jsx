@@ -1,0 +1,95 @@
+// The input for one field, with its help.
+import { useContext, useMemo } from "react";
+import { Autocomplete, Box, FormControlLabel, FormHelperText, ListItemText, MenuItem, Switch, TextField } from "@mui/material";
+import { helpOf, titleOf } from "./form-model.js";
+import { RjsfPage } from "./form.jsx";
+import { Language, useWords } from "./words.js";
+
+/**
+ * @typedef {import("./form-model.js").Schema} Schema
+ * @typedef {{ field: import("./form-model.js").Field, ui: Schema, value: any, hasError: boolean, onChange: (value: unknown) => void }} Props
+ */
+
+/** Text with its Markdown code spans rendered. @param {{ text: string }} props */
+export function Prose({ text }) {
+  return <>{text.split("`").map((part, index) => (index % 2 === 1 ? <code key={index}>{part}</code> : part))}</>;
+}
+
+/** @param {Schema} schema */
+export const isCollection = (schema) => ["array", "object"].includes(schema.type);
+
+/** Lists, maps and free-form YAML use RJSF's editors. @param {Props} props */
+function Collection({ field: { path, schema }, ui, value, onChange }) {
+  const language = useContext(Language);
+  const files = useMemo(() => ({
+    schema: { type: "object", properties: { value: { ...schema, default: schema.type === "array" ? [] : {} } } },
+    ui: { "ui:order": ["value"], value: { ...ui, "ui:options": { level: "basic" } } },
+  }), [schema, ui]);
+  const values = useMemo(() => ({ value }), [value]);
+  return (
+    <Box sx={{ my: -1.5, "& h5": { fontSize: 14 } }}>
+      <RjsfPage files={files} language={language} values={values} idPrefix={path} liveValidate={false}
+        onChange={(/** @type {{ value: unknown }} */ edited) => onChange(edited.value ?? files.schema.properties.value.default)} />
+    </Box>
+  );
+}
+
+/** @param {Props} props */
+export function FieldInput(props) {
+  const { field: { path, schema }, ui, value, hasError, onChange } = props;
+  const language = useContext(Language);
+  const word = useWords();
+  if (isCollection(schema)) {
+    return <Collection {...props} />;
+  }
+  const id = `root.${path}`;
+  const label = titleOf(schema, language);
+  const help = <Prose text={helpOf(schema, language)} />;
+  if (schema.type === "boolean") {
+    const input = { role: "switch", "aria-describedby": `${id}-help` };
+    const control = <Switch id={id} size="small" checked={value === true} slotProps={{ input }} onChange={(_, isOn) => onChange(isOn)} />;
+    return <><FormControlLabel label={label} control={control} sx={{ m: 0, gap: 0.5 }} /><FormHelperText id={`${id}-help`}>{help}</FormHelperText></>;
+  }
+  const slotProps = { inputLabel: { shrink: true }, formHelperText: { error: false, sx: { mx: 0 } } };
+  const common = { id, label, helperText: help, error: hasError, required: schema["x-required"], fullWidth: true, slotProps };
+  if (schema.enum) {
+    /** @type {(choice: unknown) => string} */
+    const name = (choice) => String(choice) || word("defaultChoice");
+    const notes = schema[language === "en" ? "x-enum-help" : "x-enum-help-zh"] ?? [];
+    // The notes of versions repeat the name or describe upgrade paths.
+    const meaning = path === "version" ? "" : notes[schema.enum.indexOf(value)];
+    return (
+      <TextField {...common} select value={value} onChange={(event) => onChange(event.target.value)}
+        helperText={<>{meaning && <Box component="span" sx={{ display: "block", color: "text.primary" }}><Prose text={meaning} /></Box>}{help}</>}
+        slotProps={{ ...slotProps, select: { displayEmpty: true, renderValue: name } }}>
+        {schema.enum.map((/** @type {string} */ choice, /** @type {number} */ index) => {
+          // The note of a version starts with its name.
+          const note = (notes[index] ?? "").replace(/^(Redis|Valkey) [\d.]+($|[,，。] ?)/, "");
+          return (
+            <MenuItem key={choice} value={choice} dense sx={{ maxWidth: 480, whiteSpace: "normal" }}>
+              <ListItemText primary={name(choice)} secondary={note && <Prose text={note} />} />
+            </MenuItem>
+          );
+        })}
+      </TextField>
+    );
+  }
+  // Anything but a number stays text, so that validation reports it.
+  /** @type {(text: string) => void} */
+  const enter = (text) => onChange(schema.type === "integer" && /^-?\d{1,15}$/.test(text) ? Number(text) : text);
+  if (schema.examples) {
+    return (
+      <Autocomplete id={id} freeSolo forcePopupIcon disableClearable selectOnFocus size="small" options={schema.examples.map(String)}
+        filterOptions={(options) => options} value={String(value)} inputValue={String(value)} openText={word("showChoices")}
+        onInputChange={(event, text) => event && enter(text)} renderInput={(input) => <TextField {...input} {...common} />} />
+    );
+  }
+  // Publishing replaces this field's default, so the default is shown as empty.
+  const placeholder = ui["ui:placeholder"];
+  return (
+    <TextField {...common} type={schema.type === "integer" ? "number" : "text"} placeholder={placeholder}
+      slotProps={{ ...slotProps, htmlInput: { min: schema.minimum, max: schema.maximum, spellCheck: false } }}
+      value={placeholder && value === schema.default ? "" : value}
+      onChange={({ target }) => enter(placeholder && target.value === "" ? schema.default : target.value)} />
+  );
+}

@@ -1,0 +1,181 @@
+// A chart's form: the essentials first, and all other fields by section or search.
+import { Fragment, useContext, useEffect, useMemo, useState } from "react";
+import { Alert, Box, Button, FormHelperText, Link, ListItemButton, Paper, TextField, Typography } from "@mui/material";
+import { ask } from "./api.js";
+import { FieldInput, Prose, isCollection } from "./form-field.jsx";
+import { at, breadcrumb, essentials, fieldsOf, helpOf, isVisible, isWithin, search, titleOf, unmetConditions, withDefaults } from "./form-model.js";
+import { FindingText } from "./form-review.jsx";
+import { Language, useWords } from "./words.js";
+
+/**
+ * @typedef {import("./form-model.js").Field} Field
+ * @typedef {import("./form-model.js").Schema} Schema
+ * @typedef {import("./form-review.jsx").Finding} Finding
+ * @typedef {{ name: string, version: string, base: string | null, files: string[] }} Chart
+ * @typedef {{ chart: Chart, model: Schema, short?: Schema, ui: Record<string, Schema>, fields: Field[], first: Field[] }} Form
+ */
+
+const ESSENTIALS = "essentials";
+const MAX_RESULTS = 40;
+
+/** @type {(name: string) => Promise<Form>} */
+async function load(name) {
+  /** @type {(kind: string) => Promise<Schema>} */
+  const file = (kind) => ask(`forms/${name}.${kind}.json`);
+  const [charts, model, en, zh] = await Promise.all([ask("charts"), file("model"), file("rjsf.ui.en"), file("rjsf.ui.zh-CN")]);
+  const chart = charts.find((/** @type {Chart} */ one) => one.name === name);
+  const short = chart.files.includes(`${name}.short.model.json`) ? await file("short.model") : undefined;
+  const fields = fieldsOf(model);
+  return { chart, model, short, ui: { en, "zh-CN": zh }, fields, first: essentials(fields, short, Boolean(chart.base)) };
+}
+
+/** Loads the form of a chart or offering. @param {string} name */
+export function useChartForm(name) {
+  const [state, setState] = useState(/** @type {{ form?: Form, problem?: Error & { status: number } }} */ ({}));
+  useEffect(() => {
+    load(name).then((form) => setState({ form }), (problem) => setState({ problem }));
+  }, [name]);
+  return state;
+}
+
+/** @param {{ sections: Map<string, string>, current: string, withErrors: string[], onChoose: (section: string) => void }} props */
+function Sections({ sections, current, withErrors, onChoose }) {
+  const word = useWords();
+  return (
+    <Box component="nav" aria-label={word("sections")} sx={{ display: { xs: "flex", md: "block" }, maxHeight: "calc(100vh - 180px)", overflow: "auto" }}>
+      {[...sections].map(([name, title]) => (
+        <ListItemButton key={name} selected={name === current} aria-current={name === current} data-section={name} onClick={() => onChoose(name)}
+          sx={{ py: 0.25, px: 1, flexShrink: 0, borderRadius: 0.5, fontSize: 13, fontWeight: name === ESSENTIALS ? 600 : 400 }}>
+          {title}
+          {withErrors.includes(name) && <Box component="span" role="img" aria-label={word("refused")} sx={{ ml: 1, color: "error.main" }}>●</Box>}
+        </ListItemButton>
+      ))}
+    </Box>
+  );
+}
+
+/** Fields in two columns, with a heading wherever the group changes. @param {{ fields: Field[], depth: number, render: (field: Field) => import("react").ReactNode }} props */
+function FieldGrid({ fields, depth, render }) {
+  const language = useContext(Language);
+  /** @type {(field: Field) => string} */
+  const heading = ({ groups }) => breadcrumb(groups.slice(depth), language);
+  return (
+    <Box sx={{ display: "grid", gridTemplateColumns: { xs: "1fr", sm: "1fr 1fr" }, gap: 2.5, mt: 2.5 }}>
+      {[...new Set(["", ...fields.map(heading)])].map((title) => (
+        <Fragment key={title}>
+          {title && <Typography component="h3" variant="subtitle2" sx={{ gridColumn: "1 / -1", fontWeight: 600 }}>{title}</Typography>}
+          {fields.filter((field) => heading(field) === title).map((field) => (
+            <Box key={field.path} sx={{ minWidth: 0, overflowWrap: "anywhere", gridColumn: isCollection(field.schema) ? "1 / -1" : "auto" }}>
+              {render(field)}
+            </Box>
+          ))}
+        </Fragment>
+      ))}
+    </Box>
+  );
+}
+
+/**
+ * `note` returns extra content for a field, such as the impact of an edit.
+ * @param {{ form: Form, values: import("./form-model.js").Values, findings: Finding[], onChange: (path: string, value: unknown) => void,
+ *   note?: (path: string) => import("react").ReactNode }} props
+ */
+export function ValuesForm({ form: { model, ui, fields, first }, values: given, findings, onChange, note }) {
+  const word = useWords();
+  const language = useContext(Language);
+  const start = { section: ESSENTIALS, query: "", isExpanded: false, focus: "" };
+  const [view, setView] = useState(start);
+  useEffect(() => {
+    const place = document.querySelector(`[data-path="root.${view.focus}"]`);
+    /** @type {HTMLElement | null | undefined} */ (place?.querySelector("[role=combobox], input, textarea, button"))?.focus();
+  }, [view]);
+  const values = useMemo(() => withDefaults(fields, given), [fields, given]);
+  const query = view.query.trim();
+  const visible = fields.filter((field) => isVisible(field, values));
+  const sections = new Map([[ESSENTIALS, word(ESSENTIALS)]]);
+  for (const { schema, groups } of first.length < fields.length ? visible : []) {
+    sections.set(schema["x-group"], groups.length > 0 ? titleOf(groups[0], language) : word("general"));
+  }
+
+  const inSection = visible.filter(({ schema }) => schema["x-group"] === view.section);
+  const level = ["basic", "advanced", "expert"].find((one) => inSection.some(({ schema }) => schema["x-level"] === one));
+  const main = inSection.filter(({ schema }) => schema["x-level"] === level || schema["x-required"]);
+  const more = query ? [] : inSection.filter((field) => !main.includes(field));
+  const titled = query ? search(first, query).flatMap(({ path }) => fields.filter((field) => field.path === path)) : [];
+  const results = query ? [...new Set([...search(fields, query), ...titled])] : [];
+  const browsed = view.section === ESSENTIALS ? first.filter((field) => isVisible(field, values)) : main;
+  const listed = query ? results.slice(0, MAX_RESULTS) : browsed;
+  const shown = view.isExpanded ? [...listed, ...more] : listed;
+
+  /** @type {(path: string, among: Field[]) => Field | undefined} */
+  const fieldAt = (path, among) => among.find((field) => isWithin(path, field.path) || isWithin(field.path, path));
+  /** @type {(path: string) => import("react").ReactNode} */
+  const linkTo = (path) => {
+    const field = fieldAt(path, first) ?? fieldAt(path, fields);
+    if (!field || !isVisible(field, values)) {
+      return <code>{path}</code>;
+    }
+    const section = first.includes(field) ? ESSENTIALS : field.schema["x-group"];
+    return (
+      <Link component="button" color="inherit" sx={{ font: "inherit", verticalAlign: "baseline", textAlign: "left" }}
+        onClick={() => setView({ ...start, section, isExpanded: true, focus: field.path })}>
+        {breadcrumb([...field.groups, field.schema], language)}{path.slice(field.path.length)}
+      </Link>
+    );
+  };
+  // A finding goes to its own field or, if that is not on the screen, to another field involved.
+  const placed = findings.map((finding) => ({ finding, field: [finding.path, ...finding.related].map((path) => fieldAt(path, shown)).find(Boolean) }));
+
+  /** @type {(field: Field) => import("react").ReactNode} */
+  const render = (field) => {
+    const { path, schema } = field;
+    const [unmet] = unmetConditions(field, values);
+    if (unmet) {
+      return <><Typography variant="body2">{titleOf(schema, language)}</Typography><FormHelperText>{word("dependsOn")}{linkTo(unmet)}</FormHelperText></>;
+    }
+    const own = placed.filter((one) => one.field === field).map(({ finding }) => finding);
+    const hasError = findings.some((one) => one.isError && (own.includes(one) || (one.rule !== "required" && one.related.includes(path))));
+    return (
+      <div data-path={`root.${path}`}>
+        <FieldInput field={field} ui={at(ui[language], path)} value={at(values, path)} hasError={hasError} onChange={(value) => onChange(path, value)} />
+        {own.map((finding, index) => (
+          <FormHelperText key={index} role="alert" data-rule={finding.rule} sx={{ color: finding.isError ? "error.main" : "warning.main" }}>
+            {finding.path !== path && <>{isWithin(finding.path, path) ? <code>{finding.path}</code> : linkTo(finding.path)}: </>}
+            <FindingText finding={finding} link={linkTo} />
+          </FormHelperText>
+        ))}
+        {note?.(path)}
+      </div>
+    );
+  };
+
+  const group = !query && model.properties[view.section];
+  const withErrors = findings.filter(({ isError }) => isError).map(({ path }) => fieldAt(path, fields)?.schema["x-group"]);
+  return (
+    <Box id="form" sx={{ display: "grid", gridTemplateColumns: { xs: "minmax(0, 1fr)", md: "190px minmax(0, 1fr)" }, gap: 2, alignItems: "start" }}>
+      <Sections sections={sections} current={query ? "" : view.section} withErrors={withErrors} onChoose={(section) => setView({ ...start, section })} />
+      <Paper variant="outlined" sx={{ p: 2 }}>
+        <Box sx={{ display: "flex", alignItems: "center", justifyContent: "space-between", gap: 2 }}>
+          <Typography variant="h6" component="h2">{query ? word("searchResults") : sections.get(view.section)}</Typography>
+          <TextField type="search" label={word("searchSettings")} value={view.query}
+            onChange={({ target }) => setView({ ...view, query: target.value, focus: "" })} />
+        </Box>
+        {group && <FormHelperText><Prose text={helpOf(group, language)} /></FormHelperText>}
+        {placed.filter(({ field }) => !field).map(({ finding }, index) => (
+          <Alert key={index} severity={finding.isError ? "error" : "warning"} data-rule={finding.rule} sx={{ mt: 1 }}>
+            {finding.path && <>{linkTo(finding.path)}: </>}<FindingText finding={finding} link={linkTo} />
+          </Alert>
+        ))}
+        <FieldGrid fields={listed} depth={group ? 1 : 0} render={render} />
+        {listed.length === 0 && <Typography color="text.secondary">{word("noSettings")}</Typography>}
+        {results.length > MAX_RESULTS && <Typography color="text.secondary" sx={{ mt: 2 }}>{word("moreResults")}</Typography>}
+        {more.length > 0 && (
+          <Button aria-expanded={view.isExpanded} sx={{ mt: 2 }} onClick={() => setView({ ...view, isExpanded: !view.isExpanded, focus: "" })}>
+            {word(view.isExpanded ? "hideAdvanced" : "showAdvanced")} ({more.length})
+          </Button>
+        )}
+        {view.isExpanded && more.length > 0 && <FieldGrid fields={more} depth={1} render={render} />}
+      </Paper>
+    </Box>
+  );
+}
