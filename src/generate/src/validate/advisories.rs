@@ -102,7 +102,7 @@ mod tests {
 
         let target = Target::named("redis").unwrap();
         assert_eq!(target.described().defaults()["version"], "Redis 7.0");
-        let forms = crate::forms::schemas(target.described());
+        let forms = crate::forms::schemas(target.described(), &[]);
         for name in ["rjsf.schema.json", "json-forms.schema.json"] {
             assert_eq!(
                 forms[name]["properties"]["version"]["default"],
