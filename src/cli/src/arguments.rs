@@ -2,8 +2,10 @@
 
 use std::path::PathBuf;
 
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use midships_generate::DocsUrl;
+use midships_import::Source;
 use midships_publish::Timestamp;
 
 /// Generate, validate, package and publish Helm charts for middleware.
@@ -24,6 +26,8 @@ pub enum Command {
     Check(Check),
     /// Preview the effects of a values change on a release
     Change(Change),
+    /// Translate Bitnami values or operator resources into midships values
+    Import(Import),
     /// Generate a standalone chart with a reduced form from an offering file
     Offering(Offering),
     /// Fill in an install form in your browser, without a cluster
@@ -191,6 +195,41 @@ pub struct Change {
     /// Print JSON
     #[arg(long)]
     pub json: bool,
+}
+
+/// Options of `midships import`.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Values go to standard output and the report to standard error.\n\
+Exit codes: 0 imported, 1 imported without some unsupported keys, 2 nothing was imported"
+)]
+pub struct Import {
+    /// Values files (merged in order), manifests or RabbitMQ definitions; `-` reads standard input
+    #[arg(required = true, value_name = "FILE")]
+    pub files: Vec<PathBuf>,
+    /// Chart or operator that the files are for [default: detected]
+    #[arg(long, value_name = "SOURCE", value_parser = source_parser())]
+    pub from: Option<Source>,
+    /// Version of the running server, such as 7.2, or of the Bitnami chart, such as chart-18.6.2
+    #[arg(long, value_name = "VERSION")]
+    pub source_version: Option<String>,
+    /// Deployment to import if there are several: its path in umbrella values, or KIND/NAME
+    #[arg(long, value_name = "PATH")]
+    pub key: Option<String>,
+    /// Helm release name of the source, from which its Secret and Service names are derived
+    #[arg(long, value_name = "NAME")]
+    pub release: Option<String>,
+    /// Keep Bitnami replicas that have no Sentinel, by adding Sentinel and HAProxy
+    #[arg(long)]
+    pub sentinel: bool,
+    /// Format of the report
+    #[arg(long, value_enum, default_value_t = Format::Text)]
+    pub format: Format,
+}
+
+fn source_parser() -> impl TypedValueParser<Value = Source> {
+    PossibleValuesParser::new(Source::ALL.iter().map(|source| source.name()))
+        .try_map(|name| Source::named(&name).ok_or("unknown source"))
 }
 
 /// The instant that archives carry.

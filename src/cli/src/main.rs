@@ -14,7 +14,7 @@ use clap::Parser;
 
 use crate::arguments::{Arguments, Command};
 use crate::commands::{
-    Verdict, change, check, completions, form, generate, image, index, offering, package,
+    Verdict, change, check, completions, form, generate, image, import, index, offering, package,
     post_render, publish,
 };
 use crate::printer::Printer;
@@ -29,6 +29,7 @@ fn main() -> ExitCode {
         Command::Generate(options) => generate::run(options, &mut printer),
         Command::Check(options) => check::run(options, &mut printer),
         Command::Change(options) => change::run(options, &mut printer),
+        Command::Import(options) => import::run(options, &mut printer),
         Command::Offering(options) => offering::run(options, &mut printer),
         Command::Form(options) => form::run(options),
         Command::Package(options) => package::run(options, &mut printer),
@@ -45,7 +46,10 @@ fn main() -> ExitCode {
             printer.note(format_args!("error: {error}"));
             match arguments.command {
                 // Whoever runs it in a pipeline must be able to tell bad values from none.
-                Command::Check(_) | Command::Change(_) | Command::Offering(_) => ExitCode::from(2),
+                Command::Check(_)
+                | Command::Change(_)
+                | Command::Import(_)
+                | Command::Offering(_) => ExitCode::from(2),
                 _ => ExitCode::FAILURE,
             }
         }

@@ -48,4 +48,4 @@ pub use validate::advisories::end_of_life;
 pub use validate::{
     CHECKS, ValidateError, decode, forbidden_changes, merged, validate, without_effect,
 };
-pub use yaml::ValuesFiles;
+pub use yaml::{ValuesFiles, read_yaml, write_yaml};

@@ -55,6 +55,7 @@ pub fn run(options: &arguments::Check, printer: &mut Printer<'_>) -> Result<Verd
     })? {
         files[index].findings.push(finding);
     }
+    let advice: Vec<String> = files.iter_mut().filter_map(point_to_import).collect();
     match options.format {
         Format::Json => printer
             .data(format_args!("{:#}", report(&files, chart)?))
@@ -97,6 +98,9 @@ pub fn run(options: &arguments::Check, printer: &mut Printer<'_>) -> Result<Verd
             "error: {names}: {} for chart {chart}",
             counted(errors, "error")
         ));
+        for line in advice {
+            printer.note(line);
+        }
         return Ok(Verdict::Refused);
     }
     printer.note(format_args!("{names}: valid for chart {chart}"));
@@ -104,6 +108,26 @@ pub fn run(options: &arguments::Check, printer: &mut Printer<'_>) -> Result<Verd
         printer.note("object names were not checked; pass --release NAME to check them");
     }
     Ok(Verdict::Done)
+}
+
+/// Recognizes a file for another chart or an operator, whose fields should be translated instead of removed.
+fn point_to_import(file: &mut File) -> Option<String> {
+    let is_foreign =
+        |finding: &Finding| ["unknown-field", "yaml-documents"].contains(&finding.rule.as_str());
+    if !file.findings.iter().any(is_foreign) {
+        return None;
+    }
+    let source = midships_import::recognize(&file.bytes)?.name();
+    let advice = format!(
+        "this looks like {source} configuration; translate it with `midships import {}`",
+        file.name
+    );
+    for finding in &mut file.findings {
+        if is_foreign(finding) && finding.suggestion.is_none() {
+            finding.hint.clone_from(&advice);
+        }
+    }
+    Some(format!("help: {advice}"))
 }
 
 /// Validates the merged files. Returns each finding with the index of its file.

@@ -6,6 +6,7 @@ pub mod completions;
 pub mod form;
 pub mod generate;
 pub mod image;
+pub mod import;
 pub mod index;
 pub mod offering;
 mod output;
@@ -158,6 +159,12 @@ pub enum Error {
     Change {
         /// Why.
         source: midships_generate::ChangeError,
+    },
+    /// A configuration cannot be imported.
+    #[snafu(display("{source}"))]
+    Import {
+        /// Why.
+        source: midships_import::Error,
     },
     /// What is to be written does not become JSON.
     #[snafu(display("failed to write JSON: {source}"))]

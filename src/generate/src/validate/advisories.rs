@@ -27,6 +27,7 @@ pub(super) fn warnings(target: &Target<'_>, text: &str) -> Vec<Finding> {
                 .filter(is_settable),
         );
     }
+    findings.extend(locate(target, text, super::bitnami::warnings));
     findings
 }
 

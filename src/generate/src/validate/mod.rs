@@ -1,6 +1,7 @@
 //! Checks a user's values: YAML, then the schema and the rules of the model, everything at once.
 
 pub(crate) mod advisories;
+mod bitnami;
 mod ignored;
 mod misread;
 mod nearest;

@@ -18,6 +18,8 @@ const MOST_VALUES: usize = 100_000;
 pub(crate) struct Composed {
     /// The first document; nothing where the text is empty or cannot be read.
     pub root: Node,
+    /// The later documents that are not empty.
+    pub others: Vec<Node>,
     /// What is wrong.
     pub findings: Vec<Finding>,
     /// Whether the text could not be read to its end.
@@ -36,6 +38,7 @@ pub(crate) fn compose(text: &str) -> Composed {
             Err(error) => {
                 return Composed {
                     root: nothing(lines.place(0, 0)),
+                    others: Vec::new(),
                     findings: vec![broken(text, &lines, &error)],
                     is_broken: true,
                 };
@@ -51,10 +54,12 @@ pub(crate) fn compose(text: &str) -> Composed {
         count: 0,
         is_broken: false,
     };
-    let root = composer.documents();
+    let mut others = Vec::new();
+    let root = composer.documents(&mut others);
     let root = root.unwrap_or_else(|| nothing(lines.place(0, 0)));
     Composed {
         root,
+        others,
         findings: composer.findings,
         is_broken: composer.is_broken,
     }
@@ -71,7 +76,7 @@ struct Composer<'a> {
 }
 
 impl Composer<'_> {
-    fn documents(&mut self) -> Option<Node> {
+    fn documents(&mut self, others: &mut Vec<Node>) -> Option<Node> {
         let mut first = None;
         let mut number = 0;
         while let Some((event, span)) = self.events.next() {
@@ -86,6 +91,7 @@ impl Composer<'_> {
             if number == 1 {
                 first = Some(node);
             } else if !node.value().is_null() {
+                others.push(node);
                 let place = self.lines.rest_of_line(bytes(&span).0);
                 self.findings.push(Finding {
                     rule: "yaml-documents".to_owned(),

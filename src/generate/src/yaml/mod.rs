@@ -5,6 +5,7 @@ mod document;
 mod layers;
 mod quote;
 mod resolve;
+mod stream;
 
 use serde_json::Value;
 
@@ -12,6 +13,7 @@ pub(crate) use compose::compose;
 pub(crate) use document::{Content, Entry, Found, Lines, Node, Scalar};
 pub use layers::ValuesFiles;
 pub(crate) use resolve::plain;
+pub use stream::{read_yaml, write_yaml};
 
 /// The value of a text as Helm reads it; of a text that cannot be read, `Null`.
 #[cfg(test)]

@@ -1,0 +1,46 @@
+//! `midships import`: values for a midships chart from the configuration of another chart or an operator.
+
+use std::path::Path;
+
+use midships_import::{Options, import};
+use snafu::{ResultExt, ensure};
+
+use super::{BothInputSnafu, Error, ImportSnafu, JsonSnafu, OutputSnafu, Verdict, read_given};
+use crate::arguments::{self, Format};
+use crate::printer::Printer;
+
+/// Writes the values to standard output and the report to standard error.
+///
+/// # Errors
+/// When a file cannot be read or holds nothing to import.
+pub fn run(arguments: &arguments::Import, printer: &mut Printer<'_>) -> Result<Verdict, Error> {
+    let from_stdin = arguments
+        .files
+        .iter()
+        .filter(|path| *path == Path::new("-"));
+    ensure!(from_stdin.count() <= 1, BothInputSnafu);
+    let mut files = Vec::new();
+    for path in &arguments.files {
+        files.push((path.display().to_string(), read_given(path)?));
+    }
+    let mut options = Options::default();
+    options.from = arguments.from;
+    options.source_version.clone_from(&arguments.source_version);
+    options.key.clone_from(&arguments.key);
+    options.release.clone_from(&arguments.release);
+    options.sentinel = arguments.sentinel;
+
+    let imported = import(&files, &options).context(ImportSnafu)?;
+    printer
+        .bytes(imported.values.as_bytes())
+        .context(OutputSnafu)?;
+    printer.note(match arguments.format {
+        Format::Text => imported.report.to_string(),
+        Format::Json => serde_json::to_string_pretty(&imported.report).context(JsonSnafu)?,
+    });
+    Ok(if imported.report.is_complete() {
+        Verdict::Done
+    } else {
+        Verdict::Refused
+    })
+}

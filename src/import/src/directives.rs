@@ -1,0 +1,83 @@
+//! Splits configuration text into directives, each of which is reported as a key of its own.
+
+use crate::key::Key;
+
+/// One setting of a configuration file.
+pub(crate) struct Directive {
+    pub name: String,
+    /// Holds the value as text.
+    pub key: Key,
+    /// The line has a Helm template action, or is inside one.
+    pub is_templated: bool,
+}
+
+pub(crate) const TEMPLATED: &str = "Helm templates are not evaluated; replace it with its result";
+
+/// Parses text, or a list of lines. `separators` end the name of a directive.
+pub(crate) fn parse(key: &Key, separators: &[char]) -> Vec<Directive> {
+    if key.value().is_array() {
+        return key
+            .items()
+            .iter()
+            .flat_map(|item| parse(item, separators))
+            .collect();
+    }
+    let Some(text) = key.value().as_str() else {
+        key.unsupported("expected configuration text");
+        return Vec::new();
+    };
+    let mut directives = Vec::new();
+    let mut depth = 0_usize;
+    for (index, line) in text.lines().map(str::trim).enumerate() {
+        if line.is_empty() || line.starts_with('#') {
+            continue;
+        }
+        let unreadable = |note| {
+            key.part(&format!("line-{}", index + 1), line)
+                .unsupported(note);
+        };
+        if line.starts_with("{{") {
+            let is_alone = line.matches("{{").count() == 1 && line.ends_with("}}");
+            match line
+                .trim_matches(['{', '}', '-', ' '])
+                .split(' ')
+                .next()
+                .filter(|_| is_alone)
+            {
+                Some("if" | "range" | "with") => depth += 1,
+                Some("end") => depth = depth.saturating_sub(1),
+                Some(word)
+                    if word == "else"
+                        || word.starts_with(['$', '/'])
+                        || line.contains("extraConfiguration") => {}
+                _ => unreadable(TEMPLATED),
+            }
+        } else if let Some((name, value)) = line.split_once(separators) {
+            let name = name.trim();
+            directives.push(Directive {
+                name: name.to_owned(),
+                key: key.part(name, value.trim()),
+                is_templated: depth > 0 || line.contains("{{"),
+            });
+        } else {
+            // The line is not named, because it could be a stray password.
+            unreadable("expected a name and a value");
+        }
+    }
+    if key.children().is_empty() {
+        key.not_needed("has no directives");
+    }
+    directives
+}
+
+/// Text without the quotes that enclose all of it.
+pub(crate) fn unquoted(text: &str) -> &str {
+    ['"', '\'']
+        .into_iter()
+        .find_map(|quote| {
+            text.strip_prefix(quote)?
+                .strip_suffix(quote)
+                .filter(|inner| !inner.contains(quote))
+        })
+        .unwrap_or(text)
+}

@@ -1,0 +1,285 @@
+//! The values under construction, as assignments that remember their input key.
+
+use std::collections::HashSet;
+
+use midships_generate::{ValidateError, models, write_yaml};
+use midships_model::condition::at;
+use midships_model::description::Description;
+use serde_json::{Value, json};
+
+use crate::error::Error;
+use crate::key::{Key, printable};
+use crate::report::{DefaultEntry, Status};
+
+/// One value for one field. A later assignment to the same field hides an earlier one.
+#[derive(Clone)]
+pub(crate) struct Assignment {
+    /// `a.b` is a field, `a.b/KEY` an entry of a map, and `a.b[]` a new item of a list.
+    pub field: String,
+    pub value: Value,
+    pub key: Key,
+    pub note: String,
+    /// The value conflicts with the running source, so it is written as a comment.
+    pub is_deferred: bool,
+}
+
+impl Assignment {
+    /// The field as reports name it.
+    pub fn label(&self) -> String {
+        printable(&self.field.trim_end_matches("[]").replacen('/', ".", 1))
+    }
+
+    pub fn revise(&self, status: Status, note: &str) {
+        self.key.revise(status, &self.label(), note);
+    }
+
+    /// Writes the value, and returns its path as validation names it.
+    pub fn write(&self, values: &mut Value) -> String {
+        let (field, entry) = self
+            .field
+            .split_once('/')
+            .map_or((self.field.as_str(), None), |(field, entry)| {
+                (field, Some(entry))
+            });
+        let mut slot = values;
+        for name in field.trim_end_matches("[]").split('.').chain(entry) {
+            if !slot.is_object() {
+                *slot = json!({});
+            }
+            slot = &mut slot[name];
+        }
+        let Some(list) = field.strip_suffix("[]") else {
+            *slot = self.value.clone();
+            return self.field.replacen('/', ".", 1);
+        };
+        let mut items = slot.as_array_mut().map(std::mem::take).unwrap_or_default();
+        let path = format!("{list}[{}]", items.len());
+        items.push(self.value.clone());
+        *slot = items.into();
+        path
+    }
+}
+
+/// The values for one chart, before validation.
+pub(crate) struct Draft {
+    pub chart: &'static str,
+    /// The name of the source's release or resource, or else of the chart.
+    pub name: String,
+    pub assignments: Vec<Assignment>,
+    description: Description,
+    steps: Vec<String>,
+}
+
+impl Draft {
+    pub fn new(chart: &'static str, name: Option<&str>) -> Result<Self, Error> {
+        let model = models().find(|model| model.chart == chart);
+        let model = model.ok_or_else(|| ValidateError::NoChart {
+            name: chart.to_owned(),
+        })?;
+        Ok(Self {
+            chart,
+            name: name.unwrap_or(chart).to_owned(),
+            assignments: Vec::new(),
+            description: model
+                .description()
+                .map_err(|source| ValidateError::Describe { source })?,
+            steps: Vec::new(),
+        })
+    }
+
+    /// Assigns a value that means the same as the key.
+    pub fn set(&mut self, field: &str, value: impl Into<Value>, key: &Key) {
+        self.push(field, value.into(), key, "", false);
+    }
+
+    /// Assigns a value that differs from the key as the note explains. Without a note, it is the same as `set`.
+    pub fn change(&mut self, field: &str, value: impl Into<Value>, key: &Key, note: &str) {
+        self.push(field, value.into(), key, note, false);
+    }
+
+    /// Assigns a value that no key asks for. A default of the source needs no note.
+    pub fn assume(&mut self, field: &str, value: impl Into<Value>, note: &str) {
+        self.push(field, value.into(), &Key::default(), note, false);
+    }
+
+    /// Assigns a value that can only be applied at cutover.
+    pub fn defer(&mut self, field: &str, value: impl Into<Value>, key: &Key) {
+        self.push(
+            field,
+            value.into(),
+            key,
+            "in use while the source runs; see the cutover block in the values",
+            true,
+        );
+    }
+
+    fn push(&mut self, field: &str, value: Value, key: &Key, note: &str, is_deferred: bool) {
+        let assignment = Assignment {
+            field: field.to_owned(),
+            value,
+            key: key.clone(),
+            note: note.to_owned(),
+            is_deferred,
+        };
+        key.mark(
+            if note.is_empty() {
+                Status::Mapped
+            } else {
+                Status::Changed
+            },
+            &assignment.label(),
+            note,
+        );
+        self.assignments.push(assignment);
+    }
+
+    /// Copies a key, converting scalars to the field's type. Collections are copied by entry, so one bad entry costs only itself.
+    pub fn copy(&mut self, field: &str, key: &Key) {
+        let text = key.text();
+        match (self.default_of(field), key.value()) {
+            (Value::Object(_), Value::Object(_)) => {
+                for (name, entry) in key
+                    .fields()
+                    .iter()
+                    .filter(|entry| !entry.1.value().is_null())
+                {
+                    let value = if entry.text().is_empty() {
+                        entry.value().clone()
+                    } else {
+                        entry.text().into()
+                    };
+                    self.set(&format!("{field}/{name}"), value, entry);
+                }
+            }
+            (Value::Array(_), Value::Array(_)) => {
+                for item in key.items() {
+                    self.set(&format!("{field}[]"), item.value().clone(), &item);
+                }
+            }
+            (Value::Object(_) | Value::Array(_), _) => key.unsupported(&format!(
+                "{field} needs a YAML mapping or list; templates are not evaluated"
+            )),
+            (_, Value::Null) => {}
+            (Value::Bool(_), _) if key.boolean().is_some() => self.set(field, key.boolean(), key),
+            (Value::Number(_), _) if text.parse::<i64>().is_ok() => {
+                self.set(field, text.parse::<i64>().ok(), key);
+            }
+            (Value::String(_), _) if !text.is_empty() => self.set(field, text, key),
+            (_, value) => self.set(field, value.clone(), key),
+        }
+    }
+
+    /// The chart's default, or null if it has no such field.
+    pub fn default_of(&self, field: &str) -> &Value {
+        at(self.description.defaults(), field).unwrap_or(&Value::Null)
+    }
+
+    pub fn assigned(&self, field: &str) -> Option<&Assignment> {
+        self.assignments
+            .iter()
+            .rfind(|assignment| assignment.field == field)
+    }
+
+    /// The assigned value, or else the chart's default.
+    pub fn get(&self, field: &str) -> &Value {
+        self.assigned(field)
+            .map_or_else(|| self.default_of(field), |assignment| &assignment.value)
+    }
+
+    /// Replaces a field's value, and reports the key that it came from as changed.
+    pub fn adjust(&mut self, field: &str, value: impl Into<Value>, note: &str) {
+        match self
+            .assignments
+            .iter_mut()
+            .rfind(|assignment| assignment.field == field)
+        {
+            Some(assignment) => {
+                assignment.value = value.into();
+                note.clone_into(&mut assignment.note);
+                assignment.revise(Status::Changed, note);
+            }
+            None => self.assume(field, value, note),
+        }
+    }
+
+    /// Adds something for the user to do or verify.
+    pub fn step(&mut self, text: impl Into<String>) {
+        let text = text.into();
+        if !self.steps.contains(&text) {
+            self.steps.push(text);
+        }
+    }
+
+    /// The assignments that count, with their indexes: the last for each field, and each list item once.
+    pub fn visible(&self) -> Vec<(usize, &Assignment)> {
+        let mut seen = HashSet::new();
+        let mut visible: Vec<_> = self.assignments.iter().enumerate().rev().collect();
+        visible.retain(|(_, one)| {
+            seen.insert((
+                one.field.clone(),
+                one.field.ends_with("[]").then(|| one.value.to_string()),
+            ))
+        });
+        visible.reverse();
+        visible
+    }
+
+    fn yaml(&self, is_deferred: bool) -> Option<String> {
+        let order: Vec<_> = self
+            .description
+            .defaults()
+            .as_object()
+            .into_iter()
+            .flat_map(|fields| fields.keys())
+            .collect();
+        let mut visible = self.visible();
+        visible.retain(|(_, one)| one.is_deferred == is_deferred);
+        visible.sort_by_cached_key(|(_, one)| {
+            order
+                .iter()
+                .position(|name| one.field.split(['.', '/', '[']).next() == Some(name))
+        });
+        let mut values = Value::Null;
+        for (_, assignment) in visible {
+            assignment.write(&mut values);
+        }
+        values.is_object().then(|| write_yaml(&values))
+    }
+
+    /// The values file.
+    pub fn text(&self) -> String {
+        let mut text = format!(
+            "# chart: {}\n{}",
+            self.chart,
+            self.yaml(false).unwrap_or_default()
+        );
+        if let Some(deferred) = self.yaml(true) {
+            text += "\n# Cutover: delete the source's Services and any Ingress, then add these as a second values file.\n";
+            text.extend(deferred.lines().flat_map(|line| ["# ", line, "\n"]));
+        }
+        text
+    }
+
+    pub fn defaults(&self) -> Vec<DefaultEntry> {
+        let visible = self.visible().into_iter().map(|(_, one)| one);
+        visible
+            .filter(|one| !one.key.is_given() && !one.is_deferred)
+            .filter(|one| !one.note.is_empty() || one.value != *self.default_of(&one.field))
+            .map(|one| DefaultEntry {
+                field: one.label(),
+                value: one.value.clone(),
+                note: one.note.clone(),
+            })
+            .collect()
+    }
+
+    pub fn next_steps(&self) -> Vec<String> {
+        let family = self.chart.split('-').next().unwrap_or_default();
+        let mut steps = self.steps.clone();
+        steps.push(format!("Install under a new release name; upgrading the source's release would start on empty volumes. To move the data, see docs/{family}/migrate.md."));
+        if self.assignments.iter().any(|one| one.is_deferred) {
+            steps.push("At cutover, apply the commented block at the end of the values, so that clients keep their address.".to_owned());
+        }
+        steps
+    }
+}

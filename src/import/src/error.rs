@@ -1,0 +1,53 @@
+//! Why nothing was imported.
+
+use snafu::Snafu;
+
+/// Why nothing was imported.
+#[derive(Debug, Snafu)]
+#[snafu(visibility(pub(crate)))]
+#[non_exhaustive]
+pub enum Error {
+    /// A file is not valid YAML or JSON.
+    #[snafu(display("{file}: line {line}: {cause}"))]
+    Syntax {
+        /// The file, and the key if the text is embedded in it.
+        file: String,
+        /// The line, from 1.
+        line: usize,
+        /// The problem and its fix.
+        cause: String,
+    },
+    /// No source matches the input.
+    #[snafu(display(
+        "found no Bitnami values, operator resource or RabbitMQ definitions; for values, name the chart with --from, and their path in an umbrella chart with --key"
+    ))]
+    Undetected,
+    /// The options select none of the deployments.
+    #[snafu(display("nothing in the input matches --from or --key; found {found}"))]
+    NoMatch {
+        /// The deployments in the input.
+        found: String,
+    },
+    /// An option has an invalid value.
+    #[snafu(display("invalid {option}; expected {expected}"))]
+    InvalidOption {
+        /// The command line option.
+        option: &'static str,
+        /// The accepted values.
+        expected: &'static str,
+    },
+    /// The chart requires a value that the input does not provide.
+    #[snafu(display("the input has no usable value for {field}; allowed: {allowed}"))]
+    Incomplete {
+        /// The chart's field.
+        field: String,
+        /// The accepted values.
+        allowed: String,
+    },
+    /// The chart's own validation failed to run.
+    #[snafu(context(false), display("{source}"))]
+    Validate {
+        /// The cause.
+        source: midships_generate::ValidateError,
+    },
+}

@@ -1,0 +1,251 @@
+//! Reads the files, finds the deployments in them, and accounts for everything around the selected one.
+
+mod detect;
+mod parse;
+mod wrappers;
+
+use std::collections::HashMap;
+
+use snafu::{OptionExt, ensure};
+
+use crate::deployment::Deployment;
+use crate::error::{Error, NoMatchSnafu, UndetectedSnafu};
+use crate::key::{Key, printable};
+use crate::options::{Options, Source};
+use crate::rabbitmq::definitions::is_definitions;
+use crate::table::is_one_of;
+use wrappers::{Release, Unwrapper};
+
+#[derive(Default)]
+pub(crate) struct Input {
+    /// The documents as the files have them.
+    pub documents: Vec<Key>,
+    /// Everything but plain values, with Lists unpacked and patches merged.
+    pub objects: Vec<Key>,
+    pub warnings: Vec<String>,
+    releases: Vec<Release>,
+    deployments: Vec<Deployment>,
+}
+
+fn is_disabled(deployment: &Deployment) -> bool {
+    deployment.root.at("enabled install deploy").boolean() == Some(false)
+}
+
+impl Input {
+    pub fn read(files: &[(String, Vec<u8>)], options: &Options) -> Result<Self, Error> {
+        let mut input = Self::default();
+        for (name, bytes) in files {
+            input
+                .documents
+                .extend(parse::file(name, bytes, &mut input.warnings)?);
+        }
+        let layers = input.collect_objects();
+        let plain = layers
+            .iter()
+            .fold(Key::default(), |values, layer| values.merged(layer));
+        let mut unwrapper = Unwrapper {
+            objects: &input.objects,
+            plain: &plain,
+            plain_count: layers.len(),
+            warnings: &mut input.warnings,
+        };
+        for object in &input.objects {
+            input.releases.extend(unwrapper.releases(object)?);
+        }
+        if input.releases.is_empty() && (plain.is_given() || input.objects.is_empty()) {
+            input.releases.push(Release {
+                values: plain,
+                ..Release::default()
+            });
+        }
+        input.deployments = input
+            .releases
+            .iter()
+            .flat_map(|release| detect::deployments(release, options))
+            .collect();
+        if input.deployments.is_empty() {
+            for layer in layers {
+                layer.unsupported("not recognized as values, a Kubernetes object or definitions");
+            }
+        }
+        input.collect_resources();
+        input.deployments.sort_by_key(is_disabled);
+        let ids: Vec<_> = input.deployments.iter().map(|one| one.id.clone()).collect();
+        for deployment in &mut input.deployments {
+            if !deployment.namespace.is_empty()
+                && ids.iter().filter(|id| **id == deployment.id).count() > 1
+            {
+                deployment.id = format!("{}/{}", deployment.namespace, deployment.id);
+            }
+        }
+        Ok(input)
+    }
+
+    /// Fills `objects`, and returns the other documents, which are plain values.
+    fn collect_objects(&mut self) -> Vec<Key> {
+        let mut plain = Vec::new();
+        let mut known: HashMap<_, usize> = HashMap::new();
+        for document in &self.documents {
+            let is_list = document.child("kind").text().ends_with("List");
+            for object in if is_list {
+                document.child("items").items()
+            } else {
+                vec![document.clone()]
+            } {
+                if object.child("kind").is_given() && object.at("apiVersion metadata").is_given() {
+                    let identity = ["kind", "metadata.namespace", "metadata.name"]
+                        .map(|path| object.at(path).text());
+                    let index = *known.entry(identity).or_insert(self.objects.len());
+                    match self.objects.get_mut(index) {
+                        Some(base) => *base = base.merged(&object),
+                        None => self.objects.push(object),
+                    }
+                } else if is_definitions(&object)
+                    || object.at("helmCharts releases").value().is_array()
+                {
+                    self.objects.push(object);
+                } else {
+                    plain.push(object);
+                }
+            }
+        }
+        plain
+    }
+
+    fn collect_resources(&mut self) {
+        let mut add = |object: &Key, source, kind: &str, root| {
+            let name = object.at("metadata.name").text();
+            self.deployments.push(Deployment {
+                source,
+                id: format!("{kind}/{name}").trim_end_matches('/').to_owned(),
+                root,
+                name,
+                namespace: object.at("metadata.namespace").text(),
+                alias: kind.to_owned(),
+                chart_version: Key::default(),
+            });
+        };
+        for (group, kinds, source) in detect::RESOURCES {
+            for kind in kinds.split(' ') {
+                for object in &self.objects {
+                    if object.child("kind").is(kind)
+                        && object
+                            .child("apiVersion")
+                            .or(*group)
+                            .text()
+                            .starts_with(group)
+                    {
+                        add(object, *source, kind, object.child("spec"));
+                    }
+                }
+            }
+        }
+        let texts: Vec<_> = self
+            .objects
+            .iter()
+            .flat_map(|object| object.at("stringData data").fields())
+            .collect();
+        for (_, text) in texts {
+            if let Ok(value) = serde_json::from_str::<serde_json::Value>(&text.text())
+                && is_definitions(&Key::implied(value.clone()))
+            {
+                self.objects.push(text.parsed(value));
+            }
+        }
+        for object in self.objects.iter().filter(|object| is_definitions(object)) {
+            add(
+                object,
+                Source::RabbitmqDefinitions,
+                "definitions",
+                object.clone(),
+            );
+        }
+    }
+
+    /// The first deployment that the options allow.
+    pub fn select(&self, options: &Options) -> Result<&Deployment, Error> {
+        ensure!(!self.deployments.is_empty(), UndetectedSnafu);
+        let selected = self
+            .deployments
+            .iter()
+            .find(|one| is_selected(one, options))
+            .with_context(|| {
+                let found = self.deployments.iter().map(|one| {
+                    format!("{} {}", one.source.name(), printable(&one.id))
+                        .trim_end()
+                        .to_owned()
+                });
+                NoMatchSnafu {
+                    found: found.collect::<Vec<_>>().join(", "),
+                }
+            })?;
+        let own = self
+            .releases
+            .iter()
+            .filter(|release| release.name == selected.name && selected.id.contains(&release.id));
+        for (key, reason) in own.flat_map(|release| &release.unread) {
+            key.unsupported(reason);
+        }
+        Ok(selected)
+    }
+
+    /// Gives a verdict to the keys outside the imported deployment.
+    pub fn finish(&self, options: &Options) {
+        for other in &self.deployments {
+            let note = format!(
+                "belongs to another deployment; import each with --key, this one with --key {}",
+                printable(&other.id)
+            );
+            if is_selected(other, options) && !is_disabled(other) {
+                other.root.unsupported(&note);
+            }
+            other.root.not_needed(&note);
+        }
+        for release in &self.releases {
+            release.values.not_needed("belongs to another chart");
+        }
+        for object in &self.objects {
+            object.child("status").not_needed("observed state");
+            for name in ["apiVersion", "kind", "metadata"] {
+                object
+                    .child(name)
+                    .not_needed("describes the source's object");
+            }
+            let (kind, group) = (
+                object.child("kind").text(),
+                object.child("apiVersion").text(),
+            );
+            if object.at("metadata.ownerReferences").is_given() {
+                object.not_needed("created by a controller");
+            } else if is_one_of(&kind, "Helm* Application* *Repository Kustomization")
+                || kind.is_empty()
+            {
+                object.not_needed("configures the deployment tool");
+            } else if kind == "PodDisruptionBudget" {
+                object.changed("the chart creates its own PodDisruptionBudget");
+            } else if options.key.is_some() {
+                object.not_needed("not selected by --key");
+            } else if group.starts_with("rabbitmq.com/") {
+                object.unsupported("Topology Operator resources are not read; pass the output of `rabbitmqctl export_definitions` instead");
+            } else if is_one_of(&kind, "Service Ingress *Route *Monitor NetworkPolicy") {
+                object.unsupported(
+                    "a separate object; if it targets the source, point it to the new release",
+                );
+            }
+        }
+        for document in &self.documents {
+            document.not_needed("not part of the deployment's configuration");
+        }
+    }
+}
+
+fn is_selected(deployment: &Deployment, options: &Options) -> bool {
+    let id = format!("/{}/", deployment.id).to_lowercase();
+    options
+        .from
+        .is_none_or(|source| source == deployment.source)
+        && options
+            .key
+            .as_ref()
+            .is_none_or(|key| id.contains(&format!("/{}/", key.to_lowercase())))
+}

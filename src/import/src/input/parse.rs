@@ -1,0 +1,128 @@
+//! Parses files into documents. Errors give the line and the cause but no excerpt, which could show a password.
+
+use midships_generate::read_yaml;
+use serde_json::Value;
+
+use crate::error::{Error, SyntaxSnafu};
+use crate::key::{Key, printable};
+
+/// Decodes UTF-8, or the UTF-16 that redirection in Windows `PowerShell` writes.
+fn decode(file: &str, bytes: &[u8]) -> Result<String, Error> {
+    let wide = |unit: fn([u8; 2]) -> u16| {
+        String::from_utf16_lossy(
+            &bytes
+                .as_chunks()
+                .0
+                .iter()
+                .copied()
+                .map(unit)
+                .collect::<Vec<_>>(),
+        )
+    };
+    match bytes {
+        [0xff, 0xfe, ..] => Ok(wide(u16::from_le_bytes)),
+        [0xfe, 0xff, ..] => Ok(wide(u16::from_be_bytes)),
+        _ => std::str::from_utf8(bytes)
+            .map(str::to_owned)
+            .map_err(|error| {
+                let line = bytes[..error.valid_up_to()]
+                    .split(|byte| *byte == b'\n')
+                    .count();
+                SyntaxSnafu {
+                    file,
+                    line,
+                    cause: "invalid UTF-8; save the file as UTF-8",
+                }
+                .build()
+            }),
+    }
+}
+
+/// The mappings in a YAML or JSON text.
+fn mappings(file: &str, text: &str, warnings: &mut Vec<String>) -> Result<Vec<Value>, Error> {
+    let documents = if let Ok(json) = serde_json::from_str(text) {
+        vec![json]
+    } else {
+        let (documents, duplicates) = read_yaml(text).map_err(|finding| {
+            let cause = match finding.rule.as_str() {
+                "yaml-key" => "a template, or a key that is not a string; render templates first, or use `helm get values`".to_owned(),
+                "yaml-number" => "a number that is not finite; quote the value".to_owned(),
+                _ => format!("{}; {}", finding.found.split('`').next().unwrap_or_default().trim_end_matches([' ', ':']), finding.hint),
+            };
+            SyntaxSnafu { file, line: finding.place.map_or(1, |place| place.line), cause }.build()
+        })?;
+        let lines = duplicates.iter().filter_map(|finding| finding.place);
+        warnings.extend(lines.map(|place| {
+            format!(
+                "Check the duplicate key in {file}, line {}. As in Helm, only the last one counts.",
+                place.line
+            )
+        }));
+        documents
+    };
+    let mut mappings = Vec::new();
+    for document in documents {
+        match document {
+            Value::Null => {}
+            Value::Object(_) => mappings.push(document),
+            Value::Array(items) if items.iter().all(|item| item["kind"].is_string()) => {
+                mappings.extend(items);
+            }
+            _ => {
+                let cause = format!(
+                    "document {} is not a mapping; expected Helm values, Kubernetes objects or RabbitMQ definitions",
+                    mappings.len() + 1
+                );
+                return SyntaxSnafu {
+                    file,
+                    line: 1_usize,
+                    cause,
+                }
+                .fail();
+            }
+        }
+    }
+    Ok(mappings)
+}
+
+pub(super) fn file(
+    name: &str,
+    bytes: &[u8],
+    warnings: &mut Vec<String>,
+) -> Result<Vec<Key>, Error> {
+    let text = decode(name, bytes)?;
+    let text = text
+        .trim_start_matches('\u{feff}')
+        .trim_start_matches("USER-SUPPLIED VALUES:")
+        .trim_start_matches("COMPUTED VALUES:");
+    let documents = mappings(name, text, warnings)?;
+    let has_several = documents.len() > 1;
+    let keys = documents.into_iter().enumerate().map(|(index, document)| {
+        let label = match document["kind"].as_str() {
+            _ if !has_several => name.to_owned(),
+            Some(kind) => format!("{name}, document {} ({})", index + 1, printable(kind)),
+            None => format!("{name}, document {}", index + 1),
+        };
+        Key::document(&label, document)
+    });
+    Ok(keys.collect())
+}
+
+/// Values that are either a mapping or YAML text.
+pub(super) fn embedded(key: &Key, warnings: &mut Vec<String>) -> Result<Key, Error> {
+    let Some(text) = key.value().as_str() else {
+        if key.value().is_object() {
+            return Ok(key.clone());
+        }
+        key.unsupported("expected a mapping or YAML text");
+        return Ok(Key::default());
+    };
+    let mut documents =
+        mappings(&format!("{}: {}", key.file(), key.path()), text, warnings)?.into_iter();
+    let first = documents.next().map(|first| key.parsed(first));
+    for other in documents {
+        key.part("document", other)
+            .unsupported("only the first document of embedded values is read");
+    }
+    Ok(first.unwrap_or_default())
+}

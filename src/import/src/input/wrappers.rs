@@ -1,0 +1,212 @@
+//! Extracts Helm releases from Flux, Argo CD, k3s, kustomize and helmfile documents.
+
+use super::parse::embedded;
+use crate::error::Error;
+use crate::key::Key;
+
+/// A chart with its merged values.
+#[derive(Default)]
+pub(super) struct Release {
+    pub id: String,
+    pub name: String,
+    pub namespace: String,
+    pub chart: String,
+    pub version: Key,
+    pub values: Key,
+    /// Keys that affect the release but cannot be evaluated, with the reason.
+    pub unread: Vec<(Key, &'static str)>,
+}
+
+const MISSING: &str = "these values are not in the input; pass them as another file, or import the output of `helm get values`";
+const PATCHES: &str = "patches target the source's manifests; see docs/platform/post-render.md";
+
+/// Reads wrappers, resolving their references against the rest of the input.
+pub(super) struct Unwrapper<'a> {
+    pub objects: &'a [Key],
+    /// The plain values files, which stand in for the files that a wrapper refers to.
+    pub plain: &'a Key,
+    pub plain_count: usize,
+    pub warnings: &'a mut Vec<String>,
+}
+
+impl Unwrapper<'_> {
+    pub fn releases(&mut self, object: &Key) -> Result<Vec<Release>, Error> {
+        let spec = object.at("spec.template.spec spec");
+        match object.child("kind").text().as_str() {
+            "HelmRelease" | "HelmChart" => Ok(vec![self.flux(object, &spec)?]),
+            "Application" | "ApplicationSet" => {
+                let mut sources = spec.child("sources").items();
+                sources.push(spec.child("source"));
+                sources.retain(|source| source.at("chart helm").is_given());
+                sources
+                    .iter()
+                    .map(|source| self.argo(object, &spec, source))
+                    .collect()
+            }
+            _ => object
+                .at("helmCharts releases")
+                .items()
+                .iter()
+                .map(|entry| self.listed(entry))
+                .collect(),
+        }
+    }
+
+    fn flux(&mut self, object: &Key, spec: &Key) -> Result<Release, Error> {
+        let name = object.at("metadata.name").text();
+        let target = spec.child("targetNamespace").text();
+        let is_prefixed = !target.is_empty() && object.child("kind").is("HelmRelease");
+        let mut release = Release {
+            id: format!("{}/{name}", object.child("kind").text()),
+            name: spec
+                .child("releaseName")
+                .or(if is_prefixed {
+                    format!("{target}-{name}")
+                } else {
+                    name
+                })
+                .text(),
+            namespace: object.at("spec.targetNamespace metadata.namespace").text(),
+            chart: spec
+                .at("chart.spec.chart chart.name chartRef.name chart")
+                .text(),
+            version: spec.at("chart.spec.version chart.version version"),
+            values: self.plain.clone(),
+            unread: vec![(spec.child("postRenderers"), PATCHES)],
+        };
+        let repository = self.object("OCIRepository", &spec.at("chartRef.name"));
+        if repository.is_given() {
+            release.chart = repository.at("spec.url").text();
+            release.version = repository.at("spec.ref.tag spec.ref.semver");
+        }
+        let mut files = spec.at("chart.spec.valuesFiles valuesSecrets").items();
+        for reference in spec.child("valuesFrom").items() {
+            let data = self.object(&reference.child("kind").text(), &reference.child("name"));
+            let data = data.child(if reference.child("kind").is("Secret") {
+                "stringData"
+            } else {
+                "data"
+            });
+            let content = data.child(&reference.child("valuesKey").or("values.yaml").text());
+            let path = reference.child("targetPath");
+            if path.is_empty() && content.is_given() {
+                release.values = release.values.merged(&embedded(&content, self.warnings)?);
+            } else if path.is_empty() {
+                files.push(reference);
+            } else if content.is_given() {
+                release.set(&path.text(), &content);
+            } else {
+                // The tables handle this like any other placeholder. A password needs no value.
+                release.set(&path.text(), &path.parsed("${valuesFrom}".into()));
+            }
+        }
+        self.require(&mut release, files);
+        release.values = release
+            .values
+            .merged(&embedded(&spec.at("values valuesContent"), self.warnings)?);
+        for (path, value) in spec.child("set").fields() {
+            release.set(&path, &value);
+        }
+        Ok(release)
+    }
+
+    fn argo(&mut self, object: &Key, spec: &Key, source: &Key) -> Result<Release, Error> {
+        let (helm, name) = (source.child("helm"), object.at("metadata.name").text());
+        let is_packaged =
+            source.child("chart").is_given() || source.child("repoURL").text().starts_with("oci:");
+        let mut release = Release {
+            id: format!("{}/{name}", object.child("kind").text()),
+            name: helm.child("releaseName").or(name).text(),
+            namespace: spec.at("destination.namespace").text(),
+            chart: source
+                .at(if is_packaged { "chart repoURL" } else { "path" })
+                .text(),
+            version: if is_packaged {
+                source.child("targetRevision")
+            } else {
+                Key::default()
+            },
+            // Argo CD ignores `values` if there is a `valuesObject`.
+            values: self
+                .plain
+                .merged(&embedded(&helm.at("valuesObject values"), self.warnings)?),
+            unread: vec![(helm.child("fileParameters"), MISSING)],
+        };
+        let mut files = helm.child("valueFiles").items();
+        files.retain(|file| !(is_packaged && file.is("values.yaml")));
+        self.require(&mut release, files);
+        release.set_all(&helm.child("parameters"));
+        Ok(release)
+    }
+
+    /// An entry of kustomize's `helmCharts` or helmfile's `releases`.
+    fn listed(&mut self, entry: &Key) -> Result<Release, Error> {
+        let name = entry.at("releaseName name").text();
+        let mut release = Release {
+            id: format!("release/{name}"),
+            name,
+            namespace: entry.child("namespace").text(),
+            chart: entry.at("chart name").text(),
+            version: entry.child("version"),
+            values: self
+                .plain
+                .merged(&embedded(&entry.child("valuesInline"), self.warnings)?),
+            unread: vec![
+                (entry.child("jsonPatches"), PATCHES),
+                (entry.child("strategicMergePatches"), PATCHES),
+            ],
+        };
+        let layers = ["values", "secrets", "additionalValuesFiles"]
+            .into_iter()
+            .flat_map(|name| entry.child(name).items());
+        let (inline, files): (Vec<_>, Vec<_>) = layers
+            .chain([entry.child("valuesFile")])
+            .filter(Key::is_given)
+            .partition(|layer| layer.value().is_object());
+        release.values = inline
+            .iter()
+            .fold(release.values, |values, layer| values.merged(layer));
+        self.require(&mut release, files);
+        release.set_all(&entry.child("set"));
+        Ok(release)
+    }
+
+    fn require(&self, release: &mut Release, files: Vec<Key>) {
+        if files.len() > self.plain_count {
+            release
+                .unread
+                .extend(files.into_iter().map(|file| (file, MISSING)));
+        }
+    }
+
+    fn object(&self, kind: &str, name: &Key) -> Key {
+        let found = self.objects.iter().find(|object| {
+            object.child("kind").is(kind) && object.at("metadata.name").is(&name.text())
+        });
+        found.cloned().unwrap_or_default()
+    }
+}
+
+impl Release {
+    fn set_all(&mut self, parameters: &Key) {
+        for parameter in parameters.items() {
+            self.set(
+                &parameter.child("name").text(),
+                &parameter.at("value values"),
+            );
+        }
+    }
+
+    /// Applies one `--set` parameter, in which `\.` is a literal dot.
+    fn set(&mut self, path: &str, value: &Key) {
+        if path.contains('[') {
+            self.unread.push((value.clone(), "list indexes in parameters are not evaluated; import the output of `helm get values`"));
+            return;
+        }
+        let path = path.replace("\\.", "\0");
+        let layer = path.rsplitn(32, '.').fold(value.clone(), |key, name| {
+            key.nested(&name.replace('\0', "."))
+        });
+        self.values = self.values.merged(&layer);
+    }
+}

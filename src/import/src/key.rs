@@ -1,0 +1,378 @@
+//! The input as a tree whose leaves each receive one verdict.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use serde_json::Value;
+
+use crate::report::{KeyEntry, Status};
+
+#[derive(Clone, PartialEq)]
+struct Verdict {
+    status: Status,
+    field: String,
+    note: String,
+}
+
+#[derive(Default)]
+struct Node {
+    /// `None` for a key that the input does not have.
+    file: Option<Rc<str>>,
+    path: String,
+    value: Value,
+    children: RefCell<Vec<(String, Key)>>,
+    verdict: RefCell<Option<Verdict>>,
+}
+
+/// A shared handle to an input key. The default is an absent key, which reads as null and is never reported.
+#[derive(Clone, Default)]
+pub(crate) struct Key(Rc<Node>);
+
+impl Key {
+    pub fn document(file: &str, value: Value) -> Self {
+        Self::new(Some(file.into()), String::new(), value)
+    }
+
+    /// A value that the source uses without being told to.
+    pub fn implied(value: impl Into<Value>) -> Self {
+        Self::new(None, String::new(), value.into())
+    }
+
+    fn new(file: Option<Rc<str>>, path: String, value: Value) -> Self {
+        let child = |path, value: &Value| Self::new(file.clone(), path, value.clone());
+        let dot = if path.is_empty() { "" } else { "." };
+        let children = match &value {
+            Value::Object(fields) => fields
+                .iter()
+                .map(|(name, value)| {
+                    (
+                        name.clone(),
+                        child(format!("{path}{dot}{}", printable(name)), value),
+                    )
+                })
+                .collect(),
+            Value::Array(items) => items
+                .iter()
+                .enumerate()
+                .map(|(index, value)| (index.to_string(), child(format!("{path}[{index}]"), value)))
+                .collect(),
+            _ => Vec::new(),
+        };
+        Self(Rc::new(Node {
+            file,
+            path,
+            value,
+            children: RefCell::new(children),
+            verdict: RefCell::default(),
+        }))
+    }
+
+    /// A mapping of existing keys, which are still reported where the input has them.
+    fn regrouped(&self, children: Vec<(String, Self)>) -> Self {
+        Self(Rc::new(Node {
+            file: self.0.file.clone(),
+            path: self.0.path.clone(),
+            value: children
+                .iter()
+                .map(|(name, key)| (name.clone(), key.value().clone()))
+                .collect(),
+            children: RefCell::new(children),
+            verdict: RefCell::default(),
+        }))
+    }
+
+    /// A mapping that has this key under a name.
+    pub fn nested(&self, name: &str) -> Self {
+        self.regrouped(vec![(name.to_owned(), self.clone())])
+    }
+
+    /// Merges a later layer over this one, as Helm merges values files.
+    pub fn merged(&self, later: &Self) -> Self {
+        if !later.is_given() {
+            return self.clone();
+        }
+        if !self.value().is_object() || !later.value().is_object() {
+            self.not_needed("overridden by a later value");
+            return later.clone();
+        }
+        let mut children = self.fields();
+        for (name, key) in later.fields() {
+            match children.iter_mut().find(|child| child.0 == name) {
+                Some(child) => child.1 = child.1.merged(&key),
+                None => children.push((name, key)),
+            }
+        }
+        later.regrouped(children)
+    }
+
+    /// Adds a directive of this key's text, which is then reported in place of the text.
+    pub fn part(&self, name: &str, value: impl Into<Value>) -> Self {
+        let earlier = self
+            .0
+            .children
+            .borrow()
+            .iter()
+            .filter(|child| child.0 == name)
+            .count();
+        let number = if earlier == 0 {
+            String::new()
+        } else {
+            format!(" #{}", earlier + 1)
+        };
+        self.attach(
+            name,
+            format!("{}[{}{number}]", self.path(), printable(name)),
+            value.into(),
+        )
+    }
+
+    /// Adds the parsed form of this key's text.
+    pub fn parsed(&self, value: Value) -> Self {
+        self.attach("", self.0.path.clone(), value)
+    }
+
+    fn attach(&self, name: &str, path: String, value: Value) -> Self {
+        let mut children = self.0.children.borrow_mut();
+        if let Some((_, known)) = children.iter().find(|child| child.1.path() == path) {
+            return known.clone();
+        }
+        let key = Self::new(self.0.file.clone(), path, value);
+        children.push((name.to_owned(), key.clone()));
+        key
+    }
+
+    pub fn child(&self, name: &str) -> Self {
+        let children = self.0.children.borrow();
+        children
+            .iter()
+            .find(|child| child.0 == name)
+            .map(|child| child.1.clone())
+            .unwrap_or_default()
+    }
+
+    /// The key at a dotted path. Of several paths separated by spaces, the first with a value, or else the first that is present.
+    pub fn at(&self, paths: &str) -> Self {
+        let keys = paths.split(' ').map(|path| {
+            path.split('.')
+                .fold(self.clone(), |key, name| key.child(name))
+        });
+        keys.min_by_key(|key| (key.is_empty(), !key.is_given()))
+            .unwrap_or_default()
+    }
+
+    /// This key, or the source's default if the input does not have it.
+    pub fn or(&self, default: impl Into<Value>) -> Self {
+        if self.is_given() {
+            self.clone()
+        } else {
+            Self::implied(default)
+        }
+    }
+
+    pub fn children(&self) -> Vec<(String, Self)> {
+        self.0.children.borrow().clone()
+    }
+
+    pub fn fields(&self) -> Vec<(String, Self)> {
+        if self.value().is_object() {
+            self.children()
+        } else {
+            Vec::new()
+        }
+    }
+
+    pub fn items(&self) -> Vec<Self> {
+        self.children()
+            .into_iter()
+            .filter(|_| self.value().is_array())
+            .map(|child| child.1)
+            .collect()
+    }
+
+    pub fn file(&self) -> &str {
+        self.0.file.as_deref().unwrap_or_default()
+    }
+
+    pub fn path(&self) -> &str {
+        &self.0.path
+    }
+
+    pub fn value(&self) -> &Value {
+        &self.0.value
+    }
+
+    /// A scalar as text. Anything else is empty.
+    pub fn text(&self) -> String {
+        match self.value() {
+            Value::String(text) => text.trim().to_owned(),
+            scalar @ (Value::Bool(_) | Value::Number(_)) => scalar.to_string(),
+            _ => String::new(),
+        }
+    }
+
+    pub fn is(&self, text: &str) -> bool {
+        self.text() == text
+    }
+
+    pub fn boolean(&self) -> Option<bool> {
+        match self.text().to_ascii_lowercase().as_str() {
+            "true" | "yes" => Some(true),
+            "false" | "no" => Some(false),
+            _ => None,
+        }
+    }
+
+    /// Reads a switch. Any other value is reported as unsupported.
+    pub fn switch(&self, default: bool) -> bool {
+        self.boolean().unwrap_or_else(|| {
+            self.unsupported("expected true or false");
+            default
+        })
+    }
+
+    /// Reads a count. Any other value is reported as unsupported.
+    pub fn count(&self, default: u16) -> u32 {
+        u32::from(self.text().parse().unwrap_or_else(|_| {
+            self.unsupported("expected a whole number up to 65535");
+            default
+        }))
+    }
+
+    pub fn is_given(&self) -> bool {
+        self.0.file.is_some()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        match self.value() {
+            Value::Object(_) => self
+                .0
+                .children
+                .borrow()
+                .iter()
+                .all(|child| child.1.is_empty()),
+            Value::Array(items) => items.is_empty(),
+            Value::String(text) => text.trim().is_empty(),
+            other => other.is_null(),
+        }
+    }
+
+    /// Whether the key has a value that still lacks a verdict.
+    pub fn is_open(&self) -> bool {
+        self.leaves()
+            .iter()
+            .any(|leaf| !leaf.is_empty() && leaf.0.verdict.borrow().is_none())
+    }
+
+    fn leaves(&self) -> Vec<Self> {
+        let children = self.0.children.borrow();
+        if children.is_empty() {
+            return vec![self.clone()];
+        }
+        children.iter().flat_map(|child| child.1.leaves()).collect()
+    }
+
+    /// Gives a verdict to the leaves that have none. An empty value is never unsupported.
+    pub fn mark(&self, status: Status, field: &str, note: &str) {
+        for leaf in self.leaves() {
+            if status != Status::Unsupported || !leaf.is_empty() {
+                leaf.0.verdict.borrow_mut().get_or_insert_with(|| Verdict {
+                    status,
+                    field: field.to_owned(),
+                    note: note.to_owned(),
+                });
+            }
+        }
+    }
+
+    pub fn mapped(&self, field: &str) {
+        self.mark(Status::Mapped, field, "");
+    }
+
+    pub fn changed(&self, note: &str) {
+        self.mark(Status::Changed, "", note);
+    }
+
+    pub fn not_needed(&self, note: &str) {
+        self.mark(Status::NotNeeded, "", note);
+    }
+
+    pub fn unsupported(&self, note: &str) {
+        self.mark(Status::Unsupported, "", note);
+    }
+
+    /// Corrects the verdict after the value for a field was adjusted or removed.
+    pub fn revise(&self, status: Status, field: &str, note: &str) {
+        for leaf in self.leaves() {
+            if let Some(verdict) = leaf.0.verdict.borrow_mut().as_mut()
+                && matches!(verdict.status, Status::Mapped | Status::Changed)
+                && (status != Status::NotNeeded || verdict.field == field)
+            {
+                let field = if status == Status::Changed { field } else { "" };
+                *verdict = Verdict {
+                    status,
+                    field: field.to_owned(),
+                    note: note.to_owned(),
+                };
+            }
+        }
+    }
+
+    fn verdict(&self) -> Verdict {
+        self.0.verdict.borrow().clone().unwrap_or_else(|| {
+            let (status, note) = if self.is_empty() {
+                (Status::NotNeeded, "empty")
+            } else {
+                (Status::Unsupported, UNKNOWN)
+            };
+            Verdict {
+                status,
+                field: String::new(),
+                note: note.to_owned(),
+            }
+        })
+    }
+
+    /// One entry per leaf. A list or list item whose leaves agree is one entry.
+    pub fn entries(&self) -> Vec<KeyEntry> {
+        let children = self.children();
+        if !self.path().is_empty()
+            && (children.is_empty() || self.value().is_array() || self.path().ends_with(']'))
+        {
+            let mut verdicts: Vec<_> = self.leaves().iter().map(Self::verdict).collect();
+            verdicts.dedup();
+            if let Ok(
+                [
+                    Verdict {
+                        status,
+                        field,
+                        note,
+                    },
+                ],
+            ) = <[_; 1]>::try_from(verdicts)
+            {
+                return vec![KeyEntry {
+                    file: self.file().to_owned(),
+                    key: self.0.path.clone(),
+                    status,
+                    field,
+                    note,
+                }];
+            }
+        }
+        children
+            .iter()
+            .flat_map(|child| child.1.entries())
+            .collect()
+    }
+}
+
+pub(crate) const UNKNOWN: &str =
+    "unknown key or unexpected type; remove it if the source ignores it";
+
+/// Cuts a name at the first unusual character, because a typo such as `{password:abc}` makes a value part of its key.
+pub(crate) fn printable(name: &str) -> String {
+    match name.find(|c: char| !c.is_alphanumeric() && !"._-/$".contains(c)) {
+        Some(end) => format!("{}…", &name[..end]),
+        None => name.to_owned(),
+    }
+}

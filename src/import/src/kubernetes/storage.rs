@@ -1,0 +1,73 @@
+//! Data volumes. The group is a `storage` group of the chart.
+
+use crate::prelude::*;
+
+/// The spec of a PVC, or Bitnami's `persistence`.
+pub(crate) const CLAIM: Table = &[
+    ("size resources.requests.storage", To(".size")),
+    ("storageClass storageClassName", To(".className")),
+    ("accessMode accessModes.0", To(".accessMode")),
+    ("accessModes", Changed("only the first access mode is used")),
+    ("volumeMode", Only("Filesystem", NO_EQUIVALENT)),
+    (
+        "path mountPath subPath*",
+        NotNeeded("the chart has its own volume layout"),
+    ),
+    (
+        "existingClaim selector match* dataSource* volumeName volumes",
+        Unsupported("existing volumes are not adopted; the data is moved to new PVCs"),
+    ),
+    (
+        "labels annotations",
+        Unsupported("the chart sets no custom metadata on PVCs"),
+    ),
+];
+
+pub(crate) const TEMPLATE: Table = &[
+    (
+        "apiVersion kind status metadata.name* metadata.creationTimestamp",
+        NotNeeded("the chart names its PVCs"),
+    ),
+    ("metadata.annotations.*/storage-class", To(".className")),
+    ("metadata spec", Group(CLAIM, ".")),
+];
+
+pub(crate) const EMPTY_DIR: Table = &[
+    ("sizeLimit", To(".size")),
+    ("medium", Unsupported("the chart's emptyDir is on disk")),
+];
+
+pub(crate) const RETENTION: Table = &[
+    ("whenScaled", To(".onScaleIn")),
+    ("whenDeleted", To(".onUninstall")),
+    ("enabled", NotNeeded("the policy always applies")),
+];
+
+/// The source has no PVC, as `key` says. Returns whether the chart can do without one too.
+pub(crate) fn ephemeral(draft: &mut Draft, key: &Key, group: &str) -> bool {
+    let needs_identity = group == "sentinels.storage"
+        || draft.chart == "redis-cluster"
+        || draft.get("replicas").as_u64() > Some(1)
+        || (draft.get("controllers.enabled") == true && group != "nameServers.storage");
+    if needs_identity {
+        draft.change(
+            &format!("{group}.mode"),
+            "StorageClass",
+            key,
+            "these pods get PVCs, because their cluster state must survive a restart",
+        );
+    } else {
+        draft.set(&format!("{group}.mode"), "EmptyDir", key);
+    }
+    !needs_identity
+}
+
+/// An operator's switch that keeps PVCs when the resource is deleted.
+pub(crate) fn keep(draft: &mut Draft, key: &Key, group: &str) {
+    let note = if key.switch(false) {
+        ""
+    } else {
+        "PVCs are kept; set Delete to remove them with the release"
+    };
+    draft.change(&format!("{group}.onUninstall"), "Retain", key, note);
+}

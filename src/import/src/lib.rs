@@ -1,0 +1,86 @@
+//! Translates Bitnami values and operator resources into midships values.
+//!
+//! `input` parses the files into trees of `Key`s and finds the deployments in them. A source's tables (see `table`) turn keys into
+//! the assignments of a `Draft`, and record a verdict on each key. `repair` then adjusts or removes assignments until the chart's own
+//! validation passes. The report lists the leaves of the input trees, so no key is missed or listed twice.
+
+mod bitnami;
+mod deployment;
+mod directives;
+mod draft;
+mod error;
+mod input;
+mod key;
+mod kubernetes;
+mod options;
+mod prelude;
+mod rabbitmq;
+mod redis;
+mod repair;
+mod report;
+mod rocketmq;
+mod secrets;
+mod table;
+mod units;
+mod version;
+
+pub use error::Error;
+pub use options::{Options, Source};
+pub use report::{DefaultEntry, KeyEntry, Report, Status};
+
+use deployment::Context;
+use input::Input;
+
+/// The result of an import.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Imported {
+    /// A values file that passes validation. Its first line is `# chart: NAME`.
+    pub values: String,
+    /// What became of each input key.
+    pub report: Report,
+}
+
+/// Imports one deployment from files, each given as its name and content.
+///
+/// # Errors
+/// When a file cannot be parsed, an option is invalid, or there is nothing to import. No error quotes a file.
+pub fn import(files: &[(String, Vec<u8>)], options: &Options) -> Result<Imported, Error> {
+    let input = Input::read(files, options)?;
+    let deployment = input.select(options)?;
+    let context = Context::new(deployment, &input.objects, options)?;
+    let mut draft = match deployment.source {
+        Source::RocketmqOperator => rocketmq::import(&context),
+        Source::BitnamiRedis | Source::BitnamiValkey => redis::bitnami::import(&context),
+        Source::BitnamiRedisCluster => redis::bitnami_cluster::import(&context),
+        Source::BitnamiRabbitmq => rabbitmq::bitnami::import(&context),
+        Source::RabbitmqOperator => rabbitmq::operator::import(&context),
+        Source::RabbitmqDefinitions => rabbitmq::definitions::import(&context),
+        Source::OtRedisOperator => redis::ot::import(&context),
+        Source::Spotahome => redis::spotahome::import(&context),
+    }?;
+    table::finish(&deployment.root);
+    input.finish(options);
+    repair::withhold(&mut draft, &secrets::Passwords::of(&input.documents));
+    repair::until_valid(&mut draft)?;
+
+    let values = draft.text();
+    let mut steps = input.warnings.clone();
+    steps.extend(draft.next_steps());
+    let report = Report {
+        source: deployment.source.name(),
+        chart: draft.chart,
+        keys: input.documents.iter().flat_map(key::Key::entries).collect(),
+        defaults: draft.defaults(),
+        steps,
+    };
+    Ok(Imported { values, report })
+}
+
+/// The source that a file appears to be written for.
+#[must_use]
+pub fn recognize(content: &[u8]) -> Option<Source> {
+    let options = Options::default();
+    let input = Input::read(&[(String::new(), content.to_vec())], &options).ok()?;
+    Some(input.select(&options).ok()?.source)
+}

@@ -1,0 +1,12 @@
+//! The vocabulary of the mapping tables.
+
+pub(crate) use serde_json::{Value, json};
+
+pub(crate) use crate::deployment::Context;
+pub(crate) use crate::draft::Draft;
+pub(crate) use crate::error::Error;
+pub(crate) use crate::key::Key;
+pub(crate) use crate::table::Rule::{
+    Changed, Choice, Group, NotNeeded, Only, Optional, To, Unsupported, With,
+};
+pub(crate) use crate::table::{NO_EQUIVALENT, Table, apply, finish, is_one_of};

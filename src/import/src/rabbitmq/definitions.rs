@@ -1,0 +1,462 @@
+//! A definitions export, as the chart's `topology`.
+
+use std::collections::BTreeMap;
+
+use super::nodes;
+use crate::prelude::*;
+use crate::version::{Product, numbers};
+
+const IN_FILE: &str = "topology cannot declare this; keep it in a file for topology.definitions";
+
+const REST: Table = &[
+    (
+        "rabbit_version rabbitmq_version product_* rabbitmq_definition_format original_* explanation description metadata",
+        NotNeeded("describes the export"),
+    ),
+    ("global_parameters.*", With(global_parameter, "")),
+    ("limits", Unsupported(IN_FILE)),
+];
+
+/// Paths in a definition, and the field of the `topology` entry for each.
+type Fields = &'static [(&'static str, &'static str)];
+
+const VHOST: Fields = &[
+    ("name", "name"),
+    ("description metadata.description", "description"),
+    (
+        "default_queue_type metadata.default_queue_type",
+        "defaultQueueType",
+    ),
+];
+const PERMISSION: Fields = &[
+    ("user", "user"),
+    ("exchange", "exchange"),
+    ("configure", "configure"),
+    ("write", "write"),
+    ("read", "read"),
+];
+const POLICY: Fields = &[
+    ("name", "name"),
+    ("pattern", "pattern"),
+    ("apply-to", "applyTo"),
+    ("priority", "priority"),
+    ("definition", "definition"),
+];
+const EXCHANGE: Fields = &[
+    ("name", "name"),
+    ("type", "type"),
+    ("durable", "durable"),
+    ("auto_delete", "autoDelete"),
+    ("internal", "internal"),
+    ("arguments", "arguments"),
+];
+const QUEUE: Fields = &[
+    ("name", "name"),
+    ("arguments.x-queue-type type", "type"),
+    ("arguments", "arguments"),
+];
+const BINDING: Fields = &[
+    ("source", "source"),
+    ("destination", "destination"),
+    ("destination_type", "destinationType"),
+    ("routing_key", "routingKey"),
+    ("arguments", "arguments"),
+];
+const UPSTREAM: Fields = &[
+    ("name", "name"),
+    ("value.exchange", "exchange"),
+    ("value.queue", "queue"),
+    ("value.ack-mode", "ackMode"),
+    ("value.max-hops", "maxHops"),
+    ("value.prefetch-count", "prefetchCount"),
+];
+const SHOVEL: Fields = &[
+    ("name", "name"),
+    ("value.src-queue", "sourceQueue"),
+    ("value.dest-queue", "destinationQueue"),
+    ("value.dest-exchange", "destinationExchange"),
+    ("value.dest-exchange-key", "destinationRoutingKey"),
+];
+
+const LINK_OPTIONS: Table = &[
+    (
+        "value.trust-user-id value.ack-mode value.*-protocol value.*delete-after value.*-headers value.*-header",
+        Only("false on-confirm amqp091 never", IN_FILE),
+    ),
+    (
+        "value.reconnect-delay value.*prefetch-count",
+        Changed("RabbitMQ's default applies"),
+    ),
+];
+
+const EXCHANGE_PLUGINS: [(&str, &str); 5] = [
+    ("x-consistent-hash", "rabbitmq_consistent_hash_exchange"),
+    ("x-random", "rabbitmq_random_exchange"),
+    ("x-recent-history", "rabbitmq_recent_history_exchange"),
+    ("x-jms-topic", "rabbitmq_jms_topic_exchange"),
+    ("x-modulus-hash", "rabbitmq_sharding"),
+];
+
+pub(crate) fn is_definitions(document: &Key) -> bool {
+    let lists = "vhosts queues exchanges bindings permissions policies parameters users";
+    let (own, other): (Vec<_>, Vec<_>) = document
+        .fields()
+        .into_iter()
+        .partition(|(name, key)| is_one_of(name, lists) && key.value().is_array());
+    document.at("rabbit_version rabbitmq_version").is_given()
+        || (!own.is_empty() && other.iter().all(|field| !field.1.value().is_object()))
+}
+
+pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+    let mut draft = Draft::new("rabbitmq", None)?;
+    let version = context.root().at("rabbitmq_version rabbit_version");
+    let has_mirroring = context
+        .root()
+        .child("policies")
+        .items()
+        .iter()
+        .any(|policy| policy.at("definition.ha-mode").is_given());
+    let stated = Product::Rabbitmq.series(&numbers(&version.text()));
+    context.set_version(
+        &mut draft,
+        Product::Rabbitmq,
+        &version,
+        stated,
+        if has_mirroring {
+            (3, 13)
+        } else {
+            nodes::ASSUMED
+        },
+    );
+    accompanying(&mut draft, context, &[], false);
+    draft.step("Set replicas, resources and storage, or import the definitions together with the source's values or RabbitmqCluster.");
+    Ok(draft)
+}
+
+/// Declares the definitions files of the input, and decides the `rabbitmq.conf` settings that load one.
+pub(super) fn accompanying(
+    draft: &mut Draft,
+    context: &Context<'_>,
+    loaders: &[Key],
+    mut is_loaded: bool,
+) {
+    for file in context
+        .objects
+        .iter()
+        .filter(|object| is_definitions(object))
+    {
+        declare(draft, file);
+        is_loaded = true;
+    }
+    for key in loaders {
+        if is_loaded {
+            key.not_needed("the definitions are in topology");
+        }
+        key.unsupported("pass the definitions as another file, or name their Secret or ConfigMap in topology.definitions");
+    }
+}
+
+/// An entry of a `topology` list under construction.
+struct Entry<'a> {
+    key: &'a Key,
+    field: String,
+    value: Value,
+}
+
+impl<'a> Entry<'a> {
+    fn new(key: &'a Key, list: &str, fields: Fields) -> Self {
+        let mut entry = Self {
+            key,
+            field: format!("topology.{list}"),
+            value: json!({}),
+        };
+        for (paths, name) in fields.iter().chain(&[("vhost", "vhost")]) {
+            let source = key.at(paths);
+            // Files that were written by hand often quote numbers and booleans.
+            let typed = is_one_of(
+                name,
+                "priority maxHops prefetchCount durable autoDelete internal",
+            )
+            .then(|| serde_json::from_str(&source.text()).ok());
+            let value: Value = typed.flatten().unwrap_or_else(|| source.value().clone());
+            if !value.is_null()
+                && value != json!({})
+                && (value != "undefined" || *name != "defaultQueueType")
+            {
+                entry.value[name] = value;
+            }
+            entry.covers(paths);
+        }
+        entry
+    }
+
+    fn covers(&self, paths: &str) {
+        for path in paths.split(' ') {
+            self.key.at(path).mapped(&self.field);
+        }
+    }
+
+    fn add(self, draft: &mut Draft) {
+        self.key.unsupported(IN_FILE);
+        draft.set(&format!("{}[]", self.field), self.value, self.key);
+    }
+}
+
+pub(super) fn declare(draft: &mut Draft, file: &Key) {
+    let items = |name| file.child(name).items();
+    let queue_types = vhosts(draft, file);
+    for key in items("users") {
+        user(draft, &key);
+    }
+    let administrator = draft.get("authentication.username").clone();
+    for (source, list) in [
+        ("permissions", "permissions"),
+        ("topic_permissions", "topicPermissions"),
+    ] {
+        for key in items(source) {
+            if key.value()["user"] == administrator {
+                key.changed("the administrator has all permissions");
+            } else {
+                Entry::new(&key, list, PERMISSION).add(draft);
+            }
+        }
+    }
+    for key in items("parameters") {
+        parameter(draft, &key);
+    }
+    for key in items("policies") {
+        policy(draft, &key);
+    }
+    for key in items("exchanges") {
+        if key.child("name").is_empty() || key.child("name").text().starts_with("amq.") {
+            key.not_needed("a built-in exchange");
+            continue;
+        }
+        if let Some((_, plugin)) = EXCHANGE_PLUGINS
+            .iter()
+            .find(|row| key.child("type").is(row.0))
+        {
+            draft.assume("plugins[]", *plugin, "an exchange needs it");
+        }
+        Entry::new(&key, "exchanges", EXCHANGE).add(draft);
+    }
+    for key in items("queues") {
+        queue(draft, &key, &queue_types);
+    }
+    for key in items("bindings") {
+        Entry::new(&key, "bindings", BINDING).add(draft);
+    }
+    apply(draft, file, REST, "");
+    finish(file);
+}
+
+/// Declares the listed virtual hosts and those that are only referred to. Returns the default queue type of each.
+fn vhosts(draft: &mut Draft, file: &Key) -> BTreeMap<String, Value> {
+    let default = draft
+        .get("tuning.configuration/default_queue_type")
+        .as_str()
+        .unwrap_or("classic")
+        .to_owned();
+    let objects = file.fields().into_iter().flat_map(|list| list.1.items());
+    let implied =
+        objects.map(|object| Key::implied(json!({"name": object.child("vhost").or("/").text()})));
+    let mut types = BTreeMap::new();
+    for key in file.child("vhosts").items().into_iter().chain(implied) {
+        let name = key.child("name").text();
+        if types.contains_key(&name) {
+            key.not_needed("a duplicate");
+            continue;
+        }
+        let is_declared = name != "/" || is_one_of(&key.at(VHOST[2].0).text(), "quorum stream");
+        if !is_declared {
+            key.child("limits").unsupported(IN_FILE);
+            key.not_needed("this virtual host always exists");
+        }
+        let mut entry = Entry::new(&key, "vhosts", VHOST);
+        if entry.value["defaultQueueType"].is_null() {
+            entry.value["defaultQueueType"] = default.as_str().into();
+        }
+        types.insert(name, entry.value["defaultQueueType"].clone());
+        if is_declared {
+            draft.assignments.retain(|one| {
+                one.field != "topology.vhosts[]" || one.value["name"] != entry.value["name"]
+            });
+            entry.add(draft);
+        }
+    }
+    if file
+        .child("queues")
+        .items()
+        .iter()
+        .any(|queue| !queue.child("vhost").is_given())
+    {
+        draft.step("The export names no virtual host, so its objects are declared in /. Export the whole cluster to keep the name.");
+    }
+    types
+}
+
+/// Encodes a name as a key of a Secret. Different names stay different.
+fn secret_key(name: &str) -> String {
+    name.chars()
+        .map(|c| {
+            if c.is_ascii_alphanumeric() || "-_".contains(c) {
+                c.to_string()
+            } else {
+                format!(".{:x}.", u32::from(c))
+            }
+        })
+        .collect()
+}
+
+fn user(draft: &mut Draft, key: &Key) {
+    let (name, tags) = (key.child("name"), key.child("tags"));
+    let tags = tags
+        .items()
+        .iter()
+        .chain([&tags])
+        .map(Key::text)
+        .collect::<Vec<_>>()
+        .join(",");
+    let tags: Vec<_> = tags
+        .split([',', ' '])
+        .filter(|tag| !tag.is_empty())
+        .collect();
+    if name.value() == draft.get("authentication.username") {
+        if draft.assigned("authentication.username").is_some() {
+            return key.changed(
+                "this user is the administrator, with the password in authentication.secretName",
+            );
+        }
+        draft.assume(
+            "authentication.username",
+            "cluster-admin",
+            "the definitions have their own user named admin",
+        );
+    }
+    let mut entry = Entry::new(key, "users", &[("name", "name")]);
+    entry.value["tags"] = json!(tags);
+    entry.covers("tags");
+    if key.at("password password_hash").is_empty() {
+        entry.value["passwordless"] = true.into();
+    } else {
+        let secret = format!("{}-users", draft.name);
+        draft.step(format!("Create the Secret {secret}, with each user's password under the key that topology.users names. \
+            If you have only the hashes, load users and permissions with topology.definitions instead."));
+        entry.value["secretName"] = secret.into();
+        entry.value["secretKey"] = secret_key(&name.text()).into();
+    }
+    apply(
+        draft,
+        key,
+        &[(
+            "password password_hash hashing_algorithm",
+            Changed("the password is read from a Secret"),
+        )],
+        "",
+    );
+    entry.add(draft);
+}
+
+fn policy(draft: &mut Draft, key: &Key) {
+    let has_mirroring = draft.get("version") == "3.13";
+    let (removed, kept): (Vec<_>, Vec<_>) = key
+        .child("definition")
+        .fields()
+        .into_iter()
+        .partition(|field| field.0.starts_with("ha-") && !has_mirroring);
+    for (_, setting) in removed {
+        if draft.get("replicas") == 1 {
+            setting.not_needed("mirroring has no effect on a single node");
+        }
+        setting.unsupported("RabbitMQ 4 has no mirrored queues; use quorum queues");
+    }
+    if kept.is_empty() {
+        return key.not_needed("the policy has no remaining keys");
+    }
+    let mut entry = Entry::new(key, "policies", POLICY);
+    entry.value["definition"] = kept
+        .into_iter()
+        .map(|(name, key)| (name, key.value().clone()))
+        .collect();
+    if entry.value["pattern"] == "" {
+        entry.value["pattern"] = ".*".into();
+    }
+    entry.add(draft);
+}
+
+fn queue(draft: &mut Draft, key: &Key, types: &BTreeMap<String, Value>) {
+    if !key.child("durable").switch(true) || key.child("auto_delete").switch(false) {
+        return key.unsupported(
+            "topology has only durable queues without auto-delete; let the client declare this one",
+        );
+    }
+    let mut entry = Entry::new(key, "queues", QUEUE);
+    entry.covers("durable auto_delete");
+    if entry.value["type"].is_null() {
+        entry.value["type"] = types
+            .get(&key.child("vhost").or("/").text())
+            .cloned()
+            .unwrap_or_default();
+    }
+    entry.add(draft);
+}
+
+fn parameter(draft: &mut Draft, key: &Key) {
+    let (mut entry, plugin, uris): (_, _, Fields) = match key.child("component").text().as_str() {
+        "federation-upstream" => (
+            Entry::new(key, "federationUpstreams", UPSTREAM),
+            "rabbitmq_federation",
+            &[("uri", "secret")],
+        ),
+        "shovel" => (
+            Entry::new(key, "shovels", SHOVEL),
+            "rabbitmq_shovel",
+            &[
+                ("src-uri", "sourceSecret"),
+                ("dest-uri", "destinationSecret"),
+            ],
+        ),
+        _ => return key.unsupported(IN_FILE),
+    };
+    draft.assume("plugins[]", plugin, "a parameter needs it");
+    entry.covers("component");
+    for (path, field) in [
+        ("value.expires", "expiresSeconds"),
+        ("value.message-ttl", "messageTtlSeconds"),
+    ] {
+        if let Some(milliseconds) = key.at(path).value().as_u64() {
+            entry.value[field] = milliseconds.div_ceil(1000).into();
+            entry.covers(path);
+        }
+    }
+    let secret = format!("{}-uris", draft.name);
+    for (name, field) in uris {
+        let label = format!(
+            "{}-{}-{name}",
+            key.child("vhost").text(),
+            key.child("name").text()
+        );
+        entry.value[format!("{field}Name")] = secret.as_str().into();
+        entry.value[format!("{field}Key")] = secret_key(label.trim_start_matches("/-")).into();
+        key.child("value")
+            .child(name)
+            .changed("the URI is read from a Secret");
+    }
+    draft.step(format!(
+        "Create the Secret {secret}, with the URIs that topology refers to. \
+        Shovels and federation links start at install, and then compete with those of the source."
+    ));
+    apply(draft, key, LINK_OPTIONS, "");
+    entry.add(draft);
+}
+
+fn global_parameter(_: &mut Draft, key: &Key, _: &str) {
+    if is_one_of(
+        &key.child("name").text(),
+        "cluster_name internal_cluster_id imported_definition_hash_value",
+    ) || key.child("value").is_empty()
+    {
+        key.not_needed("identifies the source cluster");
+    }
+    key.unsupported(IN_FILE);
+}

@@ -1,0 +1,44 @@
+//! The node count and plugins.
+
+use crate::prelude::*;
+use crate::version::Series;
+
+/// For an unknown version: the newest series that still permits the deprecated features of older clients.
+pub(super) const ASSUMED: Series = (4, 2);
+
+pub(super) fn replicas(draft: &mut Draft, key: &Key) {
+    let wanted = key.count(1);
+    if wanted > 7 {
+        key.unsupported("the chart runs at most 7 nodes");
+    }
+    let count = wanted.min(7) | 1;
+    let note = if count == wanted {
+        String::new()
+    } else {
+        format!("raised to {count}, because a majority needs an odd number of nodes")
+    };
+    draft.change("replicas", count, key, &note);
+}
+
+/// A list of plugins, or their names separated by spaces or commas.
+pub(super) fn plugins(draft: &mut Draft, key: &Key, _: &str) {
+    let text = key.text();
+    let names = text.split([' ', ',', '\n']).filter(|name| !name.is_empty());
+    for plugin in key
+        .items()
+        .into_iter()
+        .chain(names.map(|name| key.part(name, name)))
+    {
+        match plugin.text().as_str() {
+            "rabbitmq_prometheus" => draft.set("metrics.enabled", true, &plugin),
+            name if is_one_of(
+                name,
+                "rabbitmq_management rabbitmq_management_agent rabbitmq_peer_discovery_*",
+            ) =>
+            {
+                plugin.not_needed("management and peer discovery are built into the chart");
+            }
+            name => draft.set("plugins[]", name, &plugin),
+        }
+    }
+}

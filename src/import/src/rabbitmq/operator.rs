@@ -1,0 +1,189 @@
+//! The `RabbitmqCluster` resource of the RabbitMQ Cluster Operator.
+
+use super::{conf, definitions, nodes};
+use crate::kubernetes::service::{keep_name, service};
+use crate::kubernetes::{image, pod, storage};
+use crate::prelude::*;
+use crate::version::Product;
+
+const SPEC: Table = &[
+    ("persistence.storage", To("persistence.storage.size")),
+    (
+        "persistence.storageClassName",
+        To("persistence.storage.className"),
+    ),
+    (
+        "persistence.emptyDir",
+        Group(storage::EMPTY_DIR, "persistence.storage"),
+    ),
+    (".", Group(pod::POD, "server")),
+    ("override.statefulSet.spec", Group(STATEFUL_SET, "server")),
+    (
+        "override.statefulSet.metadata",
+        Unsupported("only commonLabels and commonAnnotations apply to StatefulSets"),
+    ),
+    ("tls", With(tls, "")),
+    ("tls.disableNonTLSListeners", To("tls.enforced")),
+    ("rabbitmq.additionalPlugins", With(nodes::plugins, "")),
+    ("rabbitmq.advancedConfig", To("tuning.advancedConfig")),
+    (
+        "rabbitmq.envConfig rabbitmq.erlangInetConfig",
+        Unsupported("use server.pod.env and server.pod.volumes"),
+    ),
+    ("skipPostDeploySteps", With(rebalance, "queues.rebalance")),
+    (
+        "autoEnableAllFeatureFlags",
+        Changed("stable feature flags are enabled before each version upgrade"),
+    ),
+    ("delayStartSeconds", NotNeeded(pod::OWN_ORDER)),
+    (
+        "secretBackend.vault",
+        Unsupported("sync the credentials to a Secret, and set authentication.secretName"),
+    ),
+];
+
+const STATEFUL_SET: Table = &[
+    ("template.metadata.labels", To(".pod.labels")),
+    (
+        "template.metadata.annotations",
+        With(pod::annotations, ".pod.annotations"),
+    ),
+    ("template.spec.initContainers.*", With(skip_setup, "")),
+    ("template.spec .", Group(pod::POD, ".")),
+    ("template.spec.containers.*", With(container, ".")),
+    ("volumeClaimTemplates.*", With(claim, "persistence.storage")),
+    (
+        "persistentVolumeClaimRetentionPolicy",
+        Group(storage::RETENTION, "persistence.storage"),
+    ),
+    (
+        "selector serviceName",
+        NotNeeded("the chart selects its own pods"),
+    ),
+];
+
+pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+    let spec = context.root();
+    let mut draft = Draft::new("rabbitmq", context.name())?;
+    let name = draft.name.clone();
+    image::server(
+        &mut draft,
+        context,
+        &spec.child("image"),
+        Product::Rabbitmq,
+        nodes::ASSUMED,
+    );
+    nodes::replicas(
+        &mut draft,
+        &spec
+            .child("replicas")
+            .merged(&spec.at("override.statefulSet.spec.replicas")),
+    );
+    if name == "rabbitmq" {
+        draft.assume(
+            "nameLabel",
+            "midships-rabbitmq",
+            "otherwise the source's Service would also select the new pods",
+        );
+    }
+    draft.assume("metrics.enabled", true, "");
+    draft.assume("persistence.storage.size", "10Gi", "");
+    conf::text(
+        &mut draft,
+        &Key::implied("disk_free_limit.absolute = 2GB\nqueue_leader_locator = balanced"),
+        "",
+    );
+    if !spec.child("resources").is_given() {
+        let resources = json!({"requests": {"cpu": "1", "memory": "2Gi"}, "limits": {"cpu": "2", "memory": "2Gi"}});
+        pod::resources(&mut draft, &Key::implied(resources), "server.resources");
+    }
+    let size = spec.at("persistence.storage");
+    if crate::units::mebibytes(size.value()) == Some(0) {
+        storage::ephemeral(&mut draft, &size, "persistence.storage");
+    }
+    let patch = spec.at("override.service");
+    patch.at("spec.ports").unsupported(
+        "the chart derives the ports from the plugins; set a fixed AMQP port with outside.nodePort",
+    );
+    service(
+        &mut draft,
+        &spec
+            .child("service")
+            .merged(&patch.child("metadata"))
+            .merged(&patch.child("spec")),
+        "outside",
+    );
+    apply(&mut draft, spec, SPEC, "");
+    let loaders = conf::text(&mut draft, &spec.at("rabbitmq.additionalConfig"), "");
+    credentials(&mut draft, context, &name);
+    definitions::accompanying(&mut draft, context, &loaders, false);
+    keep_name(&mut draft, &name, "Client");
+    Ok(draft)
+}
+
+fn credentials(draft: &mut Draft, context: &Context<'_>, name: &str) {
+    let external = context.root().at("secretBackend.externalSecret.name");
+    draft.assume("authentication.source", "Secret", "");
+    if external.is_empty() {
+        let copy = context.copy_secret(draft, &format!("{name}-default-user"));
+        draft.assume(
+            "authentication.secretName",
+            copy,
+            "the password is read from a copy of the source's Secret",
+        );
+    } else {
+        draft.copy("authentication.secretName", &external);
+    }
+    if draft.assigned("authentication.username").is_none() {
+        draft.step("Before you install, set authentication.username to the key username of the Secret in authentication.secretName.");
+    }
+}
+
+fn tls(draft: &mut Draft, key: &Key, _: &str) {
+    let (secret, authority) = (key.child("secretName"), key.child("caSecretName"));
+    if secret.is_empty() {
+        return;
+    }
+    draft.copy("tls.secretName", &secret);
+    draft.step("Add the new Service names to the certificate in tls.secretName.");
+    if authority.is(&secret.text()) {
+        authority.mapped("tls.secretName");
+    }
+    authority.unsupported("add the CA to the Secret in tls.secretName, as ca.crt");
+}
+
+fn rebalance(draft: &mut Draft, key: &Key, field: &str) {
+    draft.set(field, !key.switch(false), key);
+}
+
+fn skip_setup(_: &mut Draft, key: &Key, _: &str) {
+    if key.child("name").is("setup-container") {
+        key.not_needed("patches the operator's own init container");
+    }
+}
+
+fn container(draft: &mut Draft, key: &Key, group: &str) {
+    if key.child("name").is("rabbitmq") {
+        apply(
+            draft,
+            key,
+            &[
+                (
+                    "name ports",
+                    NotNeeded("the chart declares the container and its ports"),
+                ),
+                (".", Group(pod::POD, ".")),
+            ],
+            group,
+        );
+    } else {
+        pod::container(draft, key, "server.pod.sidecars");
+    }
+}
+
+fn claim(draft: &mut Draft, key: &Key, group: &str) {
+    if key.at("metadata.name").is("persistence") {
+        apply(draft, key, storage::TEMPLATE, group);
+    }
+    key.unsupported("the chart has one PVC per node");
+}

@@ -1,0 +1,404 @@
+//! Bitnami's `redis` and `valkey` charts, including the key names before `redis` chart 14.
+
+use super::conf::{Conf, rename_command};
+use super::{security, sentinel};
+use crate::bitnami::{self, IGNORED, PARENTS, Release};
+use crate::kubernetes::service::{FIXED_PORTS, keep_name, service};
+use crate::kubernetes::{pod, scheduling, storage};
+use crate::prelude::*;
+
+const ROOT: Table = &[
+    ("tls auth.acl", Optional),
+    ("tls", With(security::tls, "")),
+    ("auth.acl", With(security::bitnami_users, "")),
+    (
+        "auth.usePasswordFile* useHostnames nameResolution*",
+        NotNeeded("internal to Bitnami's chart"),
+    ),
+    ("auth.username auth.database", NotNeeded(PARENTS)),
+    // Keys of the other chart generation, and keys that belong in the master or replica section.
+    (
+        "usePassword password existingSecret* cluster slave configmap redisPort persistence resources* replicaCount replicas service \
+      *Probe extraEnvVars extraFlags nodeSelector tolerations affinity podAnnotations podLabels priorityClassName securityContext \
+      *SecurityContext disableCommands configuration",
+        NotNeeded(IGNORED),
+    ),
+];
+
+const LEGACY: Table = &[
+    ("redisPort", Only("6379", FIXED_PORTS)),
+    (
+        "persistence.existingClaim",
+        Unsupported("existing volumes are not adopted; the data is moved to new PVCs"),
+    ),
+    (
+        "auth architecture replica commonConfiguration",
+        NotNeeded(IGNORED),
+    ),
+];
+
+const SERVERS: Table = &[
+    ("image", NotNeeded(IGNORED)),
+    (
+        "count replicaCount",
+        Only(
+            "1",
+            "the chart runs one master; install one release for each",
+        ),
+    ),
+    (
+        "externalMaster externalPrimary autoscaling.hpa autoscaling.vpa autoscaling",
+        Optional,
+    ),
+    (
+        "externalMaster externalPrimary",
+        Unsupported("use replication.role: Standby"),
+    ),
+    ("autoscaling", Unsupported(NO_EQUIVALENT)),
+];
+
+const SENTINEL: Table = &[
+    (".", Group(sentinel::SETTINGS, "")),
+    ("configuration configmap", With(sentinel::configuration, "")),
+    (
+        "image.registry image.repository image.tag image.digest image.pullPolicy image.debug",
+        NotNeeded("Sentinels run the server image"),
+    ),
+    (
+        "get* automateClusterRecovery *ShutdownWaitFailover replicaSyncCheck staticID initialCheckTimeout cleanDelaySeconds \
+      containerPorts port service.create*",
+        NotNeeded("internal to Bitnami's chart"),
+    ),
+    (
+        "masterService externalAccess externalMaster externalPrimary",
+        Optional,
+    ),
+    ("masterService", With(service, "haproxy.service")),
+    ("service externalAccess.service", With(service, "outside")),
+    (
+        "externalAccess.enabled",
+        Choice("outside.type", &[("true", "LoadBalancer")]),
+    ),
+    (
+        "externalMaster externalPrimary",
+        Unsupported("use replication.role: Standby"),
+    ),
+    (
+        "annotations",
+        Unsupported("only commonAnnotations applies to StatefulSets"),
+    ),
+    ("replicas replicaCount", NotNeeded(IGNORED)),
+    (".", Group(pod::POD, "sentinels")),
+];
+
+/// The keys that decide the topology.
+struct Layout {
+    is_legacy: bool,
+    product: &'static str,
+    /// `master` or `primary`.
+    role: &'static str,
+    architecture: Key,
+    is_replicated: bool,
+    replica: Key,
+    count: Key,
+    replicas: u32,
+}
+
+impl Layout {
+    fn of(context: &Context<'_>) -> Self {
+        let root = context.root();
+        let product = context.deployment.source.bitnami_chart().unwrap_or("redis");
+        let has_legacy_keys = root
+            .at("usePassword cluster.enabled cluster.slaveCount slave configmap")
+            .is_given()
+            && !root
+                .at("auth architecture replica commonConfiguration")
+                .is_given();
+        let is_legacy = product == "redis"
+            && context
+                .chart_version
+                .first()
+                .map_or(has_legacy_keys, |major| *major < 14);
+        let [architecture, replica, count] = if is_legacy {
+            ["cluster.enabled", "slave", "cluster.slaveCount"]
+        } else {
+            ["architecture", "replica", "replica.replicaCount"]
+        }
+        .map(|path| root.at(path));
+        if !is_one_of(&architecture.text(), "standalone replication true false") {
+            architecture.unsupported("expected standalone or replication");
+        }
+        let is_replicated = !is_one_of(&architecture.text(), "standalone false");
+        // The valkey chart said `master` before version 2.
+        let says_primary = product == "valkey"
+            && context.chart_version.first().map_or(
+                root.child("primary").is_given() || !root.child("master").is_given(),
+                |major| *major >= 2,
+            );
+        let replicas = if is_replicated {
+            count.count(if is_legacy { 2 } else { 3 })
+        } else {
+            0
+        };
+        Self {
+            is_legacy,
+            product,
+            role: if says_primary { "primary" } else { "master" },
+            architecture,
+            is_replicated,
+            replica,
+            count,
+            replicas,
+        }
+    }
+}
+
+pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+    let (root, layout) = (context.root(), Layout::of(context));
+    let has_sentinel = layout.is_replicated && root.at("sentinel.enabled").switch(false);
+    let needs_sentinel = has_sentinel || (context.options.sentinel && layout.replicas > 0);
+    let mut draft = Draft::new(
+        if needs_sentinel {
+            "redis-sentinel"
+        } else {
+            "redis"
+        },
+        context.name(),
+    )?;
+    let release = Release::new(
+        &mut draft,
+        context,
+        layout.product,
+        layout.is_legacy.then_some((6, 2)),
+    );
+    let (auth, enabled) = if layout.is_legacy {
+        apply(&mut draft, root, LEGACY, "");
+        for name in ["securityContext", "containerSecurityContext"] {
+            apply(
+                &mut draft,
+                &root.child(name).nested(name),
+                pod::POD,
+                "server",
+            );
+        }
+        (root.clone(), root.child("usePassword"))
+    } else {
+        (root.child("auth"), root.at("auth.enabled"))
+    };
+    security::bitnami_password(&mut draft, &release, &auth, &enabled, layout.product);
+    root.child(if layout.role == "master" {
+        "primary"
+    } else {
+        "master"
+    })
+    .not_needed(IGNORED);
+
+    let servers = if has_sentinel {
+        with_sentinel(&mut draft, &release, &layout);
+        layout.replica.clone()
+    } else {
+        without_sentinel(&mut draft, &release, &layout);
+        root.child(layout.role)
+    };
+    release.workload(&mut draft, &servers);
+    bitnami::persistence(&mut draft, &servers, "persistence.storage");
+    apply(&mut draft, &servers, SERVERS, "");
+    configuration(&mut draft, context, &layout, &servers, has_sentinel);
+    apply(&mut draft, root, ROOT, "");
+    release.common(&mut draft);
+    if needs_sentinel {
+        sentinel::storage(&mut draft);
+    }
+    Ok(draft)
+}
+
+fn configuration(
+    draft: &mut Draft,
+    context: &Context<'_>,
+    layout: &Layout,
+    servers: &Key,
+    has_sentinel: bool,
+) {
+    let existing = context.root().child("existingConfigmap");
+    let common = context.root().child(if layout.is_legacy {
+        "configmap"
+    } else {
+        "commonConfiguration"
+    });
+    let mut files = [
+        common.or("appendonly yes\nsave \"\""),
+        servers.at("configuration configmap"),
+    ];
+    let disabled = servers
+        .child("disableCommands")
+        .or(json!(["FLUSHDB", "FLUSHALL"]));
+    let data = context.config_map(&existing);
+    if data.is_given() {
+        for key in files.iter().chain([&disabled]) {
+            key.not_needed("existingConfigmap takes precedence");
+        }
+        files = [
+            layout.product,
+            if has_sentinel { "replica" } else { layout.role },
+        ]
+        .map(|name| data.child(&format!("{name}.conf")));
+    } else {
+        for key in disabled.items().iter().chain([&disabled]) {
+            for command in key.text().split_terminator(',') {
+                rename_command(draft, key, command, "");
+            }
+        }
+    }
+    // Bitnami's Sentinel pods read the common file last.
+    if has_sentinel {
+        files.reverse();
+    }
+    let mut conf = Conf::default();
+    for file in &files {
+        conf.text(file);
+    }
+    conf.flags(&servers.child("extraFlags"));
+    conf.apply(draft);
+}
+
+fn without_sentinel(draft: &mut Draft, release: &Release<'_>, layout: &Layout) {
+    const DROPPED: &str = "the chart runs no replicas without Sentinel; pass --sentinel to keep them, with Sentinel and HAProxy";
+    let root = release.context.root();
+    let mut service_group = "outside";
+    if draft.chart == "redis-sentinel" {
+        draft.change(
+            "haproxy.enabled",
+            true,
+            &layout.architecture,
+            "Sentinel and HAProxy are added; clients need no Sentinel support",
+        );
+        sentinel::servers(draft, layout.replicas + 1, &layout.count);
+        layout.replica.changed("replicas use the master's settings");
+        service_group = "haproxy.service";
+    } else if layout.replicas > 0 {
+        layout.architecture.changed(DROPPED);
+        layout.count.unsupported(DROPPED);
+        draft.step(format!(
+            "Decide whether you need the source's read replicas ({}): {DROPPED}.",
+            layout.replicas
+        ));
+    }
+    layout
+        .architecture
+        .mark(crate::report::Status::Mapped, "", "selects the chart");
+    for key in [&layout.replica, &layout.count] {
+        key.not_needed("the new release has no replicas");
+    }
+    apply(
+        draft,
+        root,
+        &[(
+            "sentinel auth.sentinel",
+            NotNeeded("the source runs no Sentinel"),
+        )],
+        "",
+    );
+    service(
+        draft,
+        &root.child(layout.role).child("service"),
+        service_group,
+    );
+    keep_name(
+        draft,
+        &format!("{}-{}", release.full_name, layout.role),
+        "Master",
+    );
+    if layout.replicas > 0 {
+        keep_name(
+            draft,
+            &format!(
+                "{}-{}",
+                release.full_name,
+                if layout.is_legacy {
+                    "slave"
+                } else {
+                    "replicas"
+                }
+            ),
+            "Replicas",
+        );
+    }
+}
+
+fn with_sentinel(draft: &mut Draft, release: &Release<'_>, layout: &Layout) {
+    let root = release.context.root();
+    let (section, master) = (root.child("sentinel"), root.child(layout.role));
+    for key in [&layout.architecture, &section.child("enabled")] {
+        key.mark(crate::report::Status::Mapped, "", "selects the chart");
+    }
+    if layout.is_legacy {
+        apply(
+            draft,
+            &master.child("persistence"),
+            storage::CLAIM,
+            "persistence.storage",
+        );
+        master.changed("all servers use the settings of the slave section");
+    }
+    for key in [master, layout.replica.child("service")] {
+        key.not_needed("Bitnami's chart ignores this key with Sentinel");
+    }
+    sentinel::servers(draft, layout.replicas, &layout.count);
+    sentinel::count(draft, layout.replicas, &Key::default());
+    let defaults = json!({"masterSet": format!("my{}", layout.role), "quorum": 2, "downAfterMilliseconds": 60_000, "failoverTimeout": 180_000});
+    apply(draft, &Key::implied(defaults), sentinel::SETTINGS, "");
+
+    let protected = root.at("auth.sentinel sentinel.usePassword");
+    if !protected.switch(true) && draft.get("authentication.source") != "None" {
+        protected.unsupported(sentinel::NEEDS_PASSWORD);
+    }
+    apply(
+        draft,
+        root,
+        &[(
+            "auth.sentinel sentinel.usePassword",
+            NotNeeded("Sentinels authenticate like the servers"),
+        )],
+        "",
+    );
+    keep_name(draft, &release.full_name, "Client");
+    for path in [
+        "masterService.enabled",
+        "service.createMaster",
+        "service.createPrimary",
+    ] {
+        if section.at(path).switch(false) {
+            draft.change(
+                "haproxy.enabled",
+                true,
+                &section.at(path),
+                "HAProxy routes to the current master",
+            );
+            keep_name(
+                draft,
+                &format!("{}-{}", release.full_name, layout.role),
+                "Master",
+            );
+        }
+    }
+    // Bitnami's Sentinels are sidecars, so they are placed like the servers.
+    let placement = Key::implied(layout.replica.value().clone());
+    for name in [
+        "nodeSelector",
+        "tolerations",
+        "priorityClassName",
+        "affinity",
+        "topologySpreadConstraints",
+    ] {
+        apply(
+            draft,
+            &placement.child(name).nested(name),
+            pod::POD,
+            "sentinels",
+        );
+    }
+    scheduling::presets(draft, &placement, "sentinels");
+    bitnami::preset(draft, &section, "sentinels", "none");
+    bitnami::persistence(draft, &section, "sentinels.storage");
+    apply(draft, &section, SENTINEL, "");
+}

@@ -1,0 +1,91 @@
+//! Bitnami's `redis-cluster` and `valkey-cluster` charts.
+
+use super::conf::Conf;
+use super::security;
+use crate::bitnami::{self, IGNORED, Release};
+use crate::kubernetes::pod;
+use crate::kubernetes::service::{keep_name, service};
+use crate::prelude::*;
+
+const ROOT: Table = &[
+    ("tls cluster.externalAccess", Optional),
+    ("tls", With(security::tls, "")),
+    ("service", With(service, "outside")),
+    ("cluster.externalAccess", With(external_access, "outside")),
+    (
+        "cluster.init cluster.update cluster.busPort cluster.activeDeadlineSeconds initJob updateJob",
+        NotNeeded("hook Jobs create and scale the cluster"),
+    ),
+    ("statefulset", NotNeeded(pod::OWN_ORDER)),
+    (
+        "auth architecture master replica cluster.enabled minAvailable maxUnavailable resources* nodeSelector tolerations affinity *Probe",
+        NotNeeded(IGNORED),
+    ),
+    (".", Group(pod::POD, "server")),
+];
+
+pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+    let root = context.root();
+    let is_valkey = root.child("valkey").is_given()
+        || (root.at("image.repository").text() + &context.deployment.alias).contains("valkey");
+    let (product, chart) = if is_valkey {
+        ("valkey", "valkey-cluster")
+    } else {
+        ("redis", "redis-cluster")
+    };
+    let mut draft = Draft::new("redis-cluster", context.name())?;
+    let release = Release::new(&mut draft, context, chart, None);
+
+    let (nodes, replicas) = (root.at("cluster.nodes"), root.at("cluster.replicas"));
+    let (total, per_shard) = (nodes.count(6), replicas.count(1) + 1);
+    let shards = (total / per_shard).max(3);
+    let note = if shards * per_shard == total {
+        ""
+    } else {
+        "the chart runs at least 3 shards, all with the same number of replicas"
+    };
+    draft.change("shards.count", shards, &nodes, note);
+    draft.set("shards.replicasPerShard", per_shard - 1, &replicas);
+
+    security::bitnami_password(
+        &mut draft,
+        &release,
+        root,
+        &root.child("usePassword"),
+        product,
+    );
+    let servers = root.child(product);
+    release.workload(&mut draft, &servers);
+    bitnami::persistence(&mut draft, root, "persistence.storage");
+    let mut conf = Conf::default();
+    let base = servers.child("defaultConfigOverride");
+    conf.text(&if base.is_empty() {
+        Key::implied("save 900 1 300 10 60 10000")
+    } else {
+        base
+    });
+    conf.text(&servers.child("configmap"));
+    conf.push("appendonly", servers.child("useAOFPersistence").or("yes"));
+    conf.apply(&mut draft);
+    apply(&mut draft, root, ROOT, "");
+    release.common(&mut draft);
+    keep_name(&mut draft, &release.full_name, "Client");
+    Ok(draft)
+}
+
+fn external_access(draft: &mut Draft, key: &Key, group: &str) {
+    service(
+        draft,
+        &Key::implied(json!({"type": "LoadBalancer"})).merged(&key.child("service")),
+        group,
+    );
+    apply(
+        draft,
+        key,
+        &[(
+            "enabled hostMode service.disableLoadBalancerIP",
+            Changed("see outside in the values; with load balancers, redirects use host names"),
+        )],
+        "",
+    );
+}

@@ -1,0 +1,258 @@
+//! The `Redis`, `RedisReplication`, `RedisSentinel` and `RedisCluster` resources of the OT-CONTAINER-KIT operator.
+
+use super::conf::Conf;
+use super::{security, sentinel};
+use crate::kubernetes::service::{FIXED_PORTS, keep_name, service};
+use crate::kubernetes::{image, pod, storage};
+use crate::prelude::*;
+use crate::version::Product;
+
+/// The keys of every kind.
+const WORKLOAD: Table = &[
+    ("redisExporter initContainer", Optional),
+    ("redisExporter.enabled", To("metrics.enabled")),
+    ("redisExporter", Group(pod::EXPORTER, "")),
+    (
+        "initContainer",
+        Unsupported("rewrite it as an entry of pod.initContainers"),
+    ),
+    ("pdb", Group(pod::BUDGET, "")),
+    (
+        "kubernetesConfig.ignoreAnnotations",
+        NotNeeded("internal to the operator"),
+    ),
+    (
+        "storage.volumeMount.volume volumeMount.volume",
+        To(".pod.volumes"),
+    ),
+    (
+        "storage.volumeMount.mountPath volumeMount.mountPath",
+        To(".pod.volumeMounts"),
+    ),
+    ("kubernetesConfig .", Group(pod::POD, ".")),
+];
+
+const SERVERS: Table = &[
+    (
+        "kubernetesConfig.redisSecret.key",
+        To("authentication.secretKey"),
+    ),
+    (
+        "storage.keepAfterDelete",
+        With(storage::keep, "persistence.storage"),
+    ),
+    (
+        "kubernetesConfig.persistentVolumeClaimRetentionPolicy",
+        Group(storage::RETENTION, "persistence.storage"),
+    ),
+    (
+        "storage.volumeClaimTemplate",
+        Group(storage::TEMPLATE, "persistence.storage"),
+    ),
+    (
+        "storage.nodeConfVolume*",
+        NotNeeded("nodes.conf is on the data volume"),
+    ),
+    (
+        "redisConfig.maxMemoryPercentOfLimit redisLeader.redisConfig.maxMemoryPercentOfLimit",
+        To("memory.percent"),
+    ),
+    ("TLS", With(security::tls, "")),
+    (
+        "acl",
+        Unsupported("declare ACL users in authentication.users, with passwords from Secrets"),
+    ),
+    ("port", Only("6379", FIXED_PORTS)),
+    (
+        "clusterVersion",
+        NotNeeded("the version follows from the image"),
+    ),
+    (". redisLeader", Group(WORKLOAD, "server")),
+    (
+        "redisFollower",
+        Changed("all servers use the settings of redisLeader, because roles change at failover"),
+    ),
+];
+
+const SENTINELS: Table = &[
+    ("redisSentinelConfig .", Group(sentinel::SETTINGS, "")),
+    (
+        "redisSentinelConfig.additionalSentinelConfig additionalSentinelConfig",
+        With(sentinel::configuration, ""),
+    ),
+    ("redisSentinelConfig.redisPort", Only("6379", FIXED_PORTS)),
+    (
+        "redisSentinelConfig.redisReplication*",
+        NotNeeded("servers and Sentinels are one release"),
+    ),
+    (
+        "kubernetesConfig.image kubernetesConfig.imagePullPolicy image imagePullPolicy",
+        NotNeeded("Sentinels run the server image"),
+    ),
+    (
+        "kubernetesConfig.redisSecret redisSecret TLS",
+        Changed("Sentinels use the password and certificate of the servers"),
+    ),
+    (
+        "kubernetesConfig.service service",
+        With(services, "outside"),
+    ),
+    (".", Group(WORKLOAD, "sentinels")),
+];
+
+pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+    let (spec, kind) = (context.root(), context.deployment.alias.as_str());
+    let chart = match kind {
+        "Redis" => "redis",
+        "RedisCluster" => "redis-cluster",
+        _ => "redis-sentinel",
+    };
+    let mut draft = Draft::new(chart, context.name())?;
+    let (name, image) = (draft.name.clone(), spec.at("kubernetesConfig.image"));
+    image::server(
+        &mut draft,
+        context,
+        &image,
+        Product::of(&image.text()),
+        (8, 2),
+    );
+    if kind == "RedisSentinel" {
+        spec.at("redisSentinelConfig.redisReplicationName").unsupported("the servers have default values; import the RedisReplication together with this resource");
+        let secret = spec.at("redisSentinelConfig.redisReplicationPassword.secretKeyRef kubernetesConfig.redisSecret");
+        security::operator_password(&mut draft, &secret.child("name"));
+        draft.copy("authentication.secretKey", &secret.child("key"));
+        sentinels(&mut draft, spec, &format!("{name}-sentinel"), "myMaster");
+        return Ok(draft);
+    }
+    security::operator_password(&mut draft, &spec.at("kubernetesConfig.redisSecret.name"));
+    match kind {
+        "Redis" => keep_name(&mut draft, &name, "Master"),
+        "RedisCluster" => cluster(&mut draft, spec, &name),
+        _ => replication(&mut draft, context, &name),
+    }
+    services(&mut draft, &spec.at("kubernetesConfig.service"), "outside");
+    let has_storage = !spec.at("storage.volumeClaimTemplate").is_empty();
+    if !has_storage {
+        storage::ephemeral(&mut draft, &Key::default(), "persistence.storage");
+    }
+    apply(&mut draft, spec, SERVERS, "");
+
+    let mut conf = Conf::default();
+    let persistent = spec.child("persistenceEnabled").or(has_storage);
+    if persistent.switch(has_storage) {
+        conf.text(&Key::implied("save 900 1 300 10 60 10000"));
+    }
+    conf.push("appendonly", persistent);
+    for section in [
+        spec.child("redisConfig"),
+        spec.at("redisLeader.redisConfig"),
+    ] {
+        for (_, file) in context
+            .config_map(&section.child("additionalRedisConfig"))
+            .fields()
+            .iter()
+            .filter(|file| file.1.is_open())
+        {
+            conf.text(file);
+        }
+        conf.text(&section.child("dynamicConfig"));
+    }
+    conf.apply(&mut draft);
+    if chart == "redis-sentinel" {
+        sentinel::storage(&mut draft);
+    }
+    Ok(draft)
+}
+
+fn cluster(draft: &mut Draft, spec: &Key, name: &str) {
+    let (leaders, followers) = (
+        spec.at("redisLeader.replicas clusterSize"),
+        spec.at("redisFollower.replicas clusterSize"),
+    );
+    let (shards, replicas) = (leaders.count(3).max(1), followers.count(3));
+    draft.change(
+        "shards.count",
+        shards.max(3),
+        &leaders,
+        if shards < 3 {
+            "raised to the minimum of 3 shards"
+        } else {
+            ""
+        },
+    );
+    let note = if replicas.is_multiple_of(shards) {
+        ""
+    } else {
+        "rounded up, because all shards have the same number of replicas"
+    };
+    draft.change(
+        "shards.replicasPerShard",
+        replicas.div_ceil(shards),
+        &followers,
+        note,
+    );
+    spec.child("clusterSize")
+        .not_needed("the leader and follower counts take precedence");
+    keep_name(draft, &format!("{name}-leader"), "Client");
+}
+
+fn replication(draft: &mut Draft, context: &Context<'_>, name: &str) {
+    let (size, embedded) = (
+        context.root().child("clusterSize"),
+        context.root().child("sentinel"),
+    );
+    let separate = context.all("RedisSentinel").into_iter().find(|object| {
+        object
+            .at("spec.redisSentinelConfig.redisReplicationName")
+            .is(name)
+    });
+    if let Some(object) = separate {
+        sentinels(
+            draft,
+            &object.child("spec"),
+            &format!("{}-sentinel", object.at("metadata.name").text()),
+            "myMaster",
+        );
+    } else if embedded.is_empty() {
+        draft.assume("haproxy.enabled", true, "Sentinel and HAProxy replace the operator's failover; clients need no Sentinel support");
+    } else {
+        sentinels(draft, &embedded, &format!("{name}-s-hl"), "mymaster");
+    }
+    sentinel::servers(draft, size.count(3), &size);
+    keep_name(draft, &format!("{name}-master"), "Master");
+    keep_name(draft, &format!("{name}-replica"), "Replicas");
+}
+
+fn sentinels(draft: &mut Draft, spec: &Key, service: &str, master: &str) {
+    let size = spec.at("clusterSize size");
+    sentinel::count(draft, size.count(3), &size);
+    apply(
+        draft,
+        &Key::implied(json!({"masterGroupName": master, "quorum": 2, "failoverTimeout": 10_000})),
+        sentinel::SETTINGS,
+        "",
+    );
+    apply(draft, spec, SENTINELS, "");
+    draft.copy("sentinels.metrics", &spec.at("redisExporter.enabled"));
+    if draft.get("authentication.source") == "Secret" {
+        draft.step(format!("{}.", sentinel::NEEDS_PASSWORD));
+    }
+    keep_name(draft, service, "Sentinel");
+    finish(spec);
+}
+
+fn services(draft: &mut Draft, key: &Key, group: &str) {
+    apply(
+        draft,
+        key,
+        &[(
+            "includeBusPort *.includeBusPort *.enabled headless.type",
+            NotNeeded("the chart creates its own Services"),
+        )],
+        "",
+    );
+    service(draft, key, group);
+    if key.at("additional.enabled").switch(true) {
+        service(draft, &key.child("additional"), group);
+    }
+}

@@ -1,0 +1,271 @@
+//! A `Broker` with the `NameService`, `Controller`, `Console` and ConfigMaps of its namespace.
+
+use super::conf;
+use crate::kubernetes::{pod, storage};
+use crate::prelude::*;
+use crate::version::{numbers, split_image};
+
+const BROKER: Table = &[
+    ("size", To("brokers.groups")),
+    (
+        "replicaPerGroup slavePerGroup",
+        To("brokers.replicasPerGroup"),
+    ),
+    (
+        "replicationMode",
+        Choice("brokers.replication", conf::REPLICATION),
+    ),
+    ("allowRestart", To("brokers.allowRestart")),
+    ("scalePodName", With(source_group, "brokers.newGroupsFrom")),
+    (
+        "clusterMode",
+        Only("STATIC", "expected STATIC or CONTROLLER"),
+    ),
+];
+
+const NAME_SERVICE: Table = &[
+    ("size", To("nameServers.count")),
+    ("hostNetwork", With(host_network, "")),
+];
+
+const CONSOLE: Table = &[
+    (
+        "nameServers",
+        NotNeeded("the dashboard uses the release's name servers"),
+    ),
+    (
+        "consoleDeployment.spec.replicas",
+        Only("1", "the chart runs one dashboard pod"),
+    ),
+    (
+        "consoleDeployment.spec.template.spec.containers.0.image",
+        Changed("replaced by RocketMQ Dashboard, which requires a login"),
+    ),
+    (
+        "consoleDeployment.spec.template.spec.containers.0 consoleDeployment.spec.template.spec",
+        Group(pod::POD, "console"),
+    ),
+    (
+        "consoleDeployment.apiVersion consoleDeployment.kind consoleDeployment.metadata consoleDeployment.spec.selector \
+      consoleDeployment.spec.template.metadata consoleDeployment.spec.template.spec.containers.0.name \
+      consoleDeployment.spec.template.spec.containers.0.ports",
+        NotNeeded("the chart creates the Deployment"),
+    ),
+];
+
+pub(super) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+    let mut draft = Draft::new("rocketmq", context.name())?;
+    let spec_of = |kind: &str| match context.all(kind).first() {
+        _ if context.deployment.alias == kind => context.root().clone(),
+        object => object
+            .map(|object| object.child("spec"))
+            .unwrap_or_default(),
+    };
+    let names = spec_of("NameService");
+    if names.is_given() {
+        apply(&mut draft, &names, NAME_SERVICE, "");
+        component(&mut draft, context, &names, "nameServers");
+    }
+    if context.deployment.alias == "Broker" {
+        let addresses = context.root().child("nameServers");
+        if addresses.is_empty() || names.is_given() {
+            if !addresses.is_empty() {
+                addresses.changed("the brokers use the name servers of this release");
+            }
+            draft.step("These values create new name servers. To move topics from the running cluster, the new brokers must join its name servers instead (nameServers.source: Addresses).");
+        } else {
+            conf::addresses(&mut draft, &addresses);
+            draft.set("nameServers.source", "Addresses", &addresses);
+        }
+        controllers(&mut draft, context, &spec_of("Controller"));
+        brokers(&mut draft, context);
+    } else {
+        spec_of("Controller").unsupported("controllers belong to the release of their brokers; import them together with the Broker");
+        draft.assume("brokers.enabled", false, "no Broker is imported");
+    }
+    let console = spec_of("Console");
+    if console.is_given() {
+        let secret = format!("{}-console-users", draft.name);
+        draft.step(format!(
+            "Create the Secret {secret}, with the dashboard logins under the key users.properties."
+        ));
+        draft.assume("console.enabled", true, "the input has a Console");
+        draft.assume(
+            "console.usersSecretName",
+            secret,
+            "the dashboard requires a login",
+        );
+        jvm(
+            &mut draft,
+            context,
+            &console.at("consoleDeployment.spec.template.spec.containers.0"),
+            "console",
+        );
+        apply(&mut draft, &console, CONSOLE, "");
+        finish(&console);
+    }
+    Ok(draft)
+}
+
+fn controllers(draft: &mut Draft, context: &Context<'_>, spec: &Key) {
+    let mode = context.root().child("clusterMode");
+    if !mode.is("CONTROLLER") {
+        return spec.not_needed("the brokers do not use controllers");
+    }
+    draft.set("controllers.enabled", true, &mode);
+    if spec.is_given() {
+        draft.copy("controllers.count", &spec.child("size"));
+        component(draft, context, spec, "controllers");
+    }
+}
+
+fn brokers(draft: &mut Draft, context: &Context<'_>) {
+    let spec = context.root();
+    draft.assume("brokers.replicasPerGroup", 0, "");
+    draft.assume("brokers.configuration/autoCreateTopicEnable", true, "");
+    draft.assume(
+        "brokers.configuration/cleanFileForciblyEnable",
+        true,
+        "as in the source, a full disk deletes unread messages; remove it to reject sends instead",
+    );
+    apply(draft, spec, BROKER, "");
+    // The operator mounts only the first volume, as the broker's configuration file.
+    let volume = spec.at("volumes.0");
+    let data = context.config_map(&volume.at("configMap.name"));
+    conf::properties(
+        draft,
+        &data.child(
+            &volume
+                .at("configMap.items.0.key")
+                .or("broker-common.conf")
+                .text(),
+        ),
+    );
+    if !volume.child("configMap").is_given() {
+        volume
+            .unsupported("only a ConfigMap is read; copy the properties to brokers.configuration");
+    }
+    spec.child("volumes")
+        .not_needed("the chart mounts its own configuration");
+    component(draft, context, spec, "brokers");
+}
+
+fn component(draft: &mut Draft, context: &Context<'_>, spec: &Key, name: &str) {
+    image(
+        draft,
+        context,
+        &spec.at("brokerImage nameServiceImage controllerImage"),
+        name,
+    );
+    jvm(draft, context, spec, name);
+    let (mode, group) = (spec.child("storageMode"), format!("{name}.storage"));
+    match mode.text().as_str() {
+        "StorageClass" | "NFS" => {
+            draft.set(&format!("{group}.mode"), "StorageClass", &mode);
+            apply(
+                draft,
+                &spec.at("volumeClaimTemplates.0"),
+                storage::TEMPLATE,
+                &group,
+            );
+        }
+        "HostPath" => {
+            draft.set(&format!("{group}.mode"), "HostPath", &mode);
+            draft.copy(&format!("{group}.hostPath"), &spec.child("hostPath"));
+        }
+        "EmptyDir" => {
+            storage::ephemeral(draft, &mode, &group);
+        }
+        _ => mode.unsupported("expected StorageClass, HostPath or EmptyDir"),
+    }
+    apply(
+        draft,
+        spec,
+        &[
+            (
+                "hostPath volumeClaimTemplates",
+                NotNeeded("not used with this storageMode"),
+            ),
+            (".", Group(pod::POD, ".")),
+        ],
+        name,
+    );
+    finish(spec);
+}
+
+/// The operator needs its own images, so only their version is kept.
+fn image(draft: &mut Draft, context: &Context<'_>, key: &Key, component: &str) {
+    let version = if context.server_version.is_empty() {
+        numbers(split_image(&key.text()).1)
+    } else {
+        context.server_version.clone()
+    };
+    let oldest = if draft.get("controllers.enabled") == true {
+        [5, 2, 0]
+    } else {
+        [4, 5, 0]
+    };
+    let (version, note) = match version[..] {
+        [major @ (4 | 5), minor, ref rest @ ..] if [major, minor, 0] >= oldest => (
+            [major, minor, rest.first().copied().unwrap_or(0)],
+            "replaced by the official image of the same version",
+        ),
+        [4 | 5, _, ..] => (
+            oldest,
+            "replaced by the oldest official image that the chart runs in this mode",
+        ),
+        _ => {
+            draft.step("Check the server version. The images do not state it, so the chart's default is used; to choose another, pass --source-version.");
+            return key.changed("replaced by the chart's default image");
+        }
+    };
+    draft.change(
+        &format!("{component}.image.tag"),
+        version.map(|number| number.to_string()).join("."),
+        key,
+        note,
+    );
+}
+
+fn jvm(draft: &mut Draft, context: &Context<'_>, spec: &Key, component: &str) {
+    for variable in spec
+        .child("env")
+        .items()
+        .iter()
+        .filter(|variable| is_one_of(&variable.child("name").text(), "*_MEM JAVA_OPT*"))
+    {
+        let reference = variable.at("valueFrom.configMapKeyRef");
+        let options = if reference.is_given() {
+            context
+                .config_map(&reference.child("name"))
+                .child(&reference.child("key").text())
+        } else {
+            variable
+                .child("valueFrom")
+                .unsupported("only a ConfigMap is read; set heapMegabytes and jvmOptions");
+            variable.child("value")
+        };
+        conf::jvm_options(draft, &options, component);
+        variable.not_needed("JVM options have their own fields");
+    }
+}
+
+/// The group index in `NAME-GROUP-master-0` or `NAME-GROUP-replica-N-0`.
+fn source_group(draft: &mut Draft, key: &Key, field: &str) {
+    let text = key.text();
+    let group = text
+        .strip_prefix(&draft.name)
+        .unwrap_or(&text)
+        .split('-')
+        .find_map(|part| part.parse::<u32>().ok());
+    match group {
+        Some(group) => draft.set(field, group, key),
+        None => key.changed("new groups copy their topics from group 0"),
+    }
+}
+
+fn host_network(_: &mut Draft, key: &Key, _: &str) {
+    if key.switch(false) {
+        key.changed("name servers get stable DNS names instead of node IPs; for external clients, set outside.nodePorts");
+    }
+}

@@ -1,0 +1,110 @@
+//! Broker properties, JVM options and name server addresses.
+
+use crate::directives::{self, TEMPLATED};
+use crate::prelude::*;
+use crate::table::apply_named;
+use crate::units::size;
+
+pub(super) const REPLICATION: &[(&str, &str)] = &[
+    ("ASYNC_MASTER", "Asynchronous"),
+    ("SYNC_MASTER", "Synchronous"),
+    ("ASYNC", "Asynchronous"),
+    ("SYNC", "Synchronous"),
+];
+
+/// Properties without a row go to `brokers.configuration`.
+const PROPERTIES: Table = &[
+    ("brokerRole", Choice("brokers.replication", REPLICATION)),
+    (
+        "flushDiskType",
+        Choice(
+            "brokers.flush",
+            &[
+                ("ASYNC_FLUSH", "Asynchronous"),
+                ("SYNC_FLUSH", "Synchronous"),
+            ],
+        ),
+    ),
+    (
+        "mappedFileSizeCommitLog mapedFileSizeCommitLog",
+        With(megabytes, "brokers.commitLogFileMegabytes"),
+    ),
+    (
+        "aclEnable authenticationEnabled authorizationEnabled",
+        Only(
+            "false",
+            "put the accounts in a Secret, and set accessControl",
+        ),
+    ),
+    (
+        "brokerClusterName brokerName brokerId brokerIP* namesrvAddr storePath* listenPort haListenPort enableControllerMode controllerAddr",
+        NotNeeded("the chart manages this property"),
+    ),
+];
+
+pub(super) fn properties(draft: &mut Draft, key: &Key) {
+    for directive in directives::parse(key, &['=', ':']) {
+        if directive.is_templated {
+            directive.key.unsupported(TEMPLATED);
+        } else if !apply_named(draft, &directive.name, &directive.key, PROPERTIES) {
+            draft.set(
+                &format!("brokers.configuration/{}", directive.name),
+                directive.key.text(),
+                &directive.key,
+            );
+        }
+    }
+}
+
+fn megabytes(draft: &mut Draft, key: &Key, field: &str) {
+    match size(&key.text(), &[""]) {
+        Some(megabytes) => draft.set(field, megabytes, key),
+        None => key.unsupported("expected a size"),
+    }
+}
+
+pub(super) fn jvm_options(draft: &mut Draft, key: &Key, component: &str) {
+    for option in key.text().split_whitespace() {
+        if let Some(heap) = option.strip_prefix("-Xmx") {
+            megabytes(
+                draft,
+                &key.part("-Xmx", heap),
+                &format!("{component}.heapMegabytes"),
+            );
+        } else if let Some(direct) = option.strip_prefix("-XX:MaxDirectMemorySize=") {
+            megabytes(
+                draft,
+                &key.part("MaxDirectMemorySize", direct),
+                &format!("{component}.directMemoryMegabytes"),
+            );
+        } else if is_one_of(option, "-Xms* -Xmn*") {
+            key.part(&option[..4], option)
+                .changed("the chart sizes the heap from heapMegabytes alone");
+        } else if is_one_of(
+            option,
+            "-server -Drocketmq.namesrv.addr=* *sendMessageWithVIPChannel=false",
+        ) {
+            key.part("option", option)
+                .not_needed("the chart manages this option");
+        } else {
+            draft.set(
+                &format!("{component}.jvmOptions[]"),
+                option,
+                &key.part("option", option),
+            );
+        }
+    }
+}
+
+pub(super) fn addresses(draft: &mut Draft, key: &Key) {
+    for list in key.items().iter().chain([key]) {
+        for address in list
+            .text()
+            .split([';', ',', ' '])
+            .filter(|address| !address.is_empty())
+        {
+            let port = if address.contains(':') { "" } else { ":9876" };
+            draft.set("nameServers.addresses[]", format!("{address}{port}"), list);
+        }
+    }
+}

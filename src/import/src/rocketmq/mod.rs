@@ -1,0 +1,15 @@
+//! The resources of the Apache RocketMQ Operator.
+
+mod cluster;
+mod conf;
+mod transfer;
+
+use crate::prelude::*;
+
+pub(crate) fn import(context: &Context<'_>) -> Result<Draft, Error> {
+    if context.deployment.alias == "TopicTransfer" {
+        transfer::import(context)
+    } else {
+        cluster::import(context)
+    }
+}

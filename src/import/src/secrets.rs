@@ -1,0 +1,112 @@
+//! Keeps credentials out of the output.
+//!
+//! The tables never copy a password field. This module covers free-form values, such as annotations, variables and sidecars.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use crate::key::Key;
+use crate::table::is_one_of;
+
+const SENSITIVE: &str = "requirep* *password* *passwd* *passphrase* *pass *pwd *pw *secret *secretkey *token *cookie *credential *credentials *apikey *accesskey *privatekey *licensekey *auth *authorization";
+/// Fields that take arbitrary text.
+const FREE_FORM: &str = "*/* *.env[] *.sidecars[] *.initContainers[] *.volumes[] *.jvmOptions[] *.modules[] *.advancedConfig";
+/// Passwords that are also ordinary words in these files. Finding one elsewhere reveals nothing.
+const ORDINARY: &str = "redis valkey rabbit rabbitmq rocketmq guest admin user test password secret default true false";
+
+/// Whether the name of a key, variable or flag suggests that its value is a credential.
+pub(crate) fn is_sensitive(name: &str) -> bool {
+    let letters = name
+        .to_ascii_lowercase()
+        .replace(|c: char| !c.is_ascii_alphabetic(), "");
+    let is_reference = is_one_of(
+        &letters,
+        "*existing* *file *files *path *module *passthrough",
+    ) || is_one_of(name, "*/auth-secret */auth-tls-secret");
+    !is_reference
+        && (is_one_of(&letters, SENSITIVE) || is_one_of(name, "*_KEY *SECRET_* *PASS_* *TOKEN_*"))
+}
+
+/// Whether text has a URI with credentials.
+pub(crate) fn has_userinfo(text: &str) -> bool {
+    text.split("://").skip(1).any(|rest| rest.contains('@'))
+}
+
+/// Whether a command line, script or embedded document appears to pass a credential.
+fn mentions_credential(text: &str) -> bool {
+    let words: Vec<_> = text
+        .split(|c: char| !c.is_alphanumeric() && !"-_./$".contains(c))
+        .filter(|word| !word.is_empty())
+        .collect();
+    text.contains("PRIVATE KEY")
+        || words.windows(2).any(|pair| {
+            let takes_one = is_sensitive(pair[0])
+                || is_one_of(
+                    &pair[0].to_ascii_lowercase(),
+                    "-a -p -u --user *_bind add_user setuser bearer basic signing_keys",
+                );
+            takes_one && !pair[1].starts_with(['$', '/'])
+        })
+}
+
+/// The passwords that the input states, to recognize them under other names.
+pub(crate) struct Passwords(BTreeSet<String>);
+
+impl Passwords {
+    pub fn of(documents: &[Key]) -> Self {
+        let mut found = BTreeSet::new();
+        let mut pending = documents.to_vec();
+        while let Some(parent) = pending.pop() {
+            for (name, key) in parent.children() {
+                let name = if name == "value" {
+                    parent.child("name").text()
+                } else {
+                    name
+                };
+                // In Helm values, `somethingSecret` is the name of a Secret.
+                if is_sensitive(&name) && !name.ends_with("Secret") {
+                    found.insert(key.text());
+                }
+                pending.push(key);
+            }
+        }
+        found.retain(|text| text.len() >= 4 && !is_one_of(text, ORDINARY));
+        Self(found)
+    }
+
+    pub fn may_be_in(&self, field: &str, value: &Value) -> bool {
+        let name = field.split_once('/').map_or("", |(_, name)| name);
+        self.scan(name, value, is_one_of(field, FREE_FORM))
+    }
+
+    fn scan(&self, name: &str, value: &Value, is_free: bool) -> bool {
+        match value {
+            Value::Object(fields) => fields.iter().any(|(name, field)| match name.as_str() {
+                "valueFrom" | "secretName" | "secretKey" => self.scan("", field, false),
+                "value" => self.scan(value["name"].as_str().unwrap_or_default(), field, is_free),
+                _ => self.scan(
+                    name,
+                    field,
+                    is_free || is_one_of(name, "arguments definition description"),
+                ),
+            }),
+            Value::Array(items) => {
+                let is_command = is_free && is_one_of(name, "command args");
+                (is_command && mentions_credential(&value.to_string()))
+                    || items.iter().any(|item| self.scan(name, item, is_free))
+            }
+            Value::String(text) => {
+                let is_named =
+                    is_sensitive(name) && !text.is_empty() && !is_one_of(text, "true false yes no");
+                has_userinfo(text)
+                    || (is_free
+                        && (is_named
+                            || mentions_credential(text)
+                            || self.0.iter().any(|password| text.contains(password))))
+            }
+            Value::Number(number) => self.scan(name, &number.to_string().into(), is_free),
+            _ => false,
+        }
+    }
+}
