@@ -72,3 +72,15 @@ fn check_warns_about_bitnami_images() {
         );
     }
 }
+
+#[test]
+fn a_mistyped_security_context_is_reported() {
+    let context = "podSecurityContext: {runAsUser: nobody}";
+    let (code, findings, _) = run("check --chart redis", context);
+    assert_eq!(code, 1);
+    assert!(
+        findings.contains("podSecurityContext.runAsUser"),
+        "{findings}"
+    );
+    assert_eq!(run("import", &format!("master: {{{context}}}")).0, 1);
+}

@@ -442,7 +442,7 @@ impl Refusals<'_> {
                     named(instance)
                 );
                 let quoted = Value::String(scalar.text.clone());
-                if jsonschema::is_valid(here, &quoted) {
+                if accepts(here, &quoted) {
                     finding.hint = format!("write it in quotes: {quoted}");
                     finding.suggestion = suggest(quoted.to_string());
                 }
@@ -454,7 +454,7 @@ impl Refusals<'_> {
                     "{}, which Helm reads as a string and other YAML parsers as {number}",
                     scalar.text
                 );
-                if jsonschema::is_valid(here, &Value::from(number)) {
+                if accepts(here, &Value::from(number)) {
                     finding.hint = format!("write the number: {number}");
                 }
             }
@@ -463,7 +463,7 @@ impl Refusals<'_> {
             }
             Value::String(text) => {
                 let alone = number_before_unit(&dotted(steps), text).map(Value::from);
-                let is_good = |value: &Value| jsonschema::is_valid(here, value);
+                let is_good = |value: &Value| accepts(here, value);
                 if let Some(alone) = alone.filter(is_good) {
                     finding.hint = format!("write the number without its unit: {alone}");
                     finding.suggestion = suggest(alone.to_string());
@@ -517,7 +517,7 @@ impl Refusals<'_> {
         } else {
             (false, None)
         };
-        let meant = meant.filter(|meant| jsonschema::is_valid(here, &Value::String(meant.clone())));
+        let meant = meant.filter(|meant| accepts(here, &Value::String(meant.clone())));
         let has_digits = is_amount && text.starts_with(|first: char| first.is_ascii_digit());
         let is_number = has_digits && text.chars().all(|letter| letter.is_ascii_digit());
         let rule = match (has_digits, is_number && SIZE_PATTERNS.contains(&pattern)) {
@@ -562,13 +562,27 @@ fn nothing(path: String, allowed: String, place: Option<Place>) -> Finding {
     }
 }
 
+/// Unlike `jsonschema::is_valid`, this does not panic where [`schema_at`] found no schema.
+fn accepts(schema: &Value, value: &Value) -> bool {
+    jsonschema::validator_for(schema).is_ok_and(|validator| validator.is_valid(value))
+}
+
 /// The part of the schema that describes the value at some steps.
 fn schema_at<'a>(mut schema: &'a Value, steps: &[String]) -> &'a Value {
     for step in steps {
         schema = match schema["properties"].get(step) {
             Some(property) => property,
             None if schema["items"].is_object() => &schema["items"],
-            None => &schema["additionalProperties"],
+            None => {
+                let mut patterns = schema["patternProperties"]
+                    .as_object()
+                    .into_iter()
+                    .flatten();
+                let name = Value::from(step.as_str());
+                patterns
+                    .find(|(pattern, _)| accepts(&serde_json::json!({ "pattern": pattern }), &name))
+                    .map_or(&schema["additionalProperties"], |(_, property)| property)
+            }
         };
     }
     schema
