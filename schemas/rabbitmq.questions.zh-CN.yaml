@@ -959,6 +959,92 @@ questions:
     type: "enum"
     options: ["Auto", "SHA256", "None"]
     show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: migration.enabled
+    label: "从其他集群迁移"
+    description: "复制源集群的用户、队列等定义，仅执行一次。需要 rabbitmq_shovel_management 插件。更改随升级生效，不重启任何 Pod。"
+    group: "迁移 – 高级"
+    type: "boolean"
+  - variable: migration.managementUrl
+    label: "源集群管理地址"
+    description: "源集群管理 API 的地址，如 http://old-rabbitmq-headless:15672。更改随升级生效，不重启任何 Pod。"
+    group: "迁移 – 高级"
+    type: "string"
+    max_length: 512
+    required: true
+    show_if: "migration.enabled=true"
+  - variable: migration.amqpUrl
+    label: "源集群 AMQP 地址"
+    description: "源集群的 AMQP 地址，如 amqps://old:5671。留空则使用管理地址的主机和 5672 端口，HTTPS 时为 5671。更改随升级生效，不重启任何 Pod。"
+    group: "迁移 – 高级"
+    type: "string"
+    max_length: 512
+    show_if: "migration.enabled=true"
+  - variable: migration.username
+    label: "源集群用户名"
+    description: "源集群管理员的用户名。留空则读取 Secret 中的 username 键。更改随升级生效，不重启任何 Pod。"
+    group: "迁移 – 高级"
+    type: "string"
+    max_length: 255
+    show_if: "migration.enabled=true"
+  - variable: migration.secretName
+    label: "源集群密码 Secret"
+    description: "存有该管理员密码的 Secret 的名称。更改随升级生效，不重启任何 Pod。"
+    group: "迁移 – 高级"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "migration.enabled=true"
+  - variable: migration.secretKey
+    label: "源集群密码键名"
+    description: "Secret 中存有密码的键。Bitnami Chart 使用 rabbitmq-password。更改随升级生效，不重启任何 Pod。"
+    group: "迁移 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "migration.enabled=true"
+  - variable: migration.moveMessages
+    label: "迁移消息"
+    description: "同时迁移全部消息，消息会从源集群移除。请先将客户端切换到本 Release。更改随升级生效，不重启任何 Pod。"
+    group: "迁移 – 高级"
+    type: "boolean"
+    show_if: "migration.enabled=true"
+  - variable: migration.vhosts
+    label: "虚拟主机"
+    description: "要迁移的虚拟主机。留空表示全部。更改随升级生效，不重启任何 Pod。"
+    group: "迁移 – 高级"
+    type: "array[string]"
+    show_if: "migration.enabled=true"
+  - variable: migration.skipQueues
+    label: "跳过的队列"
+    description: "消息保留在源集群的队列和流，适用于所有虚拟主机。末尾的 * 匹配任意后缀。更改随升级生效，不重启任何 Pod。"
+    group: "迁移 – 高级"
+    type: "array[string]"
+    show_if: "migration.enabled=true"
+  - variable: migration.timeoutMinutes
+    label: "超时 (min)"
+    description: "迁移 Job 的时限。下一次升级会继续未完成的迁移。更改随升级生效，不重启任何 Pod。"
+    group: "迁移 – 高级"
+    type: "int"
+    min: 1
+    max: 1440
+    show_if: "migration.enabled=true"
+  - variable: migration.tlsSecretName
+    label: "源集群 TLS Secret"
+    description: "Secret 的 ca.crt 为源集群的 CA，可选的 tls.crt 和 tls.key 为客户端证书。节点会挂载此 Secret。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    group: "迁移 – 专家"
+    type: "string"
+    max_length: 253
+  - variable: migration.allowTypeChange
+    label: "允许不同的队列类型"
+    description: "接受队列类型与源集群不同的已有队列和虚拟主机，如以仲裁队列代替经典队列。更改随升级生效，不重启任何 Pod。"
+    group: "迁移 – 专家"
+    type: "boolean"
+    show_if: "migration.enabled=true"
+  - variable: migration.ignoreClients
+    label: "忽略仍连接的客户端"
+    description: "即使仍有客户端连接源集群也结束迁移。它们之后发布的消息会留在源集群。更改随升级生效，不重启任何 Pod。"
+    group: "迁移 – 专家"
+    type: "boolean"
+    show_if: "migration.enabled=true"
   - variable: agent.resources.requests.cpu
     label: "资源：请求：CPU 请求"
     description: "为容器预留的 CPU，单位为核（2）或毫核（500m）。留空表示不预留。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"

@@ -959,6 +959,92 @@ questions:
     type: "enum"
     options: ["Auto", "SHA256", "None"]
     show_if: "restore.enabled=true&&restore.source.type=S3"
+  - variable: migration.enabled
+    label: "Migrate from another cluster"
+    description: "Copy the source's users, queues and other definitions, once. Requires the plugin rabbitmq_shovel_management. Changes apply without a restart."
+    group: "Migration – Advanced"
+    type: "boolean"
+  - variable: migration.managementUrl
+    label: "Source management URL"
+    description: "Address of the source's management API, such as http://old-rabbitmq-headless:15672. Changes apply without a restart."
+    group: "Migration – Advanced"
+    type: "string"
+    max_length: 512
+    required: true
+    show_if: "migration.enabled=true"
+  - variable: migration.amqpUrl
+    label: "Source AMQP URL"
+    description: "AMQP address of the source, such as amqps://old:5671. Leave empty for the management host on port 5672, or 5671 with HTTPS. Changes apply without a restart."
+    group: "Migration – Advanced"
+    type: "string"
+    max_length: 512
+    show_if: "migration.enabled=true"
+  - variable: migration.username
+    label: "Source username"
+    description: "Name of an administrator of the source. Leave empty to read the key username of the Secret. Changes apply without a restart."
+    group: "Migration – Advanced"
+    type: "string"
+    max_length: 255
+    show_if: "migration.enabled=true"
+  - variable: migration.secretName
+    label: "Source password Secret"
+    description: "Name of the existing Secret that holds that administrator's password. Changes apply without a restart."
+    group: "Migration – Advanced"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "migration.enabled=true"
+  - variable: migration.secretKey
+    label: "Source password key"
+    description: "Key of the password in the Secret. Bitnami's chart uses rabbitmq-password. Changes apply without a restart."
+    group: "Migration – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "migration.enabled=true"
+  - variable: migration.moveMessages
+    label: "Move messages"
+    description: "Also move all messages, which removes them from the source. Switch the clients to this release first. Changes apply without a restart."
+    group: "Migration – Advanced"
+    type: "boolean"
+    show_if: "migration.enabled=true"
+  - variable: migration.vhosts
+    label: "Virtual hosts"
+    description: "Virtual hosts to migrate. Leave empty for all. Changes apply without a restart."
+    group: "Migration – Advanced"
+    type: "array[string]"
+    show_if: "migration.enabled=true"
+  - variable: migration.skipQueues
+    label: "Skipped queues"
+    description: "Queues and streams whose messages stay on the source, in any virtual host. A final * matches any suffix. Changes apply without a restart."
+    group: "Migration – Advanced"
+    type: "array[string]"
+    show_if: "migration.enabled=true"
+  - variable: migration.timeoutMinutes
+    label: "Timeout (min)"
+    description: "Time limit of the migration Job. The next upgrade continues an unfinished migration. Changes apply without a restart."
+    group: "Migration – Advanced"
+    type: "int"
+    min: 1
+    max: 1440
+    show_if: "migration.enabled=true"
+  - variable: migration.tlsSecretName
+    label: "Source TLS Secret"
+    description: "Secret with the source's CA in ca.crt, and optionally a client certificate in tls.crt and tls.key. The nodes mount it. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    group: "Migration – Expert"
+    type: "string"
+    max_length: 253
+  - variable: migration.allowTypeChange
+    label: "Allow other queue types"
+    description: "Accept existing queues and virtual hosts whose queue type differs from the source's, such as quorum instead of classic. Changes apply without a restart."
+    group: "Migration – Expert"
+    type: "boolean"
+    show_if: "migration.enabled=true"
+  - variable: migration.ignoreClients
+    label: "Ignore connected clients"
+    description: "Finish even if clients are still connected to the source. Messages that they publish later stay there. Changes apply without a restart."
+    group: "Migration – Expert"
+    type: "boolean"
+    show_if: "migration.enabled=true"
   - variable: agent.resources.requests.cpu
     label: "Resources: Requests: CPU request"
     description: "CPU reserved for the container, in cores (0.5) or millicores (500m). Leave empty for no request. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."

@@ -545,6 +545,45 @@ restore:
   # (`activeDeadlineSeconds`). Unit: min. Allowed: 1 to 1440.
   timeoutMinutes: 60
 
+# Copy the definitions of another RabbitMQ cluster, then move its messages.
+migration:
+  # Copy the source's users, queues and other definitions, once. Requires the plugin
+  # `rabbitmq_shovel_management`. Allowed: true, false.
+  enabled: false
+  # Address of the source's management API, such as `http://old-rabbitmq-headless:15672`. Allowed: a URL
+  # without credentials, such as http://old-rabbitmq-headless:15672.
+  managementUrl: ""
+  # AMQP address of the source, such as `amqps://old:5671`. Leave empty for the management host on port 5672,
+  # or 5671 with HTTPS. Allowed: empty, or a URL without credentials or virtual host, such as amqp://old:5672.
+  amqpUrl: ""
+  # Name of an administrator of the source. Leave empty to read the key `username` of the Secret.
+  username: ""
+  # Name of the existing Secret that holds that administrator's password. Allowed: a name in lower-case
+  # letters, digits, dashes and dots, or empty.
+  secretName: ""
+  # Key of the password in the Secret. Bitnami's chart uses `rabbitmq-password`. Allowed: letters, digits,
+  # dashes, underscores and dots.
+  secretKey: password
+  # Secret with the source's CA in `ca.crt`, and optionally a client certificate in `tls.crt` and `tls.key`.
+  # The nodes mount it. Allowed: a name in lower-case letters, digits, dashes and dots, or empty.
+  tlsSecretName: ""
+  # Also move all messages, which removes them from the source. Switch the clients to this release first.
+  # Allowed: true, false.
+  moveMessages: false
+  # Virtual hosts to migrate. Leave empty for all.
+  vhosts: []
+  # Queues and streams whose messages stay on the source, in any virtual host. A final `*` matches any suffix.
+  skipQueues: []
+  # Accept existing queues and virtual hosts whose queue type differs from the source's, such as quorum
+  # instead of classic. Allowed: true, false.
+  allowTypeChange: false
+  # Finish even if clients are still connected to the source. Messages that they publish later stay there.
+  # Allowed: true, false.
+  ignoreClients: false
+  # Time limit of the migration Job. The next upgrade continues an unfinished migration. Unit: min. Allowed: 1
+  # to 1440.
+  timeoutMinutes: 30
+
 # Sidecar that lets a node start only when it cannot split the cluster. It uses the hook image.
 agent:
   # CPU and memory of the agent.

@@ -613,6 +613,34 @@ topology.shovels[{{ $index }}]|{{ (default "" $item.name | toString) }}
 {{- end }}
 {{- end }}
 
+{{- define "rabbitmq.rule.migration-has-shovels" -}}
+{{- $plugins := dict }}
+{{- range $index, $item := $.Values.plugins }}
+{{- $_ := set $plugins (default "" $item | toString) 1 }}
+{{- end }}
+{{- if (and $.Values.migration.enabled (not (hasKey $plugins "rabbitmq_shovel_management"))) }}
+plugins|{{ "no rabbitmq_shovel_management" }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.migration-has-ca.managementUrl" -}}
+{{- if (and $.Values.migration.enabled (or (hasPrefix "https:" $.Values.migration.managementUrl) (hasPrefix "amqps:" $.Values.migration.managementUrl)) (not $.Values.migration.tlsSecretName)) }}
+migration.managementUrl|{{ $.Values.migration.managementUrl }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.migration-has-ca.amqpUrl" -}}
+{{- if (and $.Values.migration.enabled (or (hasPrefix "https:" $.Values.migration.amqpUrl) (hasPrefix "amqps:" $.Values.migration.amqpUrl)) (not $.Values.migration.tlsSecretName)) }}
+migration.amqpUrl|{{ $.Values.migration.amqpUrl }}
+{{- end }}
+{{- end }}
+
+{{- define "rabbitmq.rule.migration-keeps-volumes" -}}
+{{- if (and $.Values.migration.enabled $.Values.migration.moveMessages (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onUninstall "Delete")) }}
+persistence.storage.onUninstall|{{ $.Values.persistence.storage.onUninstall }}
+{{- end }}
+{{- end }}
+
 {{- define "rabbitmq.rule.hook-can-log-in" -}}
 {{- $all := .Values.tuning.configuration }}
 {{- $isCached := or (get $all "auth_cache.cached_backend" | toString | hasSuffix "internal") (get $all "auth_cache.cached_backend.authn" | toString | hasSuffix "internal") }}
@@ -1147,6 +1175,39 @@ serviceAccount.name|{{ $.Values.serviceAccount.name }}
 {{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "restore.timeoutMinutes" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.migration).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "migration.managementUrl" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.migration).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "migration.amqpUrl" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.migration).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "migration.username" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.migration).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "migration.secretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.migration).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "migration.secretKey" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.migration).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "migration.moveMessages" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.migration).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "migration.vhosts" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.migration).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "migration.skipQueues" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.migration).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "migration.allowTypeChange" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.migration).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "migration.ignoreClients" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.migration).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "migration.timeoutMinutes" }}
+{{- end }}
 {{- if and (and true (has (toString (.Values.authentication).source) (list "Secret"))) (empty .Values.authentication.secretName) }}
 {{- $findings = append $findings "authentication.secretName: found no value; allowed: a value when authentication.source == Secret; set the field, or change authentication.source" }}
 {{- end }}
@@ -1182,6 +1243,12 @@ serviceAccount.name|{{ $.Values.serviceAccount.name }}
 {{- end }}
 {{- if and (and true (has (toString (.Values.restore).enabled) (list "true")) (has (toString (.Values.restore).source.type) (list "PVC"))) (empty .Values.restore.source.claimName) }}
 {{- $findings = append $findings "restore.source.claimName: found no value; allowed: a value when restore.enabled == true && restore.source.type == PVC; set the field, or change restore.source.type" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.migration).enabled) (list "true"))) (empty .Values.migration.managementUrl) }}
+{{- $findings = append $findings "migration.managementUrl: found no value; allowed: a value when migration.enabled == true; set the field, or change migration.enabled" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.migration).enabled) (list "true"))) (empty .Values.migration.secretName) }}
+{{- $findings = append $findings "migration.secretName: found no value; allowed: a value when migration.enabled == true; set the field, or change migration.enabled" }}
 {{- end }}
 {{- $violations := list }}
 {{- $taken := list }}
@@ -1591,6 +1658,34 @@ serviceAccount.name|{{ $.Values.serviceAccount.name }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a shovel with either a destination queue other than its source, or an exchange; set destinationQueue or destinationExchange; for another cluster, also set sourceSecretName or destinationSecretName" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.migration-has-shovels" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: a migration with the plugin rabbitmq_shovel_management; add rabbitmq_shovel_management to plugins" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.migration-has-ca.managementUrl" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: an https or amqps URL only with the source's CA; set migration.tlsSecretName to a Secret with the CA in ca.crt, even if it is a public CA" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.migration-has-ca.amqpUrl" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: an https or amqps URL only with the source's CA; set migration.tlsSecretName to a Secret with the CA in ca.crt, even if it is a public CA" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.migration-keeps-volumes" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: Retain while messages are moved, because Helm or Flux may uninstall a failed release; set persistence.storage.onUninstall to Retain until the migration is disabled" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

@@ -670,7 +670,7 @@ rules:
   # Helm keeps the failed Job of a hook that has been turned off.
   - apiGroups: [batch]
     resources: [jobs]
-    resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-restore"]
+    resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-restore", "{{ $name }}-migrate"]
     verbs: [delete]
   {{- if $.Values.connectionSecret.enabled }}
   - apiGroups: [""]

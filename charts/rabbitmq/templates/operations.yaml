@@ -158,7 +158,7 @@ spec:
     - name: hook
       image: {{ include "rabbitmq.image" (dict "root" $ "image" $.Values.hook.image) | quote }}
       imagePullPolicy: {{ $.Values.hook.image.pullPolicy }}
-      args: [report-failure, --namespace, {{ quote .Release.Namespace }}{{ range splitList " " "before after pre-backup restore make-password preflight server-nodes sentinel-nodes" }}, {{ print $name "-" . | trunc 63 | trimSuffix "-" }}{{ end }}]
+      args: [report-failure, --namespace, {{ quote .Release.Namespace }}{{ range splitList " " "before after pre-backup restore make-password preflight server-nodes sentinel-nodes migrate" }}, {{ print $name "-" . | trunc 63 | trimSuffix "-" }}{{ end }}]
       env:
         - name: MIDSHIPS_IDENTITY
           valueFrom:

@@ -220,6 +220,11 @@
               mountPath: /etc/rabbitmq-tls
               readOnly: true
             {{- end }}
+            {{- if .Values.migration.tlsSecretName }}
+            - name: midships-source-tls
+              mountPath: /etc/midships-source-tls
+              readOnly: true
+            {{- end }}
             {{- with .Values.server.pod.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -306,6 +311,12 @@
                 path: tls.key
 
             {{- end }}
+        {{- end }}
+        {{- with .Values.migration.tlsSecretName }}
+        - name: midships-source-tls
+          secret:
+            secretName: {{ . | quote }}
+            optional: true
         {{- end }}
         {{- with .Values.server.pod.volumes }}
         {{- toYaml . | nindent 8 }}

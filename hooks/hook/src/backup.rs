@@ -7,7 +7,7 @@ mod create;
 mod delegate;
 mod gate;
 mod inspect;
-mod job;
+pub mod job;
 mod live_copy;
 mod receipt;
 mod remote;

@@ -137,6 +137,11 @@ pub trait Release {
         Ok(Vec::new())
     }
 
+    /// Removes what disabled features left, after the operations of a phase have succeeded.
+    fn clean_up(&self, _access: &Access, _phase: Phase) -> Result<(), Failure> {
+        Ok(())
+    }
+
     /// The servers as `backup create` and `backup restore` use them. Called outside any async runtime.
     fn backup_subject(&self, _access: &Access) -> Result<Subject, Problem> {
         Err(Problem::new(

@@ -139,6 +139,7 @@ impl Run<'_> {
         } else {
             self.connection_secret(&file, Stage::Pending)?;
         }
+        release.clean_up(access, *phase)?;
         backup::upgrade::follow(self.arguments)?;
         if let Some(guards) = guards {
             with_client(namespace, async |client| guards.finish(client).await)?;

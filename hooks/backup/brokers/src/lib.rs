@@ -1,8 +1,9 @@
-//! Metadata backups of message brokers. They contain no messages.
+//! Metadata backups of message brokers. They contain no messages. The RabbitMQ [`migration`] builds on the same import.
 //!
 //! A restore only creates what is missing. It is therefore safe to repeat, and whatever the values declare takes precedence.
 
 mod document;
+pub mod migration;
 pub mod rabbitmq;
 pub mod rocketmq;
 

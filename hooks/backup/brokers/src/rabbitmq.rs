@@ -6,6 +6,7 @@ use midships_backup::Result;
 use midships_backup::metadata::{Document, Export, Metadata};
 use midships_client_rabbitmq::definitions::{Id, remove_internal};
 use midships_client_rabbitmq::export::{self, Export as File, without_uris};
+use midships_client_rabbitmq::portability::{self, default_queue_type};
 use midships_client_rabbitmq::{Client, Error};
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
@@ -15,7 +16,7 @@ use crate::block_on;
 use crate::document::{self, invalid};
 
 /// Each section of an export except the bindings, with the fields that identify an entry.
-const SECTIONS: [(&str, &[&str]); 9] = [
+pub(crate) const SECTIONS: [(&str, &[&str]); 9] = [
     ("vhosts", &["name"]),
     ("users", &["name"]),
     ("permissions", &["vhost", "user"]),
@@ -61,8 +62,10 @@ impl Rabbitmq {
     }
 
     async fn restore(&self, documents: &[Document], administrator: Option<&str>) -> Result<String> {
-        let mut missing = parse(&document::single(documents)?.content)?;
+        let json = portability::with_vhosts(&document::single(documents)?.content);
+        let mut missing = parse(&json)?;
         check_format(&missing)?;
+        portability::pin_queue_types(&mut missing.sections);
         if let Some(name) = administrator {
             missing.grant(name);
         }
@@ -77,13 +80,20 @@ impl Rabbitmq {
             };
             Problem::new(address, why, remedy)
         };
-        remove_existing(&mut missing, &parse(existing.as_bytes())?);
+        let own = parse(existing.as_bytes())?;
+        let version = text(&own.sections, "rabbit_version");
+        let mut skipped = portability::remove_obsolete_keys(&mut missing.sections, version);
+        let conflicts = conflicts(&missing, &own);
+        remove_existing(&mut missing, &own);
+        drop(own);
         drop(existing);
         let client = &self.client;
-        let skipped = client
-            .prepare_import(address, &mut missing)
-            .await
-            .map_err(failed)?;
+        skipped.extend(
+            client
+                .prepare_import(address, &mut missing)
+                .await
+                .map_err(failed)?,
+        );
         let overview: Value = client
             .get(address, &["overview"], &[])
             .await
@@ -92,7 +102,8 @@ impl Rabbitmq {
         let created = count(&missing);
         client.import(address, missing).await.map_err(failed)?;
         let summary = format!("{created} new definitions of {total}; messages are not included");
-        Ok([vec![summary], skipped].concat().join("; skipped "))
+        let summary = [vec![summary], skipped].concat().join("; skipped ");
+        Ok([vec![summary], conflicts].concat().join("; WARNING: "))
     }
 }
 
@@ -131,22 +142,22 @@ impl Metadata for Administered {
 }
 
 /// Parses definitions, without those of midships itself.
-fn parse(json: &[u8]) -> Result<File<'_>> {
+pub(crate) fn parse(json: &[u8]) -> Result<File<'_>> {
     let mut file = File::parse(json)
         .map_err(|error| invalid(format!("the file is not JSON definitions: {error}")))?;
     remove_internal(&mut file.sections);
     Ok(file)
 }
 
-fn entries<'a>(definitions: &'a Value, section: &str) -> &'a [Value] {
+pub(crate) fn entries<'a>(definitions: &'a Value, section: &str) -> &'a [Value] {
     definitions[section].as_array().map_or(&[], Vec::as_slice)
 }
 
-fn text<'a>(entry: &'a Value, field: &str) -> &'a str {
+pub(crate) fn text<'a>(entry: &'a Value, field: &str) -> &'a str {
     entry[field].as_str().unwrap_or_default()
 }
 
-fn count(file: &File<'_>) -> usize {
+pub(crate) fn count(file: &File<'_>) -> usize {
     let sections = SECTIONS
         .iter()
         .map(|(section, _)| file.entries(section).len());
@@ -155,9 +166,7 @@ fn count(file: &File<'_>) -> usize {
 
 fn check_format(file: &File<'_>) -> Result<()> {
     if !file.sections["vhosts"].is_array() {
-        return Err(invalid(
-            "the file has no `vhosts`, so it is not a cluster-wide RabbitMQ definitions export",
-        ));
+        return Err(invalid("the file has no RabbitMQ definitions"));
     }
     let check = |section: &str, index: usize, entry: &Value, fields: &[&str]| {
         let missing = fields.iter().find(|field| !entry[**field].is_string());
@@ -182,7 +191,7 @@ fn check_format(file: &File<'_>) -> Result<()> {
 }
 
 /// RabbitMQ's import would overwrite users and policies, and so reset passwords that the release's Secrets hold.
-fn remove_existing(file: &mut File<'_>, existing: &File<'_>) {
+pub(crate) fn remove_existing(file: &mut File<'_>, existing: &File<'_>) {
     for (section, fields) in SECTIONS {
         let identity = |entry: &Value| -> Vec<_> {
             fields
@@ -203,8 +212,46 @@ fn remove_existing(file: &mut File<'_>, existing: &File<'_>) {
         .retain(|binding| !known.contains(&identity(export::fields(binding))));
 }
 
-/// Refuses what would stop the import halfway, or drop messages that the target already holds.
-fn check_target(definitions: &Value, overview: &Value, plugins: &[String]) -> Result<()> {
+/// Describes the target's settings that change how imported queues behave.
+pub(crate) fn conflicts(file: &File<'_>, existing: &File<'_>) -> Vec<String> {
+    let mut found = Vec::new();
+    for own in existing.entries("vhosts") {
+        let (name, new) = (&own["name"], default_queue_type(own));
+        let original = file
+            .entries("vhosts")
+            .iter()
+            .find(|vhost| vhost["name"] == *name);
+        if let Some(old) = original.map(default_queue_type).filter(|old| *old != new) {
+            found.push(format!(
+                "vhost {name} defaults to {new} queues here, so clients cannot declare its {old} queues without a type; \
+                 set topology.vhosts[].defaultQueueType to {old}"
+            ));
+        }
+    }
+    let is_for_queues = |policy: &&Value| policy["apply-to"] != "exchanges";
+    for own in existing.entries("policies").iter().filter(is_for_queues) {
+        let imported = file.entries("policies").iter().filter(is_for_queues);
+        let rivals: Vec<_> = imported
+            .filter(|one| one["vhost"] == own["vhost"])
+            .map(|one| text(one, "name"))
+            .collect();
+        if !rivals.is_empty() && !rivals.contains(&text(own, "name")) {
+            found.push(format!(
+                "only one policy applies to a queue, so merge policy {} in vhost {} with imported ones that match the same \
+                 queues; check {:?} first",
+                own["name"], own["vhost"], rivals[0]
+            ));
+        }
+    }
+    found
+}
+
+/// Refuses definitions that need a plugin which the target lacks.
+pub(crate) fn check_plugins(
+    definitions: &Value,
+    overview: &Value,
+    plugins: &[String],
+) -> Result<()> {
     let parameters = entries(definitions, "parameters");
     for feature in ["federation", "shovel"] {
         let is_used = parameters
@@ -233,21 +280,13 @@ fn check_target(definitions: &Value, overview: &Value, plugins: &[String]) -> Re
             ));
         }
     }
-    let policies = entries(definitions, "policies");
-    if !text(overview, "rabbitmq_version").starts_with("3.")
-        && let Some(policy) = policies
-            .iter()
-            .find(|policy| !policy["definition"]["ha-mode"].is_null())
-    {
-        return Err(Problem::new(
-            "version",
-            format!(
-                "policy {} mirrors classic queues, which needs RabbitMQ 3",
-                policy["name"]
-            ),
-            "remove its ha-* keys and restore the edited file with restore.files",
-        ));
-    }
+    Ok(())
+}
+
+/// Refuses what would stop the import halfway, or drop messages that the target already holds.
+fn check_target(definitions: &Value, overview: &Value, plugins: &[String]) -> Result<()> {
+    check_plugins(definitions, overview, plugins)?;
+    let [policies, parameters] = ["policies", "parameters"].map(|name| entries(definitions, name));
     let messages = overview["queue_totals"]["messages"].as_u64().unwrap_or(0);
     if messages > 0 && !(policies.is_empty() && parameters.is_empty()) {
         return Err(Problem::new(
@@ -303,10 +342,6 @@ mod tests {
         for (backup, field) in [
             (json!({"parameters": [{"component": "shovel"}]}), "plugins"),
             (json!({"exchanges": [{"type": "x-random"}]}), "plugins"),
-            (
-                json!({"policies": [{"definition": {"ha-mode": "all"}}]}),
-                "version",
-            ),
             (
                 json!({"policies": [{"definition": {"message-ttl": 1}}]}),
                 "restore.enabled",

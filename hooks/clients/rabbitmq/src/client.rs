@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use reqwest::{Method, RequestBuilder, Response, StatusCode, Url, header};
+use reqwest::{
+    Certificate, ClientBuilder, Identity, Method, RequestBuilder, Response, StatusCode, Url, header,
+};
 use secrecy::{ExposeSecret, SecretString};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -14,6 +16,7 @@ use crate::array::ArrayReader;
 #[derive(Clone, Debug)]
 pub struct Client {
     http: reqwest::Client,
+    scheme: &'static str,
     username: String,
     password: SecretString,
 }
@@ -24,10 +27,47 @@ impl Client {
     /// # Errors
     /// When the HTTP client cannot be initialized.
     pub fn new(username: &str, password: SecretString, timeout: Duration) -> Result<Self, Error> {
+        let builder = reqwest::Client::builder().tls_certs_only([]);
+        Self::build(builder, "http", username, password, timeout)
+    }
+
+    /// Creates an HTTPS client that trusts only `ca`. `identity` is a client certificate with its private key. Both are PEM.
+    ///
+    /// # Errors
+    /// When a certificate or key is invalid.
+    pub fn with_tls(
+        username: &str,
+        password: SecretString,
+        timeout: Duration,
+        ca: &str,
+        identity: Option<&str>,
+    ) -> Result<Self, Error> {
+        let invalid = |what: &str| Error::Invalid {
+            why: format!("invalid {what}"),
+        };
+        let roots = Certificate::from_pem_bundle(ca.as_bytes()).unwrap_or_default();
+        if roots.is_empty() {
+            return Err(invalid("CA certificate"));
+        }
+        let mut builder = reqwest::Client::builder().tls_certs_only(roots);
+        if let Some(pem) = identity {
+            let identity = Identity::from_pem(pem.as_bytes());
+            builder = builder
+                .identity(identity.map_err(|_| invalid("client certificate or private key"))?);
+        }
+        Self::build(builder, "https", username, password, timeout)
+    }
+
+    fn build(
+        builder: ClientBuilder,
+        scheme: &'static str,
+        username: &str,
+        password: SecretString,
+        timeout: Duration,
+    ) -> Result<Self, Error> {
         // reqwest needs a provider even for plain HTTP. An error means that one is installed already.
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let http = reqwest::Client::builder()
-            .tls_certs_only([])
+        let http = builder
             .no_proxy()
             .redirect(reqwest::redirect::Policy::none())
             // A restarted pod has a new IP, and a pooled connection to the old one would hang.
@@ -37,6 +77,7 @@ impl Client {
             .build()?;
         Ok(Self {
             http,
+            scheme,
             username: username.to_owned(),
             password,
         })
@@ -71,7 +112,10 @@ impl Client {
     }
 
     /// Passes the entries of the array at `/api/PATH` to `visit` as they arrive.
-    pub(crate) async fn for_each(
+    ///
+    /// # Errors
+    /// When the request fails or the response is not an array of objects.
+    pub async fn for_each(
         &self,
         address: &str,
         path: &[&str],
@@ -92,12 +136,12 @@ impl Client {
         address: &str,
         path: &[&str],
     ) -> Result<RequestBuilder, Error> {
-        let request = self.http.request(method, url(address, path)?);
+        let request = self.http.request(method, url(self.scheme, address, path)?);
         Ok(request.basic_auth(&self.username, Some(self.password.expose_secret())))
     }
 }
 
-fn url(address: &str, path: &[&str]) -> Result<Url, Error> {
+fn url(scheme: &str, address: &str, path: &[&str]) -> Result<Url, Error> {
     // URL normalization drops such a segment, so the request would reach another object.
     if let Some(name) = path.iter().find(|name| matches!(**name, "." | "..")) {
         return Err(Error::Invalid {
@@ -107,7 +151,7 @@ fn url(address: &str, path: &[&str]) -> Result<Url, Error> {
     let invalid = || Error::Invalid {
         why: format!("`{address}` is not a valid host:port"),
     };
-    let mut url = Url::parse(&format!("http://{address}/api")).map_err(|_| invalid())?;
+    let mut url = Url::parse(&format!("{scheme}://{address}/api")).map_err(|_| invalid())?;
     url.path_segments_mut()
         .map_err(|()| invalid())?
         .extend(path);
@@ -184,8 +228,8 @@ mod tests {
 
     #[test]
     fn names_stay_in_their_path_segment() {
-        let encoded = url("node:15672", &["queues", "/", "a b?c#%2F"]).unwrap();
+        let encoded = url("http", "node:15672", &["queues", "/", "a b?c#%2F"]).unwrap();
         assert_eq!(encoded.path(), "/api/queues/%2F/a%20b%3Fc%23%252F");
-        assert!(url("node:15672", &["queues", "/", ".."]).is_err());
+        assert!(url("http", "node:15672", &["queues", "/", ".."]).is_err());
     }
 }

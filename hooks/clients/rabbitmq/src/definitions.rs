@@ -13,6 +13,9 @@ use crate::{Client, Error, INTERNAL_USER};
 const UPSTREAM: &str = "federation-upstream";
 const SHOVEL: &str = "shovel";
 
+/// Starts the names of the shovels and exchanges that a migration creates.
+pub const MIGRATION_PREFIX: &str = "midships-migration-";
+
 /// Identifies a definition. The first of two strings is the virtual host. Each variant sorts after those that it depends on.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -185,6 +188,10 @@ pub fn remove_internal(export: &mut Value) {
         };
         entries.retain(|fields| match Id::of(section, fields) {
             Some(Id::User(name)) => name != INTERNAL_USER,
+            // A backup taken during a migration must not hold the source's password, or drain it when restored.
+            Some(Id::Shovel(_, name) | Id::Exchange(_, name)) => {
+                !name.starts_with(MIGRATION_PREFIX)
+            }
             Some(Id::Parameter(name)) => {
                 !name.starts_with("midships-")
                     && name != "internal_cluster_id"
@@ -271,6 +278,7 @@ mod tests {
     fn an_import_keeps_the_identity_of_the_target_cluster() {
         let mut export = json!({
             "users": [{"name": "midships"}, {"name": "app"}],
+            "parameters": [{"component": "shovel", "name": "midships-migration-1"}],
             "global_parameters": [{"name": "internal_cluster_id"}, {"name": "midships-topology"}],
         });
         remove_internal(&mut export);

@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 
 use crate::client::send;
 use crate::definitions::{Id, remove_internal};
-use crate::{Client, Error, passwords};
+use crate::{Client, Error, passwords, portability};
 
 /// Entries per request. The server limits the size of a body, and each quorum queue holds an election.
 const QUEUES: usize = 250;
@@ -17,7 +17,7 @@ const BINDINGS: usize = 2_000;
 const GUEST: &str = "guest";
 
 /// A definitions file. Its bindings stay unparsed, because there can be very many.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Export<'a> {
     /// An object with everything except the bindings.
@@ -169,12 +169,30 @@ impl Client {
         address: &str,
         export: &mut Export<'_>,
     ) -> Result<Vec<String>, Error> {
+        self.prepare_import_with(address, export, false).await
+    }
+
+    /// Like [`Self::prepare_import`], but keeps transient queues if the cluster is configured to permit them.
+    ///
+    /// # Errors
+    /// When a request fails.
+    pub async fn prepare_import_with(
+        &self,
+        address: &str,
+        export: &mut Export<'_>,
+        permits_transient: bool,
+    ) -> Result<Vec<String>, Error> {
         remove_internal(&mut export.sections);
         let mut skipped = Vec::from_iter(export.remove_guest());
         let version = self.overview(address).await?.rabbitmq_version;
-        let has_transient = ["3.", "4.0.", "4.1.", "4.2."]
-            .iter()
-            .any(|series| version.starts_with(series));
+        skipped.extend(portability::remove_obsolete_keys(
+            &mut export.sections,
+            &version,
+        ));
+        if portability::is_export(&export.sections) {
+            portability::pin_queue_types(&mut export.sections);
+        }
+        let has_transient = permits_transient || portability::permits_deprecated(&version);
         let temporary = export.remove("queues", |queue| {
             has_reserved_name(queue) || (queue["durable"] == false && !has_transient)
         });

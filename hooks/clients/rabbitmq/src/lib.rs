@@ -10,6 +10,7 @@ pub mod definitions;
 mod error;
 pub mod export;
 pub mod passwords;
+pub mod portability;
 mod queues;
 mod selection;
 mod usage;

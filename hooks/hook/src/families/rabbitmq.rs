@@ -8,6 +8,7 @@ mod check;
 mod credentials;
 mod declaration;
 mod loss;
+mod migration;
 mod nodes;
 mod queries;
 mod tls;
@@ -62,6 +63,9 @@ pub enum RabbitmqCommand {
     /// Check that all RabbitMQ nodes form one healthy cluster and deliver a message (`helm test`).
     #[command(name = "rabbitmq-check")]
     Check(check::Arguments),
+    /// Copy definitions and move messages from another RabbitMQ cluster (the Job of `migration.enabled`).
+    #[command(name = "rabbitmq-migrate")]
+    Migrate(migration::Arguments),
 }
 
 impl FamilyCommand for RabbitmqCommand {
@@ -70,6 +74,7 @@ impl FamilyCommand for RabbitmqCommand {
             Self::Rabbitmq(query) => query.run(),
             Self::Agent => agent::run(),
             Self::Check(arguments) => check::run(&arguments),
+            Self::Migrate(arguments) => migration::run(&arguments),
         }
     }
 }
@@ -140,6 +145,10 @@ impl Release for RabbitmqRelease {
         Ok(runtime()
             .map_err(Failure::Crash)?
             .block_on(nodes.warnings()))
+    }
+
+    fn clean_up(&self, access: &Access, phase: crate::arguments::Phase) -> Result<(), Failure> {
+        migration::clean_up(&self.file, access, phase)
     }
 
     fn backup_subject(&self, access: &Access) -> Result<Subject, Problem> {

@@ -140,3 +140,42 @@ topology:
         assert!(sources.contains(&source), "{source}");
     }
 }
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn a_migration_reaches_its_source_and_restarts_nothing() {
+    let base = "
+plugins: [rabbitmq_shovel_management]
+networkPolicy: {egress: {enabled: true}}
+migration:
+  tlsSecretName: ca";
+    let disabled = Manifests::of(base);
+    assert!(
+        disabled
+            .pod()
+            .to_string()
+            .contains("/etc/midships-source-tls")
+    );
+    for (management, amqp, ports) in [
+        ("http://old:15672/a", "", [15672, 5672]),
+        ("https://[fd00::1]", "", [443, 5671]),
+        ("http://old", "amqps://old:30001", [80, 30001]),
+    ] {
+        let manifests = Manifests::of(&format!(
+            "{base}\n  enabled: true\n  secretName: old\n  managementUrl: '{management}'\n  amqpUrl: '{amqp}'"
+        ));
+        assert_eq!(manifests.pod(), disabled.pod());
+        assert!(
+            manifests
+                .get("Job", "-migrate")
+                .to_string()
+                .contains("/etc/midships-source-tls")
+        );
+        for (suffix, port) in ["-migrate-hook", "-migrate-server"].into_iter().zip(ports) {
+            assert_eq!(
+                manifests.get("NetworkPolicy", suffix)["spec"]["egress"],
+                json!([{"ports": [{"port": port}]}])
+            );
+        }
+    }
+}

@@ -2,6 +2,7 @@
 
 pub mod arguments;
 pub mod configuration;
+pub mod migration;
 pub mod operations;
 pub mod plugins;
 mod risks;
@@ -53,6 +54,12 @@ pub fn describe_pattern(pattern: &str) -> Option<&'static str> {
     Some(match pattern {
         configuration::KEY_PATTERN => "a rabbitmq.conf key such as log.console.level",
         server::PATH_PREFIX_PATTERN => "empty, or a URL path such as /rabbitmq",
+        migration::MANAGEMENT_URL_PATTERN => {
+            "a URL without credentials, such as http://old-rabbitmq-headless:15672"
+        }
+        migration::AMQP_URL_PATTERN => {
+            "empty, or a URL without credentials or virtual host, such as amqp://old:5672"
+        }
         plugins::PLUGIN_PATTERN => "a plugin name such as rabbitmq_mqtt",
         topology::ENTITY_PATTERN => "a non-empty name on one line, without surrounding spaces",
         topology::REGEX_PATTERN => "a regular expression such as .* or ^orders",

@@ -14,6 +14,17 @@ pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
     membership(old, new, assessment);
     access(old, new, assessment);
     topology(&old.topology, &new.topology, assessment);
+    if new.migration.enabled && new.migration.move_messages {
+        assessment.warn(
+            Precondition,
+            &["migration.enabled", "migration.moveMessages"],
+            (
+                "Messages are removed from the source, and a rollback does not return them. \
+                 Switch the clients to this release first.",
+                "消息会从源集群移除，回滚不会将其退回。请先将客户端切换到本 Release。",
+            ),
+        );
+    }
 }
 
 fn version(old: &Values, new: &Values, assessment: &mut Assessment) {

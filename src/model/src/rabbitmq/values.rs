@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 
+use super::migration::Migration;
 use super::operations::{FeatureFlags, Queues, Recovery, ScaleIn};
 use super::plugins::PLUGIN_PATTERN;
 use super::security::{Authentication, Cookie, Tls};
@@ -169,6 +170,10 @@ pub struct Values {
     #[serde(default)]
     #[schemars(title = "Metadata restore", extend("x-title-zh" = "元数据恢复", "x-help-zh" = "从元数据备份创建本 Release 缺少的对象，仅执行一次。不恢复消息。"))]
     pub restore: Restore,
+    /// Copy the definitions of another RabbitMQ cluster, then move its messages.
+    #[serde(default)]
+    #[schemars(title = "Migration", extend("x-title-zh" = "迁移", "x-help-zh" = "复制另一个 RabbitMQ 集群的定义，然后迁移其消息。"))]
+    pub migration: Migration,
     /// Sidecar that lets a node start only when it cannot split the cluster. It uses the hook image.
     #[schemars(title = "Agent")]
     #[schemars(extend("x-title-zh" = "Agent", "x-help-zh" = "仅在不会造成集群分裂时才允许节点启动的 sidecar，使用 Hook 镜像。"))]
@@ -304,6 +309,7 @@ impl Default for Values {
             self_healing: SelfHealing::default(),
             backup: Backup::default(),
             restore: Restore::default(),
+            migration: Migration::default(),
             agent: Agent {
                 resources: resources("10m", "16Mi", "64Mi"),
             },

@@ -13,9 +13,20 @@ use crate::arguments::Access;
 use crate::backup_subject::Subject;
 
 /// One request imports many definitions, and each quorum queue among them holds an election.
-const TIMEOUT: Duration = Duration::from_mins(5);
+pub(super) const TIMEOUT: Duration = Duration::from_mins(5);
 
 pub(super) fn subject(file: &rabbitmq::Desired, access: &Access) -> Result<Subject, Problem> {
+    let administrator = file.values.authentication.username.clone();
+    Ok(Subject::Metadata(Box::new(
+        release(file, access, TIMEOUT)?.with_administrator(administrator),
+    )))
+}
+
+pub(super) fn release(
+    file: &rabbitmq::Desired,
+    access: &Access,
+    timeout: Duration,
+) -> Result<Rabbitmq, Problem> {
     let password =
         credentials::read(credentials::directory(access), HOOK_PASSWORD).map_err(|error| {
             Problem::new(
@@ -24,17 +35,14 @@ pub(super) fn subject(file: &rabbitmq::Desired, access: &Access) -> Result<Subje
                 "restore the Secret",
             )
         })?;
-    let client = Client::new(INTERNAL_USER, password, TIMEOUT)
+    let client = Client::new(INTERNAL_USER, password, timeout)
         .map_err(|error| Problem::new("RabbitMQ client", error, "retry"))?;
     let names = Desired::new(file, None, String::new()).names;
-    Ok(Subject::Metadata(Box::new(
-        Rabbitmq {
-            client,
-            addresses: (0..file.values.replicas)
-                .map(|ordinal| names.address(ordinal, MANAGEMENT_PORT))
-                .collect(),
-            plugins: file.values.plugins.clone(),
-        }
-        .with_administrator(file.values.authentication.username.clone()),
-    )))
+    Ok(Rabbitmq {
+        client,
+        addresses: (0..file.values.replicas)
+            .map(|ordinal| names.address(ordinal, MANAGEMENT_PORT))
+            .collect(),
+        plugins: file.values.plugins.clone(),
+    })
 }

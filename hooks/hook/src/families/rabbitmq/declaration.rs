@@ -2,7 +2,7 @@
 
 use midships_client_rabbitmq::definitions::{Definitions, Id};
 use midships_client_rabbitmq::export::{Export, without_uris};
-use midships_client_rabbitmq::{Client, Error, INTERNAL_USER, passwords};
+use midships_client_rabbitmq::{Client, Error, INTERNAL_USER, passwords, portability};
 use midships_engine::journal::hash;
 use midships_operations_rabbitmq::topology::MATCHES_SECRET;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -110,12 +110,20 @@ async fn import(
     address: &str,
     file: &str,
 ) -> Result<(), Error> {
-    let mut export = Export::parse(file.as_bytes())?;
+    let json = portability::with_vhosts(file.as_bytes());
+    let mut export = Export::parse(&json)?;
     export.remove("users", |user| {
         Id::of("users", user).is_some_and(|id| credentials.get(&id, WHOLE).is_some())
     });
     export.grant(&credentials.administrator);
     export.grant(INTERNAL_USER);
+    if *json != *file.as_bytes() {
+        // Importing an inferred virtual host would reset the settings of an existing one.
+        let existing = client.bookkeeping(address).await?;
+        export.remove("vhosts", |vhost| {
+            Id::of("vhosts", vhost).is_some_and(|id| existing.contains_key(&id))
+        });
+    }
     for skipped in client.prepare_import(address, &mut export).await? {
         log::line(
             Clock::start().now(),

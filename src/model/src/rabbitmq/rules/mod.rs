@@ -3,6 +3,7 @@
 mod access;
 mod cluster;
 mod configuration;
+mod migration;
 mod routing;
 mod topology;
 mod zones;
@@ -84,6 +85,9 @@ pub(super) const RULES: &[Rule<Values>] = &[
     rule!(routing::DELIVERY_LIMIT_APPLIES),
     rule!(routing::DEAD_LETTERS_HAVE_A_TARGET),
     rule!(routing::SHOVELS_HAVE_A_DESTINATION),
+    rule!(migration::HAS_SHOVELS),
+    rule!(migration::HAS_CA),
+    rule!(migration::KEEPS_VOLUMES),
     access::HOOK_CAN_LOG_IN,
     rule!(access::SECRET_SETTINGS_ARE_VALID),
     rule!(access::USERS_HAVE_ONE_LOGIN),

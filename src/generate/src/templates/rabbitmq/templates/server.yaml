@@ -110,6 +110,11 @@
               mountPath: /etc/rabbitmq-tls
               readOnly: true
             {{- end }}
+            {{- if .Values.migration.tlsSecretName }}
+            - name: midships-source-tls
+              mountPath: /etc/midships-source-tls
+              readOnly: true
+            {{- end }}
             {{- with .Values.server.pod.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -173,6 +178,13 @@
             {{- if $.midships.hasOldValues }}
 << tls_keys(12) >>
             {{- end }}
+        {{- end }}
+<# Optional, because uninstalling the source can delete it. #>
+        {{- with .Values.migration.tlsSecretName }}
+        - name: midships-source-tls
+          secret:
+            secretName: {{ . | quote }}
+            optional: true
         {{- end }}
         {{- with .Values.server.pod.volumes }}
         {{- toYaml . | nindent 8 }}

@@ -1,0 +1,121 @@
+//! Migrates definitions and messages from a live RabbitMQ cluster.
+//!
+//! The source's management API is only read. Shovels on the target move the messages, and acknowledge each one to the source
+//! after the target has confirmed it. Every run starts from what it observes, so it can be killed at any point.
+
+mod cluster;
+mod decision;
+mod definitions;
+mod drain;
+mod preflight;
+mod queues;
+mod record;
+mod report;
+mod session;
+mod shovels;
+mod source;
+
+use std::time::{Duration, Instant};
+
+use midships_backup::Result;
+use midships_engine::task::Control;
+use midships_model::rabbitmq::Values;
+
+use self::cluster::Cluster;
+use self::record::Record;
+use self::report::Report;
+use self::session::Session;
+pub use self::source::Mounts;
+use self::source::Source;
+use crate::block_on;
+use crate::rabbitmq::Rabbitmq;
+
+/// Runs the migration that the values ask for, unless it has finished. Returns a summary. `publish` receives the report, also
+/// after a failure.
+///
+/// # Errors
+/// When the migration is refused or cancelled, or messages remain on the source.
+pub fn run(
+    control: &Control,
+    (target, values): (&Rabbitmq, &Values),
+    mounts: &Mounts,
+    deadline: Instant,
+    publish: &dyn Fn(&str) -> Result<()>,
+) -> Result<String> {
+    let target = Cluster::target(target);
+    control.permit()?;
+    // The shovels of a killed Job may have other settings.
+    block_on(shovels::remove_all(&target))?;
+    let record = block_on(Record::read(&target, &values.migration))?;
+    if record.is_finished(&values.migration) {
+        return Ok("the migration has already finished; nothing to do".to_owned());
+    }
+    let mut session = Session {
+        control,
+        values,
+        source: Source::new(&values.migration, mounts)?,
+        target,
+        record,
+        report: Report::default(),
+    };
+    let result = block_on(async {
+        tokio::select! {
+            result = Box::pin(migrate(&mut session, deadline)) => result,
+            result = cancellation(control) => result,
+        }
+    });
+    let removed = block_on(shovels::remove_all(&session.target)).inspect_err(|problem| {
+        control.log(&format!(
+            "WARNING: shovels may remain until the next upgrade: {}",
+            problem.why
+        ));
+    });
+    control.permit()?;
+    let result = result.and_then(|summary| removed.map(|_| summary));
+    let report = session.report.render(&result);
+    report.lines().skip(1).for_each(|line| control.log(line));
+    let published = publish(&report);
+    let summary = result?;
+    published?;
+    session.record.finish(&values.migration);
+    block_on(session.record.write(&session.target))?;
+    Ok(summary)
+}
+
+async fn migrate(session: &mut Session<'_>, deadline: Instant) -> Result<String> {
+    session.control.begin("checking both clusters", 0);
+    preflight::check(session).await?;
+    session.control.begin("copying definitions", 0);
+    definitions::copy(session).await?;
+    if session.values.migration.move_messages {
+        return drain::run(session, deadline).await;
+    }
+    drain::preview(session).await
+}
+
+async fn cancellation(control: &Control) -> Result<String> {
+    loop {
+        control.advance(0)?;
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+}
+
+/// Deletes the shovels that a killed Job left, and returns their number. With `forgets`, also deletes the migration's exchanges and
+/// its record, so that it can run again.
+///
+/// # Errors
+/// When a request fails.
+pub fn clean_up(target: &Rabbitmq, forgets: bool) -> Result<usize> {
+    let target = Cluster::target(target);
+    block_on(async {
+        if !Record::exists(&target).await? {
+            return Ok(0);
+        }
+        let count = shovels::remove_all(&target).await?;
+        if forgets {
+            shovels::remove_exchanges(&target).await?;
+            target.delete(&Record::id()).await?;
+        }
+        Ok(count)
+    })
+}

@@ -1,0 +1,120 @@
+//! The management API of the source or the target.
+
+use std::cell::Cell;
+
+use midships_backup::Result;
+use midships_client_rabbitmq::definitions::Id;
+use midships_client_rabbitmq::export::without_uris;
+use midships_client_rabbitmq::{Client, Error, Node};
+use midships_engine::step::Problem;
+use serde_json::Value;
+
+use crate::rabbitmq::Rabbitmq;
+
+/// Asks for current facts instead of statistics, which can be stale or turned off.
+pub(super) const CURRENT: (&str, &str) = ("disable_stats", "true");
+
+pub(super) struct Cluster {
+    client: Client,
+    addresses: Vec<String>,
+    /// Requests stay on one node while it responds, so that they see their own writes.
+    current: Cell<usize>,
+    explain: fn(&Error) -> Problem,
+}
+
+impl Cluster {
+    pub fn new(client: Client, addresses: Vec<String>, explain: fn(&Error) -> Problem) -> Self {
+        Self {
+            client,
+            addresses,
+            current: Cell::new(0),
+            explain,
+        }
+    }
+
+    pub fn target(release: &Rabbitmq) -> Self {
+        Self::new(release.client.clone(), release.addresses.clone(), |error| {
+            let why = without_uris(&error.to_string());
+            let remedy = if why.contains("deprecated") {
+                "set tuning.permitDeprecatedFeatures=true and upgrade again"
+            } else {
+                "fix the cause and upgrade again to continue the migration"
+            };
+            Problem::new("RabbitMQ", why, remedy)
+        })
+    }
+
+    /// Sends an idempotent request, and repeats it on the other nodes if there is no response.
+    pub async fn call<T>(
+        &self,
+        mut send: impl AsyncFnMut(&Client, &str) -> std::result::Result<T, Error>,
+    ) -> Result<T> {
+        let mut attempts = self.addresses.len();
+        loop {
+            let address = self
+                .addresses
+                .get(self.current.get())
+                .map_or("", String::as_str);
+            match send(&self.client, address).await {
+                Err(Error::Unreachable { .. }) if attempts > 1 => attempts -= 1,
+                result => return result.map_err(|error| (self.explain)(&error)),
+            }
+            self.current
+                .set((self.current.get() + 1) % self.addresses.len());
+        }
+    }
+
+    pub async fn get(&self, path: &[&str]) -> Result<Value> {
+        self.call(async |client, address| client.get(address, path, &[CURRENT]).await)
+            .await
+    }
+
+    /// Reads an object, or null if it does not exist.
+    pub async fn find(&self, path: &[&str]) -> Result<Value> {
+        self.call(
+            async |client, address| match client.get(address, path, &[]).await {
+                Err(error) if error.status() == Some(404) => Ok(Value::Null),
+                result => result,
+            },
+        )
+        .await
+    }
+
+    pub async fn list(&self, path: &[&str]) -> Result<Vec<Value>> {
+        self.call(async |client, address| client.get(address, path, &[CURRENT]).await)
+            .await
+    }
+
+    /// Visits the entries of a long list as they arrive.
+    pub async fn scan(
+        &self,
+        list: &str,
+        query: &[(&str, &str)],
+        visit: &mut dyn FnMut(Value),
+    ) -> Result<()> {
+        self.call(async |client, address| {
+            client.for_each(address, &[list], query, &mut *visit).await
+        })
+        .await
+    }
+
+    pub async fn nodes(&self) -> Result<Vec<Node>> {
+        self.call(async |client, address| client.nodes(address).await)
+            .await
+    }
+
+    pub async fn export(&self) -> Result<String> {
+        self.call(async |client, address| client.export_definitions(address).await)
+            .await
+    }
+
+    pub async fn declare(&self, id: &Id, fields: &Value) -> Result<()> {
+        self.call(async |client, address| client.declare(address, id, fields).await)
+            .await
+    }
+
+    pub async fn delete(&self, id: &Id) -> Result<()> {
+        self.call(async |client, address| client.delete(address, id).await)
+            .await
+    }
+}

@@ -1,0 +1,199 @@
+//! Decides whether a queue's messages can move without loss. A target confirms even the messages that it is about to drop.
+
+use midships_model::rabbitmq::migration::Migration;
+
+use super::queues::{Key, Queue};
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Decision {
+    Move,
+    /// Move only this many messages, because the target has a length limit.
+    Batch(u64),
+    /// The target's length limit leaves no room for another batch.
+    Full,
+    /// The queue does not exist on the target.
+    Missing,
+    /// Moving is unsafe at the moment.
+    Wait(&'static str),
+    /// Moving is impossible, or needs other values.
+    Never(&'static str),
+    Skip,
+}
+
+impl Decision {
+    pub fn obstacle(self) -> Option<&'static str> {
+        Some(match self {
+            Self::Move | Self::Batch(_) => return None,
+            Self::Full => {
+                "they exceed the queue's length limit here; start its consumers or raise the limit"
+            }
+            Self::Missing => {
+                "the queue cannot be created here; it may need tuning.permitDeprecatedFeatures=true"
+            }
+            Self::Wait(why) | Self::Never(why) => why,
+            Self::Skip => "it is in migration.skipQueues",
+        })
+    }
+}
+
+pub(super) fn decide(
+    settings: &Migration,
+    key: &Key,
+    source: &Queue,
+    target: Option<&Queue>,
+) -> Decision {
+    if settings.skips(&key.name) {
+        return Decision::Skip;
+    }
+    if let Some(why) = source.temporary {
+        return Decision::Never(why);
+    }
+    if !matches!(&*source.kind, "classic" | "quorum") {
+        return Decision::Never("a stream or a plugin's queue cannot be drained");
+    }
+    let Some(target) = target else {
+        return Decision::Missing;
+    };
+    if target.temporary.is_some() || target.kind == "stream" {
+        return Decision::Never("the queue is exclusive, auto-delete or a stream here");
+    }
+    if target.kind != source.kind && !settings.allow_type_change {
+        return Decision::Never(
+            "the queue has another type here; set migration.allowTypeChange=true",
+        );
+    }
+    let Some(waiting) = source.messages else {
+        return Decision::Wait("the queue does not respond on the source");
+    };
+    let Some(held) = target.messages.filter(|_| !target.policy.is_null()) else {
+        return Decision::Wait("the queue reports no statistics here");
+    };
+    if target.limit("expires").is_some() && !target.has_consumers {
+        return Decision::Wait(
+            "the queue would expire here with its messages; start its consumers",
+        );
+    }
+    if let Some(ttl) = target.limit("message-ttl") {
+        if source
+            .limit("message-ttl")
+            .is_none_or(|original| ttl < original)
+        {
+            return Decision::Never("the queue has a shorter message TTL here; change its policy");
+        }
+        if source.setting("dead-letter-exchange").is_some()
+            && target.setting("dead-letter-exchange").is_none()
+        {
+            return Decision::Never(
+                "the queue has no dead-letter exchange here; change its policy",
+            );
+        }
+    }
+    fit(source, waiting, target, held)
+}
+
+/// `drop-head` discards the excess. `reject-publish` makes a shovel requeue it until the source's delivery limit discards it.
+fn fit(source: &Queue, waiting: u64, target: &Queue, held: u64) -> Decision {
+    let by_count = target
+        .limit("max-length")
+        .map(|limit| limit.saturating_sub(held));
+    // Sizes vary, so only the whole backlog is known to fit.
+    let by_size = target.limit("max-length-bytes").map(|limit| {
+        let incoming = [source.bytes(), source.limit("max-length-bytes")]
+            .into_iter()
+            .flatten()
+            .min();
+        let fits = incoming
+            .zip(target.bytes())
+            .is_some_and(|(new, old)| new.saturating_add(old) <= limit);
+        if fits { waiting } else { 0 }
+    });
+    match by_count.into_iter().chain(by_size).min() {
+        None => Decision::Move,
+        Some(room) if room >= waiting => Decision::Batch(waiting),
+        Some(room) if room == 0 || source.has_low_delivery_limit() => Decision::Full,
+        Some(room) => Decision::Batch(room),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn queue(messages: u64, policy: Value) -> Queue {
+        Queue {
+            kind: "classic".to_owned(),
+            messages: Some(messages),
+            message_size: Some(10),
+            policy,
+            ..Queue::default()
+        }
+    }
+
+    fn decided(source: &Queue, target: &Queue) -> Decision {
+        decide(
+            &Migration::default(),
+            &Key::of(&Value::Null),
+            source,
+            Some(target),
+        )
+    }
+
+    #[test]
+    fn a_limited_queue_receives_only_what_fits() {
+        for (held, policy, expected) in [
+            (9, json!({}), Decision::Move),
+            (0, json!({"max-length": 50}), Decision::Batch(20)),
+            (45, json!({"max-length": 50}), Decision::Batch(5)),
+            (51, json!({"max-length": 50}), Decision::Full),
+            (5, json!({"max-length-bytes": 250}), Decision::Batch(20)),
+            (
+                6,
+                json!({"max-length-bytes": 250, "max-length": 50}),
+                Decision::Full,
+            ),
+        ] {
+            assert_eq!(
+                decided(&queue(20, json!({})), &queue(held, policy)),
+                expected
+            );
+        }
+        let fragile = queue(20, json!({"delivery-limit": 1}));
+        assert_eq!(
+            decided(&fragile, &queue(0, json!({"max-length": 5}))),
+            Decision::Full
+        );
+    }
+
+    #[test]
+    fn nothing_moves_to_a_queue_that_could_drop_it() {
+        let settings = json!({"message-ttl": 9, "dead-letter-exchange": ""});
+        let source = queue(1, settings.clone());
+        for (policy, why) in [
+            (Value::Null, "no statistics"),
+            (json!({"expires": 1}), "would expire"),
+            (json!({"message-ttl": 8}), "shorter message TTL"),
+            (json!({"message-ttl": 9}), "no dead-letter exchange"),
+        ] {
+            assert!(
+                decided(&source, &queue(0, policy))
+                    .obstacle()
+                    .unwrap()
+                    .contains(why),
+                "{why}"
+            );
+        }
+        let used = Queue {
+            has_consumers: true,
+            ..queue(0, json!({"expires": 1}))
+        };
+        assert_eq!(decided(&source, &used), Decision::Move);
+        assert_eq!(decided(&source, &queue(0, settings)), Decision::Move);
+        let down = Queue {
+            messages: None,
+            ..source
+        };
+        assert!(matches!(decided(&down, &used), Decision::Wait(_)));
+    }
+}

@@ -1,0 +1,223 @@
+//! The checks that precede any change.
+
+use midships_backup::Result;
+use midships_client_rabbitmq::portability::default_queue_type;
+use midships_client_rabbitmq::{INTERNAL_USER, Node};
+use midships_engine::step::Problem;
+use serde_json::Value;
+
+use super::decision::{Decision, decide};
+use super::queues::Queues;
+use super::report::listed;
+use super::session::Session;
+use crate::rabbitmq::text;
+
+/// An estimate of the disk space for a message's properties and index entry.
+const MESSAGE_OVERHEAD: u64 = 256;
+
+pub(super) async fn check(session: &Session<'_>) -> Result<()> {
+    let settings = &session.values.migration;
+    // Unlike most lists, this one fails for a user who is not an administrator, instead of being incomplete.
+    let permissions = session.source.cluster.list(&["permissions"]).await?;
+    let nodes = check_nodes(session).await?;
+    let vhosts = session.source.cluster.list(&["vhosts"]).await?;
+    let names: Vec<_> = vhosts
+        .iter()
+        .map(|vhost| text(vhost, "name").to_owned())
+        .collect();
+    if let Some(unknown) = settings.vhosts.iter().find(|name| !names.contains(name)) {
+        let why = format!("the source has no vhost {unknown:?}");
+        return Err(Problem::new(
+            "migration.vhosts",
+            why,
+            format!("choose from: {}", listed(&names)),
+        ));
+    }
+    let (source, target) = session.queues().await?;
+    let mut vhosts = vhosts;
+    vhosts.retain(|vhost| source.keys().any(|key| vhost["name"] == key.vhost));
+    check_access(session, &vhosts, &permissions).await?;
+    if !settings.allow_type_change {
+        check_types(session, &vhosts, &source, &target).await?;
+    }
+    if !settings.move_messages {
+        return Ok(());
+    }
+    let needed = source
+        .iter()
+        .filter(|(key, queue)| decide(settings, key, queue, None) == Decision::Missing)
+        .map(|(_, queue)| {
+            queue.bytes().unwrap_or(0) + queue.messages.unwrap_or(0) * MESSAGE_OVERHEAD
+        });
+    check_capacity(&nodes, needed.sum())
+}
+
+/// Checks that the source is complete and is another cluster, and returns the target's nodes. A Service name can move to the
+/// target at any time, so this is repeated during the migration.
+pub(super) async fn check_nodes(session: &Session<'_>) -> Result<Vec<Node>> {
+    let (source, target) = (&session.source.cluster, &session.target);
+    let (theirs, ours) = (source.nodes().await?, target.nodes().await?);
+    // Two Kubernetes clusters can have the same node names, but not the same salted hash.
+    let user = ["users", INTERNAL_USER];
+    if theirs
+        .iter()
+        .any(|node| ours.iter().any(|own| own.name == node.name))
+        && source.find(&user).await?["password_hash"] == target.find(&user).await?["password_hash"]
+    {
+        return Err(Problem::new(
+            "migration.managementUrl",
+            "the address leads to this release itself",
+            "use a Service that selects only the old pods, such as their headless Service",
+        ));
+    }
+    if let Some(node) = theirs
+        .iter()
+        .find(|node| !node.running || !node.partitions.is_empty())
+    {
+        return Err(Problem::new(
+            "migration.managementUrl",
+            format!(
+                "source node {} is down or partitioned, so its queues cannot be counted",
+                node.name
+            ),
+            "start it, or remove it with `rabbitmqctl forget_cluster_node`, and upgrade again",
+        ));
+    }
+    Ok(ours)
+}
+
+async fn check_access(
+    session: &Session<'_>,
+    vhosts: &[Value],
+    permissions: &[Value],
+) -> Result<()> {
+    let user = session.source.username.as_str();
+    let can_read = |vhost: &Value| {
+        let mut own = permissions
+            .iter()
+            .filter(|one| one["user"] == user && one["vhost"] == vhost["name"]);
+        own.any(|one| !matches!(text(one, "read"), "" | "^$"))
+    };
+    let closed: Vec<_> = vhosts
+        .iter()
+        .filter(|vhost| !can_read(vhost))
+        .map(|vhost| vhost["name"].to_string())
+        .collect();
+    // The permissions of an LDAP or OAuth 2 user are not listed.
+    if closed.is_empty()
+        || session
+            .source
+            .cluster
+            .find(&["users", user])
+            .await?
+            .is_null()
+    {
+        return Ok(());
+    }
+    Err(Problem::new(
+        "migration.username",
+        format!(
+            "user {user:?} cannot read the queues in these vhosts of the source: {}",
+            listed(&closed)
+        ),
+        "grant access there with `rabbitmqctl set_permissions`, or list the other vhosts in migration.vhosts",
+    ))
+}
+
+/// A client that declares a queue with another type than it has, explicitly or by default, gets `PRECONDITION_FAILED`.
+async fn check_types(
+    session: &Session<'_>,
+    vhosts: &[Value],
+    source: &Queues,
+    target: &Queues,
+) -> Result<()> {
+    let mut changes = Vec::new();
+    for own in session.target.list(&["vhosts"]).await? {
+        let new = default_queue_type(&own);
+        let old = vhosts
+            .iter()
+            .find(|vhost| vhost["name"] == own["name"])
+            .map_or(new, default_queue_type);
+        changes.extend((old != new).then(|| {
+            format!(
+                "vhost {} defaults to {old} on the source and {new} here",
+                own["name"]
+            )
+        }));
+    }
+    for (key, queue) in source {
+        let (old, new) = (&queue.kind, &target.get(key).unwrap_or(queue).kind);
+        if old != new && !session.values.migration.skips(&key.name) {
+            changes.push(format!("{key} is {old} on the source and {new} here"));
+        }
+    }
+    if changes.is_empty() {
+        return Ok(());
+    }
+    Err(Problem::new(
+        "migration.allowTypeChange",
+        listed(&changes),
+        "set topology.vhosts[].defaultQueueType and topology.queues[].type as on the source, and delete the differing queues \
+         here; or, if the clients accept the new types, set migration.allowTypeChange=true",
+    ))
+}
+
+pub(super) fn alarm(nodes: &[Node]) -> Option<String> {
+    let node = nodes
+        .iter()
+        .find(|node| node.mem_alarm || node.disk_free_alarm)?;
+    let resource = if node.mem_alarm { "memory" } else { "disk" };
+    Some(format!("node {} has a {resource} alarm", node.name))
+}
+
+/// One node can host all classic queues and a replica of each quorum queue, so every node needs room for everything.
+fn check_capacity(nodes: &[Node], needed: u64) -> Result<()> {
+    if let Some(why) = alarm(nodes) {
+        return Err(Problem::new(
+            "RabbitMQ",
+            why,
+            "raise server.resources.limits.memory or persistence.storage.size",
+        ));
+    }
+    let free = nodes
+        .iter()
+        .filter_map(|node| Some(node.disk_free?.saturating_sub(node.disk_free_limit?)));
+    match free.min() {
+        Some(free) if free < needed => Err(Problem::new(
+            "persistence.storage.size",
+            format!(
+                "the messages need about {} MiB, but a node has {} MiB until its disk alarm",
+                needed.div_ceil(1 << 20),
+                free >> 20
+            ),
+            "raise it, or move fewer messages at once with migration.skipQueues",
+        )),
+        _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_fullest_node_must_have_room_and_no_alarm() {
+        let mut nodes = [900, 300].map(|free| Node {
+            disk_free: Some(free),
+            disk_free_limit: Some(100),
+            ..Node::default()
+        });
+        assert_eq!(check_capacity(&nodes, 200), Ok(()));
+        assert_eq!(
+            check_capacity(&nodes, 201).unwrap_err().object,
+            "persistence.storage.size"
+        );
+        nodes[0].mem_alarm = true;
+        assert!(
+            check_capacity(&nodes, 0)
+                .unwrap_err()
+                .why
+                .contains("memory alarm")
+        );
+    }
+}

@@ -1,0 +1,155 @@
+//! Reads the queues of a cluster, with their limits and message counts.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use midships_backup::Result;
+use midships_model::rabbitmq::migration::Migration;
+use serde_json::Value;
+
+use super::cluster::{CURRENT, Cluster};
+use crate::rabbitmq::text;
+
+#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub(super) struct Key {
+    pub vhost: String,
+    pub name: String,
+}
+
+impl Key {
+    pub fn of(fields: &Value) -> Self {
+        Self {
+            vhost: text(fields, "vhost").to_owned(),
+            name: text(fields, "name").to_owned(),
+        }
+    }
+}
+
+impl fmt::Display for Key {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "queue {:?} in vhost {:?}", self.name, self.vhost)
+    }
+}
+
+pub(super) type Queues = BTreeMap<Key, Queue>;
+
+#[derive(Debug, Default)]
+pub(super) struct Queue {
+    pub kind: String,
+    /// Why the queue belongs to a client or a plugin, which recreates it when needed.
+    pub temporary: Option<&'static str>,
+    pub arguments: Value,
+    /// Its policy and operator policy, merged. Null until the server reports them.
+    pub policy: Value,
+    pub policy_name: String,
+    /// Ready and unacknowledged messages, unless the queue is down. A quorum queue updates this every five seconds.
+    pub messages: Option<u64>,
+    /// The average size of a message body, from statistics.
+    pub message_size: Option<u64>,
+    pub has_consumers: bool,
+}
+
+/// See [`Queue::temporary`].
+pub(super) fn temporary(fields: &Value) -> Option<&'static str> {
+    if fields["exclusive"] == true {
+        Some("it is exclusive to its connection")
+    } else if fields["auto_delete"] == true {
+        Some("it is auto-delete, so a shovel would delete it")
+    } else if text(fields, "name").starts_with("amq.") {
+        Some("its name is server-generated")
+    } else if fields["arguments"]["x-internal-purpose"].is_string() {
+        Some("it belongs to a federation link")
+    } else {
+        None
+    }
+}
+
+impl Queue {
+    /// A numeric setting. The lower one of the argument and the policy applies.
+    pub fn limit(&self, name: &str) -> Option<u64> {
+        [&self.arguments[format!("x-{name}")], &self.policy[name]]
+            .into_iter()
+            .filter_map(Value::as_u64)
+            .min()
+    }
+
+    /// A text setting. The argument overrides the policy.
+    pub fn setting(&self, name: &str) -> Option<&str> {
+        self.arguments[format!("x-{name}")]
+            .as_str()
+            .or(self.policy[name].as_str())
+    }
+
+    /// Whether it drops a message after a few redeliveries, which stopping a shovel causes.
+    pub fn has_low_delivery_limit(&self) -> bool {
+        self.limit("delivery-limit").is_some_and(|limit| limit < 10)
+    }
+
+    pub fn bytes(&self) -> Option<u64> {
+        match self.messages? {
+            0 => Some(0),
+            count => Some(count.saturating_mul(self.message_size?)),
+        }
+    }
+}
+
+/// Fills in the policies that a cluster without statistics only names. Its operator policies stay unknown.
+pub(super) async fn resolve_policies(cluster: &Cluster, queues: &mut Queues) -> Result<()> {
+    let policies = cluster.list(&["policies"]).await?;
+    for (key, queue) in queues
+        .iter_mut()
+        .filter(|(_, queue)| queue.policy.is_null())
+    {
+        if let Some(policy) = policies
+            .iter()
+            .find(|one| one["vhost"] == key.vhost && one["name"] == queue.policy_name)
+        {
+            queue.policy = policy["definition"].clone();
+        }
+    }
+    Ok(())
+}
+
+/// Combines two lists: the one with current counts silently omits the queues that respond slowly.
+pub(super) async fn read(cluster: &Cluster, settings: &Migration) -> Result<Queues> {
+    let mut queues = Queues::new();
+    let columns = "vhost,name,type,exclusive,auto_delete,arguments,effective_policy_definition,messages,message_bytes,consumers";
+    let mut add = |mut fields: Value| {
+        let messages = fields["messages"].as_u64();
+        let bytes = fields["message_bytes"].as_u64().filter(|bytes| *bytes > 0);
+        let queue = Queue {
+            kind: fields["type"].as_str().unwrap_or("classic").to_owned(),
+            temporary: temporary(&fields),
+            arguments: fields["arguments"].take(),
+            policy: fields["effective_policy_definition"].take(),
+            policy_name: String::new(),
+            // Only the statistics count the messages of a stream.
+            messages: messages.filter(|_| fields["type"] == "stream"),
+            message_size: bytes
+                .zip(messages)
+                .map(|(bytes, count)| bytes.div_ceil(count.max(1))),
+            has_consumers: fields["consumers"].as_u64() > Some(0),
+        };
+        if settings.includes(text(&fields, "vhost")) {
+            queues.insert(Key::of(&fields), queue);
+        }
+    };
+    cluster
+        .scan("queues", &[("columns", columns)], &mut add)
+        .await?;
+    let mut count = |fields: Value| {
+        // A quorum queue without a leader reports 0 messages.
+        let is_up = matches!(text(&fields, "state"), "running" | "idle" | "flow" | "live");
+        if is_up && let Some(queue) = queues.get_mut(&Key::of(&fields)) {
+            queue.messages = queue.messages.max(fields["messages"].as_u64());
+            text(&fields, "policy").clone_into(&mut queue.policy_name);
+        }
+    };
+    let query = [
+        CURRENT,
+        ("enable_queue_totals", "true"),
+        ("columns", "vhost,name,state,messages,policy"),
+    ];
+    cluster.scan("queues", &query, &mut count).await?;
+    Ok(queues)
+}

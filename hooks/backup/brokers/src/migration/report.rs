@@ -1,0 +1,53 @@
+//! The text that tells the user what moved and what did not.
+
+use std::collections::BTreeSet;
+
+use midships_backup::Result;
+
+/// Keeps each part of the report well within the size limit of a ConfigMap.
+const MOST_LINES: usize = 400;
+
+#[derive(Default)]
+pub(super) struct Report {
+    /// Definitions that were not copied, or that differ.
+    pub warnings: BTreeSet<String>,
+    /// Queues whose messages cannot move.
+    pub remaining: Vec<String>,
+    /// The counts of the other queues.
+    pub counts: Vec<String>,
+}
+
+fn first(items: &[String], most: usize) -> Vec<String> {
+    let rest = (items.len() > most).then(|| format!("and {} more", items.len() - most));
+    items.iter().take(most).cloned().chain(rest).collect()
+}
+
+/// The first few items, on one line.
+pub(super) fn listed(items: &[String]) -> String {
+    first(items, 5).join("; ")
+}
+
+impl Report {
+    pub fn render(&self, result: &Result<String>) -> String {
+        let mut lines = vec![match result {
+            Ok(summary) => format!("Done: {summary}"),
+            Err(problem) => format!(
+                "Not finished: {}: {}. Fix: {}",
+                problem.object, problem.why, problem.remedy
+            ),
+        }];
+        let warnings: Vec<_> = self.warnings.iter().cloned().collect();
+        for (label, part) in [
+            ("STAYS ON THE SOURCE: ", &self.remaining),
+            ("WARNING: ", &warnings),
+            ("", &self.counts),
+        ] {
+            lines.extend(
+                first(part, MOST_LINES)
+                    .iter()
+                    .map(|line| format!("{label}{line}")),
+            );
+        }
+        lines.join("\n") + "\n"
+    }
+}

@@ -1,0 +1,109 @@
+//! `rabbitmq-migrate`: runs a release's migration under its lease.
+
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use clap::Args;
+use midships_backup_brokers::migration::{self, Mounts};
+use midships_engine::task::Task;
+use midships_model::rabbitmq::migration::Migration;
+use midships_model::rabbitmq::{Desired, Values};
+
+use super::backup::{self, TIMEOUT};
+use crate::admission;
+use crate::arguments::{Access, Phase};
+use crate::backup::job::Settings;
+use crate::clock::Clock;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::log::note;
+use crate::operate::{told, with_client};
+
+/// The name suffix of the Job and of its report.
+const SUFFIX: &str = "migrate";
+/// Short, so that a node that hangs does not delay the upgrade that repairs it.
+const CLEANUP_TIMEOUT: Duration = Duration::from_secs(10);
+/// It yields, because an upgrade may be what it waits for.
+const TASK: Task = Task {
+    name: "migrate",
+    yields: true,
+    log: note,
+};
+
+/// The arguments of `rabbitmq-migrate`.
+#[derive(Args, Debug)]
+pub struct Arguments {
+    /// Path to desired.json, from the hook's ConfigMap
+    #[arg(long, value_name = "FILE")]
+    desired: PathBuf,
+    #[command(flatten)]
+    access: Access,
+}
+
+pub fn run(arguments: &Arguments) -> Exit {
+    migrate(arguments).map_or_else(
+        |failure| failure.conclude(Clock::start(), None),
+        |()| Exit::Done,
+    )
+}
+
+fn migrate(arguments: &Arguments) -> Result<(), Failure> {
+    let settings = Settings::read(&arguments.desired)?;
+    let (release, file) = (&settings.release, settings.file.typed::<Values>()?);
+    let wanted = &file.values.migration;
+    let deadline = Instant::now() + Duration::from_mins(wanted.timeout_minutes.into());
+    let target = backup::release(&file, &arguments.access, TIMEOUT)?;
+    let mut addresses = target.addresses.clone();
+    addresses.extend(wanted.management_url.split('/').nth(2).map(str::to_owned));
+    admission::wait(&addresses);
+    release.run(&TASK, &|control| {
+        let applied = release
+            .applied()?
+            .map(|it| it.section::<Migration>("migration"))
+            .transpose()?;
+        if !wanted.enabled || applied.as_ref() != Some(wanted) {
+            return Ok(
+                "stopped, because a later revision changed or disabled the migration".to_owned(),
+            );
+        }
+        let publish =
+            |report: &str| release.apply(SUFFIX, &[("report", report.to_owned())].into(), &[]);
+        migration::run(
+            control,
+            (&target, &file.values),
+            &Mounts::default(),
+            deadline,
+            &publish,
+        )
+    })
+}
+
+/// Removes what a disabled migration left. It also runs before the upgrade, which may remove the shovel plugin.
+pub fn clean_up(file: &Desired, access: &Access, phase: Phase) -> Result<(), Failure> {
+    if file.values.migration.enabled {
+        return Ok(());
+    }
+    let is_after = phase == Phase::After;
+    if is_after {
+        // Helm keeps the Job of a hook that is no longer rendered.
+        let name = format!("{}-{SUFFIX}", file.full_name);
+        with_client(&file.namespace, async |client| {
+            if let Err(error) = client.delete_job(&name).await {
+                note(&format!("WARNING: cannot delete Job {name}: {error}"));
+            }
+            Ok(())
+        })?;
+    }
+    match migration::clean_up(&backup::release(file, access, CLEANUP_TIMEOUT)?, is_after) {
+        Ok(count) if count > 0 => note(&format!(
+            "deleted {count} shovels of an unfinished migration"
+        )),
+        Err(problem) if is_after => note(&format!(
+            "WARNING: cannot check for migration shovels: {}",
+            told(&problem)
+        )),
+        // Before the upgrade, the cluster may be down.
+        _ => {}
+    }
+    Ok(())
+}

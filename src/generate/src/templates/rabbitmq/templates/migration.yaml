@@ -1,0 +1,48 @@
+{{/* The Job that migrates definitions and messages from another cluster. */}}
+<% from "shared/backup" import account, hook %>
+<% from "shared/macros" import metadata %>
+{{- if .Values.migration.enabled }}
+{{- $name := include "rabbitmq.fullName" . }}
+{{- $job := (include "rabbitmq.plainJob" . | fromYaml).spec }}
+{{- $pod := $job.template.spec }}
+{{- $hook := first $pod.containers }}
+{{- /* The Job needs time to remove its shovels after its own timeout. */}}
+{{- $_ := set $job "activeDeadlineSeconds" (mul 60 (add .Values.migration.timeoutMinutes 2)) }}
+{{- $_ := set $pod "serviceAccountName" (print $name "-migrate") }}
+{{- $_ := set $hook "args" (prepend $hook.args "rabbitmq-migrate") }}
+{{- $keys := list (dict "key" .Values.migration.secretKey "path" "password") (dict "key" "username" "path" "username") }}
+{{- $secrets := dict "source" (dict "secretName" .Values.migration.secretName "items" $keys) "source-tls" (dict "secretName" .Values.migration.tlsSecretName) }}
+{{- range $volume, $secret := $secrets }}
+{{- if $secret.secretName }}
+{{- $_ := set $pod "volumes" (append $pod.volumes (dict "name" $volume "secret" (set $secret "optional" true))) }}
+{{- $_ := set $hook "volumeMounts" (append $hook.volumeMounts (dict "name" $volume "mountPath" (print "/etc/midships-" $volume) "readOnly" true)) }}
+{{- end }}
+{{- end }}
+# The Job writes its report here, because Helm deletes the log of a successful Job.
+apiVersion: v1
+kind: ConfigMap
+<< metadata("{{ $name }}-migrate", "hook") >>
+<< account("{{ $name }}-migrate", "{{ $name }}", false, has_report=true) >>
+<< hook("{{ $name }}-migrate", "post-install,post-upgrade", 7, "toYaml $job") >>
+{{- if .Values.networkPolicy.egress.enabled }}
+{{- $management := .Values.migration.managementUrl }}
+{{- $amqp := .Values.migration.amqpUrl | default (ternary "amqps://source" "amqp://source" (hasPrefix "https:" $management)) }}
+{{- range $component, $url := dict "hook" (urlParse $management) "server" (urlParse $amqp) }}
+---
+# A NetworkPolicy cannot name a host, so this allows the source's port at any address.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+<< metadata("{{ $name }}-migrate-{{ $component }}") >>
+spec:
+  policyTypes:
+    - Egress
+  podSelector:
+    matchLabels:
+      midships/cluster: {{ $name }}
+      midships/component: {{ $component }}
+  egress:
+    - ports:
+        - port: {{ regexFind ":[0-9]+$" $url.host | trimPrefix ":" | default (get (dict "http" 80 "https" 443 "amqp" << amqpPort >> "amqps" << amqpTlsPort >>) $url.scheme) }}
+{{- end }}
+{{- end }}
+{{- end }}
