@@ -139,7 +139,7 @@ fn the_master_is_found_through_its_replica() {
     let mut sites = start().with(REMOTE, |one| one.is_fenced = true);
     for index in 0..3 {
         sites = sites.with(&local(index), |one| {
-            one.master = Some("remote-replica".to_owned())
+            one.master = Some("remote-replica".to_owned());
         });
     }
     let (outcome, end) = sites.run(cutover(SourceWrites::Stop), Run::After);
