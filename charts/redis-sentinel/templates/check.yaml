@@ -1,6 +1,6 @@
 {{- include "redis-sentinel.prepare" . -}}
 {{/* The pod of `helm test`. The hook image of version 0.1 does not have its command. */}}
-{{- if not (or .midships.hasOldValues (hasPrefix "0.1." (toString .Values.hook.image.tag))) }}
+{{- if not (hasPrefix "0.1." (toString .Values.hook.image.tag)) }}
 apiVersion: v1
 kind: Pod
 metadata:

@@ -194,3 +194,10 @@ fn a_small_volume_limits_maxmemory_in_the_chart_and_the_hook() {
         assert_eq!(typed.data_megabytes(), Some(expected));
     }
 }
+
+#[test]
+fn a_misspelled_reference_gets_a_suggestion() {
+    let values = "server: {pod: {envFrom: [{secretRef: {name: a, optinal: true}}]}}";
+    let findings = midships_generate::validate("redis", values, None).unwrap();
+    assert_eq!(findings[0].hint, "did you mean `optional`?");
+}
