@@ -46,7 +46,7 @@ questions:
     type: "boolean"
   - variable: nameLabel
     label: "名称标签"
-    description: "替换 Pod 标签 app.kubernetes.io/name 中的 Chart 名。其他系统的 Service 按该标签选择 Pod 时请设置。更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    description: "替换 Pod 标签 app.kubernetes.io/name 中的 Chart 名。其他系统的 Service 按该标签选择 Pod 时请设置。更改会触发滚动重启，仅位于一个 Broker 组或没有副本的主题会中断服务。Broker 使用 EmptyDir 存储时，为避免数据丢失，更改会被拒绝。"
     group: "常规 – 专家"
     type: "string"
     max_length: 63

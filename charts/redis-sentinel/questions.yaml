@@ -60,7 +60,7 @@ questions:
     type: "boolean"
   - variable: nameLabel
     label: "Name label"
-    description: "Replaces the chart name in the pod label app.kubernetes.io/name. Set it if another system's Service selects that label. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    description: "Replaces the chart name in the pod label app.kubernetes.io/name. Set it if another system's Service selects that label. Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
     group: "General – Expert"
     type: "string"
     max_length: 63

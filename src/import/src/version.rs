@@ -98,7 +98,7 @@ impl Product {
                 .filter_map(|name| Some((<[u32; 2]>::try_from(numbers(name)).ok()?.into(), name)))
                 .collect()
         } else {
-            let versions = redis::version::Version::ALL.iter();
+            let versions = redis::version::Version::SUPPORTED.iter();
             versions
                 .filter(|version| version.is_valkey() == (self == Self::Valkey))
                 .map(|version| (version.number(), version.name()))

@@ -112,21 +112,12 @@ pub(super) struct ServerChecks {
     #[schemars(title = "Check replacement pods")]
     #[schemars(extend("x-title-zh" = "检查替换 Pod", "x-help-zh" = "滚动重启前，用一个临时 Pod 检查新 Pod 能否通过准入、完成调度并拉取镜像。", "x-mutability" = "online", "x-since" = "0.2.0"))]
     check_replacements: bool,
-    /// Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service selects that label.
-    #[schemars(
-        title = "Name label",
-        regex(pattern = r"^([a-z0-9]([a-z0-9-]*[a-z0-9])?)?$"),
-        length(max = 63)
-    )]
-    #[schemars(extend("x-title-zh" = "名称标签", "x-help-zh" = "替换 Pod 标签 app.kubernetes.io/name 中的 Chart 名。其他系统的 Service 按该标签选择 Pod 时请设置。", "x-mutability" = "restart", "x-since" = "0.2.0"))]
-    name_label: String,
 }
 
 impl Default for ServerChecks {
     fn default() -> Self {
         Self {
             check_replacements: true,
-            name_label: String::new(),
         }
     }
 }

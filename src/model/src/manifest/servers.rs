@@ -12,6 +12,14 @@ use crate::fields::{NAME_OR_EMPTY_PATTERN, Passed, annotations_schema};
 #[derive(Default, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct ServerRoot {
+    /// Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service selects that label.
+    #[schemars(
+        title = "Name label",
+        regex(pattern = r"^([a-z0-9]([a-z0-9-]*[a-z0-9])?)?$"),
+        length(max = 63)
+    )]
+    #[schemars(extend("x-title-zh" = "名称标签", "x-help-zh" = "替换 Pod 标签 app.kubernetes.io/name 中的 Chart 名。其他系统的 Service 按该标签选择 Pod 时请设置。", "x-since" = "0.2.0"))]
+    name_label: String,
     /// The `ServiceAccount` of the workload.
     #[schemars(title = "ServiceAccount")]
     #[schemars(extend("x-title-zh" = "ServiceAccount", "x-help-zh" = "工作负载的 ServiceAccount。"))]

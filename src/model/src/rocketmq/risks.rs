@@ -32,7 +32,13 @@ pub(super) fn assess(old: &Values, new: &Values, assessment: &mut Assessment) {
     }
     if new.name_servers.source == NameServerSource::Own && new.name_servers.count == 1 {
         let mut restarts = assessment.restarts_outside("brokers");
-        let shared = ["nameServers", "imageRegistry", "imagePullSecrets", "tls"];
+        let shared = [
+            "nameServers",
+            "imageRegistry",
+            "imagePullSecrets",
+            "nameLabel",
+            "tls",
+        ];
         restarts.retain(|path| shared.iter().any(|group| is_within(path, group)));
         assessment.warn(
             Downtime,
