@@ -14,12 +14,14 @@ questions:
     type: "string"
     max_length: 127
     show_if: "liveSource.enabled=false"
+    if: "liveSource.enabled in [false]"
   - variable: backup
     label: "备份 ID"
     description: "midships-hook backup list 列出的 ID，或 latest。更改会再次执行恢复；若 overwrite 允许，将覆盖已有数据。"
     group: "常规"
     type: "string"
     show_if: "liveSource.enabled=false"
+    if: "liveSource.enabled in [false]"
   - variable: overwrite
     label: "覆盖已有数据"
     description: "如何处理目标中的数据。被覆盖的数据只能通过备份找回，helm rollback 和 helm uninstall 都无法找回。更改随升级生效，不重启任何 Pod。"
@@ -38,6 +40,7 @@ questions:
     group: "常规 – 高级"
     type: "array[string]"
     show_if: "liveSource.enabled=false"
+    if: "liveSource.enabled in [false]"
   - variable: identitySecretName
     label: "私钥 Secret"
     description: "键 identity 中存有 age 私钥的 Secret。恢复加密的备份时必填。更改随升级生效，不重启任何 Pod。"
@@ -45,6 +48,7 @@ questions:
     type: "string"
     max_length: 253
     show_if: "liveSource.enabled=false"
+    if: "liveSource.enabled in [false]"
   - variable: backupFirst
     label: "覆盖前备份"
     description: "若目标已启用备份，则在覆盖前先备份目标。备份失败时不会覆盖任何数据。更改随升级生效，不重启任何 Pod。"
@@ -144,6 +148,7 @@ questions:
     type: "enum"
     options: ["S3", "PVC"]
     show_if: "liveSource.enabled=false"
+    if: "liveSource.enabled in [false]"
   - variable: source.s3.bucket
     label: "S3：存储桶"
     description: "已有存储桶的名称。更改随升级生效，不重启任何 Pod。"
@@ -152,6 +157,7 @@ questions:
     max_length: 255
     required: true
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: source.s3.endpoint
     label: "S3：访问端点"
     description: "S3 API 的 URL，不含存储桶。留空表示 Amazon S3。更改随升级生效，不重启任何 Pod。"
@@ -159,6 +165,7 @@ questions:
     type: "string"
     max_length: 255
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: source.s3.region
     label: "S3：区域"
     description: "存储桶所在的区域。更改随升级生效，不重启任何 Pod。"
@@ -167,6 +174,7 @@ questions:
     min_length: 1
     max_length: 64
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: source.s3.authentication
     label: "S3：凭据来源"
     description: "凭据的来源。不会使用实例元数据服务提供的节点凭据。更改随升级生效，不重启任何 Pod。"
@@ -174,6 +182,7 @@ questions:
     type: "enum"
     options: ["Secret", "WebIdentity"]
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: source.s3.secretName
     label: "S3：凭据 Secret"
     description: "包含 AWS_ACCESS_KEY_ID、AWS_SECRET_ACCESS_KEY 及可选 AWS_SESSION_TOKEN 的 Secret。更改随升级生效，不重启任何 Pod。"
@@ -182,6 +191,7 @@ questions:
     max_length: 253
     required: true
     show_if: "liveSource.enabled=false&&source.type=S3&&source.s3.authentication=Secret"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"] && source.s3.authentication in [\"Secret\"]"
   - variable: source.s3.roleArn
     label: "S3：角色 ARN"
     description: "要扮演的角色，须信任 Job 的 ServiceAccount。更改随升级生效，不重启任何 Pod。"
@@ -190,6 +200,7 @@ questions:
     max_length: 2048
     required: true
     show_if: "liveSource.enabled=false&&source.type=S3&&source.s3.authentication=WebIdentity"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"] && source.s3.authentication in [\"WebIdentity\"]"
   - variable: source.claimName
     label: "PVC 名称"
     description: "Release 所在命名空间中已有 PVC 的名称。chart 不会删除它。更改随升级生效，不重启任何 Pod。"
@@ -198,6 +209,7 @@ questions:
     max_length: 253
     required: true
     show_if: "liveSource.enabled=false&&source.type=PVC"
+    if: "liveSource.enabled in [false] && source.type in [\"PVC\"]"
   - variable: source.s3.addressing
     label: "S3：寻址方式"
     description: "存储桶名称位于路径中还是主机名中。更改随升级生效，不重启任何 Pod。"
@@ -205,6 +217,7 @@ questions:
     type: "enum"
     options: ["Path", "VirtualHost"]
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: source.s3.caSecretName
     label: "S3：CA Secret"
     description: "除公共 CA 外，还信任该 Secret 中的 ca.crt。更改随升级生效，不重启任何 Pod。"
@@ -212,6 +225,7 @@ questions:
     type: "string"
     max_length: 253
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: source.prefix
     label: "路径前缀"
     description: "存储桶或卷中的目录。备份存放在 PREFIX/NAMESPACE/FULLNAME 下。更改随升级生效，不重启任何 Pod。"
@@ -219,6 +233,7 @@ questions:
     type: "string"
     max_length: 255
     show_if: "liveSource.enabled=false"
+    if: "liveSource.enabled in [false]"
   - variable: source.s3.stsEndpoint
     label: "S3：STS 端点"
     description: "令牌服务的 URL。留空时使用 endpoint，若其也为空则使用该区域的 AWS STS。更改随升级生效，不重启任何 Pod。"
@@ -226,6 +241,7 @@ questions:
     type: "string"
     max_length: 255
     show_if: "liveSource.enabled=false&&source.type=S3&&source.s3.authentication=WebIdentity"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"] && source.s3.authentication in [\"WebIdentity\"]"
   - variable: source.s3.audience
     label: "S3：令牌受众"
     description: "投射的 ServiceAccount 令牌的 audience。更改随升级生效，不重启任何 Pod。"
@@ -234,6 +250,7 @@ questions:
     min_length: 1
     max_length: 255
     show_if: "liveSource.enabled=false&&source.type=S3&&source.s3.authentication=WebIdentity"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"] && source.s3.authentication in [\"WebIdentity\"]"
   - variable: source.s3.proxyUrl
     label: "S3：代理 URL"
     description: "S3 和 STS 请求使用的 HTTP 代理地址，不含凭据。更改随升级生效，不重启任何 Pod。"
@@ -241,6 +258,7 @@ questions:
     type: "string"
     max_length: 255
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: source.s3.checksum
     label: "S3：上传校验和"
     description: "上传请求的校验和请求头。启用对象锁定的存储桶要求提供，部分服务则会拒绝。更改随升级生效，不重启任何 Pod。"
@@ -248,6 +266,7 @@ questions:
     type: "enum"
     options: ["Auto", "SHA256", "None"]
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: authentication.secretName
     label: "密码 Secret"
     description: "目标的 authentication.secretName。目标的密码为自动生成或没有密码时留空。更改随升级生效，不重启任何 Pod。"

@@ -14,12 +14,14 @@ questions:
     type: "string"
     max_length: 127
     show_if: "liveSource.enabled=false"
+    if: "liveSource.enabled in [false]"
   - variable: backup
     label: "Backup ID"
     description: "ID from midships-hook backup list, or latest. Changing this starts another restore, which replaces data if overwrite allows it."
     group: "General"
     type: "string"
     show_if: "liveSource.enabled=false"
+    if: "liveSource.enabled in [false]"
   - variable: overwrite
     label: "Overwrite existing data"
     description: "What happens to data in the target. Only a backup brings overwritten data back; helm rollback and helm uninstall do not. Changes apply without a restart."
@@ -38,6 +40,7 @@ questions:
     group: "General – Advanced"
     type: "array[string]"
     show_if: "liveSource.enabled=false"
+    if: "liveSource.enabled in [false]"
   - variable: identitySecretName
     label: "Private key Secret"
     description: "Secret whose key identity holds the age private key. Required for an encrypted backup. Changes apply without a restart."
@@ -45,6 +48,7 @@ questions:
     type: "string"
     max_length: 253
     show_if: "liveSource.enabled=false"
+    if: "liveSource.enabled in [false]"
   - variable: backupFirst
     label: "Back up first"
     description: "Back up the target before overwriting it, if it has backups enabled. If that fails, nothing is overwritten. Changes apply without a restart."
@@ -144,6 +148,7 @@ questions:
     type: "enum"
     options: ["S3", "PVC"]
     show_if: "liveSource.enabled=false"
+    if: "liveSource.enabled in [false]"
   - variable: source.s3.bucket
     label: "S3: Bucket"
     description: "Name of an existing bucket. Changes apply without a restart."
@@ -152,6 +157,7 @@ questions:
     max_length: 255
     required: true
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: source.s3.endpoint
     label: "S3: Endpoint"
     description: "URL of the S3 API, without the bucket. Leave empty for Amazon S3. Changes apply without a restart."
@@ -159,6 +165,7 @@ questions:
     type: "string"
     max_length: 255
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: source.s3.region
     label: "S3: Region"
     description: "Region of the bucket. Changes apply without a restart."
@@ -167,6 +174,7 @@ questions:
     min_length: 1
     max_length: 64
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: source.s3.authentication
     label: "S3: Credentials source"
     description: "Source of the credentials. Node credentials from an instance metadata service are never used. Changes apply without a restart."
@@ -174,6 +182,7 @@ questions:
     type: "enum"
     options: ["Secret", "WebIdentity"]
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: source.s3.secretName
     label: "S3: Credentials Secret"
     description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. Changes apply without a restart."
@@ -182,6 +191,7 @@ questions:
     max_length: 253
     required: true
     show_if: "liveSource.enabled=false&&source.type=S3&&source.s3.authentication=Secret"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"] && source.s3.authentication in [\"Secret\"]"
   - variable: source.s3.roleArn
     label: "S3: Role ARN"
     description: "Role to assume. It must trust the Job's ServiceAccount. Changes apply without a restart."
@@ -190,6 +200,7 @@ questions:
     max_length: 2048
     required: true
     show_if: "liveSource.enabled=false&&source.type=S3&&source.s3.authentication=WebIdentity"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"] && source.s3.authentication in [\"WebIdentity\"]"
   - variable: source.claimName
     label: "PVC name"
     description: "Name of an existing PVC in the release's namespace. The chart never deletes it. Changes apply without a restart."
@@ -198,6 +209,7 @@ questions:
     max_length: 253
     required: true
     show_if: "liveSource.enabled=false&&source.type=PVC"
+    if: "liveSource.enabled in [false] && source.type in [\"PVC\"]"
   - variable: source.s3.addressing
     label: "S3: Addressing style"
     description: "Whether the bucket is part of the path or of the host name. Changes apply without a restart."
@@ -205,6 +217,7 @@ questions:
     type: "enum"
     options: ["Path", "VirtualHost"]
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: source.s3.caSecretName
     label: "S3: CA Secret"
     description: "Secret whose ca.crt is trusted in addition to the public CAs. Changes apply without a restart."
@@ -212,6 +225,7 @@ questions:
     type: "string"
     max_length: 253
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: source.prefix
     label: "Path prefix"
     description: "Directory in the bucket or volume. Backups are stored under PREFIX/NAMESPACE/FULLNAME. Changes apply without a restart."
@@ -219,6 +233,7 @@ questions:
     type: "string"
     max_length: 255
     show_if: "liveSource.enabled=false"
+    if: "liveSource.enabled in [false]"
   - variable: source.s3.stsEndpoint
     label: "S3: STS endpoint"
     description: "URL of the token service. Leave empty to use endpoint if that is set, or else AWS STS in the region. Changes apply without a restart."
@@ -226,6 +241,7 @@ questions:
     type: "string"
     max_length: 255
     show_if: "liveSource.enabled=false&&source.type=S3&&source.s3.authentication=WebIdentity"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"] && source.s3.authentication in [\"WebIdentity\"]"
   - variable: source.s3.audience
     label: "S3: Token audience"
     description: "Audience of the projected ServiceAccount token. Changes apply without a restart."
@@ -234,6 +250,7 @@ questions:
     min_length: 1
     max_length: 255
     show_if: "liveSource.enabled=false&&source.type=S3&&source.s3.authentication=WebIdentity"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"] && source.s3.authentication in [\"WebIdentity\"]"
   - variable: source.s3.proxyUrl
     label: "S3: Proxy URL"
     description: "URL of an HTTP proxy for S3 and STS requests, without credentials. Changes apply without a restart."
@@ -241,6 +258,7 @@ questions:
     type: "string"
     max_length: 255
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: source.s3.checksum
     label: "S3: Upload checksum"
     description: "Checksum header of uploads. Buckets with Object Lock require one, and some services reject it. Changes apply without a restart."
@@ -248,6 +266,7 @@ questions:
     type: "enum"
     options: ["Auto", "SHA256", "None"]
     show_if: "liveSource.enabled=false&&source.type=S3"
+    if: "liveSource.enabled in [false] && source.type in [\"S3\"]"
   - variable: authentication.secretName
     label: "Password Secret"
     description: "The target's authentication.secretName. Leave empty if its password is generated or it has none. Changes apply without a restart."

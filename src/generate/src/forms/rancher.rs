@@ -93,6 +93,9 @@ fn question(text: &mut String, field: &Field<'_>, label: &str, help: &str, tab: 
     if !field.visible.is_always() {
         let (key, text) = condition(field.visible);
         lines.push((key, json!(text)));
+        if key == "show_if" {
+            lines.extend(strict_condition(field.visible).map(|text| ("if", json!(text))));
+        }
     }
     // Writing to a String cannot fail.
     let _ = writeln!(text, "  - variable: {}", field.path);
@@ -155,6 +158,14 @@ fn condition(condition: &Condition) -> (&'static str, String) {
     } else {
         ("if", terms.join(" && "))
     }
+}
+
+/// An `if` to accompany a `show_if` that compares with false. Rancher's `==` also takes 0, "" and [] for false, but its `in` does not.
+fn strict_condition(condition: &Condition) -> Option<String> {
+    let terms = condition.terms.iter();
+    let is_needed = terms.clone().any(|term| term.values == [false]);
+    let terms = terms.map(|term| format!("{} in {}", term.path, json!(term.values)));
+    is_needed.then(|| terms.collect::<Vec<_>>().join(" && "))
 }
 
 #[cfg(test)]
