@@ -71,7 +71,7 @@ await browse(directory, async ({ page, judge, tab }) => {
   await page.getByText("REPOSITORY/trial-cache --version 1.0.0").waitFor();
   // A file of values that named the image of the operations would hold it fast in later versions.
   await page.locator("#effect pre", { hasText: "shards:" }).waitFor();
-  await page.locator("#effect pre", { hasText: "hook:" }).waitFor({ state: "detached" });
+  await page.locator("#effect pre", { hasText: /\bimage:/ }).waitFor({ state: "detached" });
   await page.getByLabel("Replicas per shard", { exact: true }).waitFor({ state: "detached" });
   await judge("settings");
 

@@ -1,5 +1,5 @@
 // The input for one field, with its help.
-import { useContext, useMemo } from "react";
+import { useContext, useMemo, useState } from "react";
 import { Autocomplete, Box, FormControlLabel, FormHelperText, ListItemText, MenuItem, Switch, TextField } from "@mui/material";
 import { helpOf, titleOf } from "./form-model.js";
 import { RjsfPage } from "./form.jsx";
@@ -39,6 +39,7 @@ export function FieldInput(props) {
   const { field: { path, schema }, ui, value, hasError, onChange } = props;
   const language = useContext(Language);
   const word = useWords();
+  const [isOpen, setIsOpen] = useState(false);
   if (isCollection(schema)) {
     return <Collection {...props} />;
   }
@@ -78,10 +79,18 @@ export function FieldInput(props) {
   /** @type {(text: string) => void} */
   const enter = (text) => onChange(schema.type === "integer" && /^-?\d{1,15}$/.test(text) ? Number(text) : text);
   if (schema.examples) {
+    // Typing closes the list, which would cover the field's errors.
     return (
       <Autocomplete id={id} freeSolo forcePopupIcon disableClearable selectOnFocus size="small" options={schema.examples.map(String)}
         filterOptions={(options) => options} value={String(value)} inputValue={String(value)} openText={word("showChoices")}
-        onInputChange={(event, text) => event && enter(text)} renderInput={(input) => <TextField {...input} {...common} />} />
+        open={isOpen} onOpen={(event) => setIsOpen(event.type !== "change")} onClose={() => setIsOpen(false)}
+        onInputChange={(event, text) => {
+          if (event) {
+            setIsOpen(false);
+            enter(text);
+          }
+        }}
+        renderInput={(input) => <TextField {...input} {...common} />} />
     );
   }
   // Publishing replaces this field's default, so the default is shown as empty.
