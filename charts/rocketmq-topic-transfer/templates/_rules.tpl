@@ -1,6 +1,6 @@
 {{/* What the schema cannot say: each rule writes a line `path|found` for what it refuses. */}}
 
-{{- define "rocketmq-topic-transfer.rule.topic-is-named" -}}
+{{- define "rocketmq-topic-transfer.rule.required" -}}
 {{- if (not (or $.Values.topic $.Values.topics)) }}
 topic|{{ "no value" }}
 {{- end }}
@@ -123,7 +123,7 @@ Release.Name|{{ (printf "%v with %v characters" (include "rocketmq-topic-transfe
 {{- $hidden := list }}
 {{- $violations := list }}
 {{- $taken := list }}
-{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.topic-is-named" .) }}
+{{- range $line := splitList "\n" (include "rocketmq-topic-transfer.rule.required" .) }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a topic name; set topic, or list several in topics" }}

@@ -90,7 +90,9 @@ fn the_catalogue_has_every_check_and_each_name_once() {
         let rules = [model.rules(), model.advisories()].concat();
         let checks = CHECKS.iter().map(|(check, _)| *check);
         let known: BTreeSet<&str> = checks.chain(rules.iter().map(|rule| rule.id)).collect();
-        let count = CHECKS.len() + rules.len();
+        // The transfer needs `topic` or `topics`, and its rule for that keeps the released id `required`.
+        let shared = usize::from(model.chart == "rocketmq-topic-transfer");
+        let count = CHECKS.len() + rules.len() - shared;
         assert_eq!(known.len(), count, "a rule's name twice: {}", model.chart);
         all.extend(known);
     }

@@ -546,3 +546,10 @@ fn fields_that_are_optional_in_the_base_chart_stay_optional() {
         assert_eq!(validator.is_valid(&values), optional, "{field}");
     }
 }
+
+#[test]
+fn an_offering_may_leave_the_topic_of_a_transfer_to_its_form() {
+    let text = "{chart: rocketmq-topic-transfer, name: move, version: 1.0.0, title: Move, description: Moves a topic.,
+        locked: {source: {release: old}, target: {release: new}}, exposed: [{path: topic}]}";
+    assert_eq!(refused(text), "nothing\n");
+}

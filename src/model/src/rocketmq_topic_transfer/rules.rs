@@ -30,7 +30,8 @@ fn helpers(values: &Values, name: &str) -> Option<u64> {
 /// The rules.
 pub const RULES: &[Rule<Values>] = &[
     rule!(Spec {
-        id: "topic-is-named",
+        // Reports and offerings know an empty `topic` by this id.
+        id: crate::rules::REQUIRED,
         allowed: "a topic name",
         hint: "set topic, or list several in topics",
         check: report("topic", literal("no value"))
