@@ -16,8 +16,8 @@ import processes
 from binaries import build, parts, program
 from nodes import Node
 from places import (
-    BALANCED_RANGE, CACHE, CLIENT_ADDRESS, CONTROL_ADDRESS, DNS_SERVICE_ADDRESS, PARTS, PKI, REGISTRY_ADDRESS, STATE,
-    BedError, fingerprint, lock, run, say,
+    API_ADDRESS, BALANCED_RANGE, CACHE, CLIENT_ADDRESS, CONTROL_ADDRESS, DNS_SERVICE_ADDRESS, IPV6, PARTS, PKI, POD_RANGE,
+    REGISTRY_ADDRESS, SERVICE_RANGE, STATE, BedError, fingerprint, lock, run, say,
 )
 
 CONTROL_NETWORK = "testbed-control"
@@ -109,11 +109,11 @@ def boot(bed_nodes):
     base = [images.built(name) for name in images.BASE]
     STATE.mkdir(parents=True)
     (STATE / "recipe").write_text(recipe())
-    certificates.create({node.name: node.address for node in bed_nodes})
+    certificates.create({node.name: node.node_ip for node in bed_nodes})
     create_mount_points()
     create_network(bed_nodes)
     (STATE / "hosts").write_text(f"127.0.0.1 localhost\n{CONTROL_ADDRESS} registry.local\n")
-    (STATE / "resolv.conf").write_text(f"nameserver {CONTROL_ADDRESS}\noptions timeout:2\n")
+    (STATE / "resolv.conf").write_text(f"nameserver {API_ADDRESS}\noptions timeout:2\n")
     processes.create_group("control")
     start_registry()
     with ThreadPoolExecutor() as pool:
@@ -125,7 +125,7 @@ def boot(bed_nodes):
         say("the API server answers; starting the nodes")
         list(pool.map(Node.start, bed_nodes))
     for file in ("dns.json", "storage.json"):
-        kubectl("apply", "-f", PARTS / file)
+        kubectl("apply", "-f", "-", input=filled_in(file))
     start_helpers(bed_nodes[0])
     wait_for_nodes()
     processes.wait_for("cluster DNS", lambda: unhealthy() == [] and dns_serves())
@@ -134,7 +134,7 @@ def boot(bed_nodes):
 
 def recipe():
     """A hash of everything that a bed is booted from."""
-    return fingerprint(PARTS, *(part.directory for part in parts()))
+    return fingerprint(PARTS, POD_RANGE, *(part.directory for part in parts()))
 
 
 def start_node(node):
@@ -170,9 +170,10 @@ def create_network(bed_nodes):
     switch = ["nsenter", "--net=/run/netns/testbed-switch", "ip", "link"]
     run([*switch, "add", "switch", "type", "bridge"])
     run([*switch, "set", "switch", "up"])
-    members = [(CONTROL_NETWORK, "vcontrol", CONTROL_ADDRESS, None)]
-    members += [(node.network, node.link, node.address, node.pod_range) for node in bed_nodes]
-    for network, link, address, own_range in members:
+    members = [(CONTROL_NETWORK, "vcontrol", CONTROL_ADDRESS, API_ADDRESS, None)]
+    members += [(node.network, node.link, node.address, node.node_ip, node.pod_range) for node in bed_nodes]
+    tables = "ip6tables" if IPV6 else "iptables"
+    for network, link, address, node_ip, own_range in members:
         run(["ip", "netns", "add", network])
         run(["ip", "link", "add", link, "netns", "testbed-switch", "type", "veth", "peer", "name", "eth0", "netns", network])
         run([*switch, "set", link, "master", "switch", "up"])
@@ -180,9 +181,12 @@ def create_network(bed_nodes):
             "ip link set lo up", f"ip addr add {address}/24 dev eth0", "ip link set eth0 up",
             "sysctl -qw net.ipv4.ip_forward=1 net.ipv4.conf.all.rp_filter=0", "ip route add default via 10.200.0.254",
         ]
-        lines += [f"ip route add {node.pod_range} via {node.address}" for node in bed_nodes if node.network != network]
+        if IPV6:
+            lines.append("sysctl -qw net.ipv6.conf.all.forwarding=1 net.ipv6.conf.all.disable_ipv6=0 net.ipv6.conf.default.accept_dad=0")
+            lines += [f"ip addr add {node_ip}/64 dev eth0 nodad", "ip -6 route add default via fd00:200::254"]
+        lines += [f"ip route add {node.pod_range} via {node.node_ip}" for node in bed_nodes if node.network != network]
         if own_range:
-            lines.append(f"iptables -t nat -A POSTROUTING -s {own_range} ! -d 10.244.0.0/16 -j MASQUERADE")
+            lines.append(f"{tables} -t nat -A POSTROUTING -s {own_range} ! -d {POD_RANGE} -j MASQUERADE")
             # `ci/testbed net` is not a pod, so it gets kube-router's mark for admitted packets. Load balancer traffic has the
             # same source address, but was forwarded once and stays subject to NetworkPolicies.
             lines.append(f"iptables -t mangle -A PREROUTING -s {CONTROL_ADDRESS} -m ttl --ttl-eq 64 -j MARK --or-mark 0x10000")
@@ -228,8 +232,8 @@ def start_control_plane():
     spawn("api-server", [
         program("kube-apiserver"),
         f"--etcd-servers={client}",
-        f"--advertise-address={CONTROL_ADDRESS}",
-        "--service-cluster-ip-range=10.96.0.0/12",
+        f"--advertise-address={API_ADDRESS}",
+        f"--service-cluster-ip-range={SERVICE_RANGE}",
         "--authorization-mode=Node,RBAC",
         "--enable-admission-plugins=NodeRestriction,PodSecurity",
         "--allow-privileged=true",
@@ -262,13 +266,25 @@ def start_control_plane():
     spawn("scheduler", [program("kube-scheduler"), "--leader-elect=false"], "scheduler")
 
 
+def filled_in(file: str) -> str:
+    """A configuration file with its %PLACEHOLDERS% replaced."""
+    text = (PARTS / file).read_text()
+    replacements = {
+        "ADDRESS": CONTROL_ADDRESS,
+        "API_ADDRESS": API_ADDRESS,
+        "DNS_SERVICE": DNS_SERVICE_ADDRESS,
+        "FAMILY": "IPv6" if IPV6 else "IPv4",
+        "KUBECONFIG": str(PKI / "dns.conf"),
+        "HOSTS": str(STATE / "hosts"),
+    }
+    for word, value in replacements.items():
+        text = text.replace(f"%{word}%", value)
+    return text
+
+
 def start_helpers(first):
     """Starts what serves the cluster from beside it: DNS, service addresses in the control plane's network, volumes."""
-    corefile = (PARTS / "dns/Corefile").read_text()
-    replacements = {"ADDRESS": CONTROL_ADDRESS, "KUBECONFIG": str(PKI / "dns.conf"), "HOSTS": str(STATE / "hosts")}
-    for word, value in replacements.items():
-        corefile = corefile.replace(f"%{word}%", value)
-    (CONTROL / "Corefile").write_text(corefile)
+    (CONTROL / "Corefile").write_text(filled_in("dns/Corefile"))
     spawn("dns", [program("coredns"), "-conf", CONTROL / "Corefile"])
     # kube-proxy wants to be on a node; which one matters to node ports only, and nobody asks this
     # network for those. It also sends on what comes from outside for balanced Services.
@@ -304,9 +320,9 @@ def wait_for_nodes(bed_nodes=None):
 def dns_serves():
     """Whether the name server of the cluster knows a name of the cluster, asked by its address as pods do."""
     question = (
-        "import socket; s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); s.settimeout(1);"
+        f"import socket; s = socket.socket(socket.{'AF_INET6' if IPV6 else 'AF_INET'}, socket.SOCK_DGRAM); s.settimeout(1);"
         "q = b'\\0\\1\\1\\0\\0\\1\\0\\0\\0\\0\\0\\0' + b''.join(bytes([len(p)]) + p for p in"
-        " b'kubernetes.default.svc.cluster.local'.split(b'.')) + b'\\0\\0\\1\\0\\1';"
+        f" b'kubernetes.default.svc.cluster.local'.split(b'.')) + bytes([0, 0, {28 if IPV6 else 1}, 0, 1]);"
         f"s.sendto(q, ('{DNS_SERVICE_ADDRESS}', 53)); a = s.recv(512); raise SystemExit(a[7] == 0)"
     )
     return processes.succeeds(in_network([sys.executable, "-c", question]))

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import processes
 from binaries import program
-from places import DNS_SERVICE_ADDRESS, DOMAIN, PARTS, PKI, REGISTRY, REGISTRY_ADDRESS, STATE, BedError, run
+from places import DNS_SERVICE_ADDRESS, DOMAIN, IPV6, PARTS, PKI, POD_RANGE, REGISTRY, REGISTRY_ADDRESS, STATE, BedError, run
 
 # Where each directory of STATE/NAME is seen inside the node; the rest of the machine's files are shared by all nodes.
 PLACES = {
@@ -23,7 +23,8 @@ PLACES = {
     "etc-cni": "/etc/cni/net.d",
     "etc-containerd": "/etc/containerd",
 }
-DAEMONS = ["containerd", "kubelet", "proxy", "policy"]
+# The IPv6 rules of this kube-router version name IP sets that do not exist.
+DAEMONS = ["containerd", "kubelet", "proxy", *([] if IPV6 else ["policy"])]
 
 
 class Node:
@@ -35,7 +36,8 @@ class Node:
         self.name, self.number = name, int(name[4:])
         self.state = STATE / name
         self.address = f"10.200.0.{10 + self.number}"
-        self.pod_range = f"10.244.{self.number}.0/24"
+        self.node_ip = f"fd00:200::{10 + self.number}" if IPV6 else self.address
+        self.pod_range = f"fd00:244:{self.number}::/64" if IPV6 else f"10.244.{self.number}.0/24"
         self.network = f"testbed-{name}"
         self.link = f"v{name}"
 
@@ -85,10 +87,11 @@ class Node:
         self.spawn("containerd", ["containerd"])
         processes.wait_for(f"containerd on {self.name}", lambda: processes.succeeds(self.inside(["ctr", "version"])))
         conf = PKI / f"{self.name}.conf"
-        identity = [f"--hostname-override={self.name}", f"--node-ip={self.address}"]
+        identity = [f"--hostname-override={self.name}", f"--node-ip={self.node_ip}"]
         self.spawn("kubelet", [program("kubelet"), f"--config={self.state}/kubelet.json", f"--kubeconfig={conf}", *identity])
         self.spawn("proxy", [program("kube-proxy"), f"--config={self.state}/proxy.json"])
-        self.spawn("policy", [program("network-policy"), PKI / "admin.conf", self.name])
+        if "policy" in DAEMONS:
+            self.spawn("policy", [program("network-policy"), PKI / "admin.conf", self.name])
 
     def spawn(self, name, command):
         """Starts one of the node's daemons."""
@@ -110,7 +113,7 @@ class Node:
         state = self.state
         for directory in [*PLACES, "volumes", "mounts"]:
             (state / directory).mkdir(parents=True, exist_ok=True)
-        ranges = {"type": "host-local", "ranges": [[{"subnet": self.pod_range}]], "routes": [{"dst": "0.0.0.0/0"}]}
+        ranges = {"type": "host-local", "ranges": [[{"subnet": self.pod_range}]], "routes": [{"dst": "::/0" if IPV6 else "0.0.0.0/0"}]}
         plugins = [
             {"type": "ptp", "mtu": 1500, "ipam": ranges},
             {"type": "portmap", "capabilities": {"portMappings": True}},
@@ -157,7 +160,7 @@ def write_proxy_configuration(path, name):
         "kind": "KubeProxyConfiguration",
         "clientConnection": {"kubeconfig": str(PKI / "proxy.conf")},
         "mode": "iptables",
-        "clusterCIDR": "10.244.0.0/16",
+        "clusterCIDR": POD_RANGE,
         "hostnameOverride": name,
         "conntrack": {"maxPerCore": 0, "min": 0, "tcpEstablishedTimeout": "0s", "tcpCloseWaitTimeout": "0s"},
     })

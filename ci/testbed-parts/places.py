@@ -45,7 +45,13 @@ COSIGN = "3.1.3"
 CONTROL_ADDRESS = "10.200.0.1"
 REGISTRY = "registry.local:5000"
 REGISTRY_ADDRESS = f"{CONTROL_ADDRESS}:5000"
-DNS_SERVICE_ADDRESS = "10.96.0.10"
+# With MIDSHIPS_IPV6, pods and Services have only IPv6 addresses. The registry and the bed's own tools still use IPv4.
+IPV6 = bool(os.environ.get("MIDSHIPS_IPV6"))
+API_ADDRESS = "fd00:200::1" if IPV6 else CONTROL_ADDRESS
+POD_RANGE = "fd00:244::/32" if IPV6 else "10.244.0.0/16"
+SERVICE_RANGE = "fd00:96::/112" if IPV6 else "10.96.0.0/12"
+API_SERVICE_ADDRESS = "fd00:96::1" if IPV6 else "10.96.0.1"
+DNS_SERVICE_ADDRESS = "fd00:96::10" if IPV6 else "10.96.0.10"
 DOMAIN = "cluster.local"
 CLIENT_ADDRESS = "10.200.0.200"
 BALANCED_RANGE = "10.200.64.0/24"
