@@ -10,7 +10,7 @@ from .prometheus import monitoring
 from .redis_release import CLUSTER, SENTINEL, SIGN_IN, RedisRelease
 from .trial import Trial, scenario
 
-VERSION = "Redis 7.0"
+VERSION = "Redis 7.4"
 QUICK = (
     "Down NoMaster ServersMissing PersistenceFailing MemoryHigh WritesRejected ReplicationBroken ReplicasMissing "
     "SentinelsMissing SentinelQuorumLost ClusterSlotsUnavailable VolumeFillingUp"

@@ -84,7 +84,7 @@ def sync_without_a_change(trial: Trial, application: Application) -> None:
 def argo_recovery(trial: Trial) -> None:
     """In Argo CD's order, a sync with corrected values replaces a Pending pod and keeps its data."""
     with trial.bed.namespace("accept-argo-recovery") as namespace:
-        release = RedisRelease(trial, namespace, "Redis 7.0")
+        release = RedisRelease(trial, namespace, "Redis 8.6")
         trial.bed.images(release.image)
         application = Application(release)
         trial.figure("first sync", f"{application.sync():.1f} s")

@@ -19,7 +19,7 @@ def terminal(trial: Trial) -> None:
     """In Chromium: a command runs in a pod, an idle shell ends, a read-only token is refused, and Settings follows an upgrade."""
     pictures = screenshots("terminal")
     with trial.bed.namespace("accept-console-terminal") as namespace:
-        release = RedisRelease(trial, namespace, "Redis 7.0")
+        release = RedisRelease(trial, namespace, "Redis 8.6")
         release.install()
         console = reached(trial, namespace, terminal={"enabled": True, "idleTimeoutSeconds": 20})
         account(trial, namespace, "editor", "edit")

@@ -81,7 +81,7 @@ def backups(trial: Trial) -> None:
     """In Chromium: create, list and verify a backup, detect damage, and see a restore's state. A read-only token starts nothing."""
     with trial.bed.namespace("accept-console-backups") as namespace:
         store = ObjectStore(trial, namespace)
-        release = RedisRelease(trial, namespace, "Redis 7.0", values={"backup": {"enabled": True, "destination": store.location}})
+        release = RedisRelease(trial, namespace, "Redis 8.6", values={"backup": {"enabled": True, "destination": store.location}})
         release.install()
         [pod] = release.pod_names()
         release.cli(pod, "SET", "cart", "apples")
@@ -127,7 +127,7 @@ def alerts_and_metrics(trial: Trial) -> None:
     """In Chromium, with a read-only token: key metrics from Prometheus, and an alert for a real fault."""
     trial.bed.images("redis_exporter:1")
     with trial.bed.namespace("accept-console-monitoring") as namespace, monitoring(trial.bed, namespace) as stack:
-        release = RedisRelease(trial, namespace, "Redis 7.0", values=alert_values("Redis", "MemoryHigh"))
+        release = RedisRelease(trial, namespace, "Redis 8.6", values=alert_values("Redis", "MemoryHigh"))
         release.change({"metrics": {"image": {"tag": "1"}}, "alerts": {"runbookUrl": "https://docs.example/runbook"}})
         release.install()
         stack.load(release.full_name)

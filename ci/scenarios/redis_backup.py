@@ -89,14 +89,14 @@ def backup_jobs(trial: Trial) -> None:
     with trial.bed.namespace("accept-redis-backup-jobs") as namespace:
         create_volume(trial, namespace)
         backup = {"enabled": True, "beforeUpgrade": True, "destination": VOLUME, "drill": {"enabled": True}}
-        first = installed(trial, namespace, "first", STANDALONE, "Redis 7.0", {"backup": backup})
+        first = installed(trial, namespace, "first", STANDALONE, "Redis 8.6", {"backup": backup})
         expected = contents(first, fill=10)
         backup_command(first, "create")
         first.succeed("upgrade")
         trial.equal([backup["trigger"] for backup in listed_backups(first)], ["upgrade", "manual"], "triggers of the backups")
         backup_command(first, "drill")
         source = {"source": VOLUME, "release": directory(first)}
-        second = installed(trial, namespace, "second", STANDALONE, "Redis 7.0", {"restore": {"enabled": True, **source}})
+        second = installed(trial, namespace, "second", STANDALONE, "Redis 8.6", {"restore": {"enabled": True, **source}})
         check_restored(second, expected, 0, "the restore at install")
         contents(second, fill=20)
         recover = restorer(second, {**source, "overwrite": "Everything"})
@@ -132,7 +132,7 @@ def backup_restore(trial: Trial) -> None:
         source, expected, acknowledged = back_up_cluster(trial, namespace, store)
 
         values = {"shards": {"count": 5, "replicasPerShard": 0}, "restore": {"enabled": True, **source}}
-        five = installed(trial, namespace, "five", CLUSTER, "Redis 7.0", values)
+        five = installed(trial, namespace, "five", CLUSTER, "Redis 8.6", values)
         check_restored(five, expected, acknowledged, "3 shards into 5")
         for pod in five.pod_names():
             five.cli(pod, "FLUSHALL")
@@ -170,7 +170,7 @@ def back_up_cluster(trial: Trial, namespace: str, store: ObjectStore) -> tuple[V
         "writePauseMilliseconds": 30_000,
         "drill": {"enabled": True},
     }
-    release = installed(trial, namespace, "three", CLUSTER, "Redis 7.0", {"backup": backup})
+    release = installed(trial, namespace, "three", CLUSTER, "Redis 8.6", {"backup": backup})
     expected = contents(release, fill=100)
     with writing(release) as acknowledged:
         trial.equal(backup_command(release, "create").count("reading from replica"), 3, "shards read from a replica")
@@ -183,7 +183,7 @@ def back_up_cluster(trial: Trial, namespace: str, store: ObjectStore) -> tuple[V
     content = store.get(f"{directory(release)}/{listed['id']}/shard-0.rdb.zst.age")
     for command in ([age, "-d", "-i", str(key)], ["zstd", "-d"]):
         content = subprocess.run(command, input=content, stdout=subprocess.PIPE, check=True).stdout
-    trial.equal(content[:9], b"REDIS0010", "the header after `age -d | zstd -d`")
+    trial.equal(content[:9], b"REDIS0013", "the header after `age -d | zstd -d`")
     return {"source": store.location, "release": directory(release), "identitySecretName": "age"}, expected, acknowledged
 
 

@@ -24,7 +24,7 @@ def backup_faults(trial: Trial) -> None:
     with trial.bed.namespace("accept-redis-backup-faults") as namespace:
         store = ObjectStore(trial, namespace)
         backup = {"enabled": True, "destination": store.location, "retention": {"keepLast": 1}}
-        release = installed(trial, namespace, "shop", CLUSTER, "Redis 7.0", {"shards": {"replicasPerShard": 0}, "backup": backup})
+        release = installed(trial, namespace, "shop", CLUSTER, "Redis 7.2", {"shards": {"replicasPerShard": 0}, "backup": backup})
         expected = contents(release, fill=3_000)
         first = killed_backup(release, store)
         store.limit(0)

@@ -51,13 +51,13 @@ def slow_bus(trial: Trial) -> None:
 
 @scenario("redis-cluster-zones", needs_power=True, alone=True)
 def zones(trial: Trial) -> None:
-    """7.0: with two nodes in one zone and the third in another one, each shard has a server in both, without being told to."""
+    """7.4: with two nodes in one zone and the third in another one, each shard has a server in both, without being told to."""
     of_nodes = {"node1": "east", "node2": "east", "node3": "west"}
     with trial.bed.namespace("accept-redis-zones") as namespace, ExitStack() as labels:
         for node, zone in of_nodes.items():
             trial.bed.testbed("kubectl", "label", "node", node, f"{ZONE}={zone}")
             labels.callback(trial.bed.testbed, "kubectl", "label", "node", node, f"{ZONE}-")
-        release = installed(trial, namespace, "Redis 7.0")
+        release = installed(trial, namespace, "Redis 7.4")
         places = {(pod["metadata"]["labels"]["midships/shard"], of_nodes[pod["spec"]["nodeName"]]) for pod in release.pods()}
         trial.equal(len(places), 6, f"zones of each shard ({sorted(places)})")
 
@@ -102,9 +102,9 @@ def heals_older(trial: Trial) -> None:
 
 @scenario("redis-cluster-node-drain", needs_power=True, alone=True)
 def node_drain(trial: Trial) -> None:
-    """7.0: each node is drained in turn under load; masters hand over as their pods stop."""
+    """7.4: each node is drained in turn under load; masters hand over as their pods stop."""
     with trial.bed.namespace("accept-redis-drain") as namespace:
-        release = installed(trial, namespace, "Redis 7.0")
+        release = installed(trial, namespace, "Redis 7.4")
         load = RedisLoad(trial, release.target())
         drain_in_turn(release, load)
         load.finish(repeated=0, longest_gap=LONGEST_GAP)
@@ -124,9 +124,9 @@ def drain_in_turn(release: RedisRelease, load: RedisLoad) -> None:
 
 @scenario("redis-cluster-installed-again")
 def installed_again(trial: Trial) -> None:
-    """7.0: a cluster that is uninstalled and installed again has all its keys and slots."""
+    """7.4: a cluster that is uninstalled and installed again has all its keys and slots."""
     with trial.bed.namespace("accept-redis-again") as namespace:
-        release = installed(trial, namespace, "Redis 7.0")
+        release = installed(trial, namespace, "Redis 7.4")
         check_kept_over_uninstall(release)
         check_slots(release, 3)
 

@@ -23,9 +23,9 @@ TOLD = {"maxmemory-policy": "allkeys-lru", "slowlog-log-slower-than": "2500", "l
 
 @scenario("redis-cluster-settings")
 def settings(trial: Trial) -> None:
-    """7.0: changed settings are taken without a restart and outlive one, and one that no server knows is refused, under load."""
+    """7.2: changed settings are taken without a restart and outlive one, and one that no server knows is refused, under load."""
     with trial.bed.namespace("accept-redis-settings") as namespace:
-        release = RedisRelease(trial, namespace, "Redis 7.0", chart_name=CLUSTER)
+        release = RedisRelease(trial, namespace, "Redis 7.2", chart_name=CLUSTER)
         release.install()
         load = RedisLoad(trial, release.target())
         before = lives(release.pods())
@@ -117,8 +117,8 @@ def check_replicas(release: RedisRelease, number: int) -> None:
 
 @scenario("redis-cluster-certificates")
 def certificates(trial: Trial) -> None:
-    """7.0: the certificate of servers that speak TLS only is renewed under load; all present the new one, and no pod restarts."""
-    check_certificates(trial, "Redis 7.0")
+    """7.2: the certificate of servers that speak TLS only is renewed under load; all present the new one, and no pod restarts."""
+    check_certificates(trial, "Redis 7.2")
 
 
 @scenario("redis-cluster-certificates-valkey-9-1")
@@ -174,9 +174,9 @@ def all_presented(release: RedisRelease) -> set[str]:
 
 @scenario("redis-cluster-volumes")
 def volumes(trial: Trial) -> None:
-    """7.0: volumes grow to twice their size under load, no pod restarts; smaller ones are refused; a rollback keeps them."""
+    """7.2: volumes grow to twice their size under load, no pod restarts; smaller ones are refused; a rollback keeps them."""
     with trial.bed.namespace("accept-redis-volumes") as namespace:
-        release = RedisRelease(trial, namespace, "Redis 7.0", chart_name=CLUSTER)
+        release = RedisRelease(trial, namespace, "Redis 7.2", chart_name=CLUSTER)
         release.install()
         small = release.last_deployed()
         load = RedisLoad(trial, release.target())

@@ -37,9 +37,9 @@ done | "$client" | awk '{ sum += $NF } END { print sum + 0 }'
 # The hook program stands still while its journal is read: beside other work for so long that its calls to servers time out.
 @scenario("redis-cluster-kills", needs_power=True, alone=True)
 def kills(trial: Trial) -> None:
-    """7.0: the hook program is killed with -9 at every boundary of scaling out and in and in the middle of moving slots, under load."""
+    """7.4: the hook program is killed with -9 at every boundary of scaling out and in and in the middle of moving slots, under load."""
     with trial.bed.namespace("accept-redis-kills") as namespace:
-        release = installed(trial, namespace, "Redis 7.0")
+        release = installed(trial, namespace, "Redis 7.4")
         target = release.target()
         filling = Filling(trial, target, 200, (100, 16_384))
         load = RedisLoad(trial, target)
@@ -98,11 +98,11 @@ def adopted(trial: Trial) -> None:
 
 @scenario("redis-cluster-large-slot")
 def large_slot(trial: Trial) -> None:
-    """7.0: one slot with a million keys, which takes many goes, is left half moved; an upgrade finishes it, and keeps a copy that differs."""
+    """7.4: one slot with a million keys, which takes many goes, is left half moved; an upgrade finishes it, and keeps a copy that differs."""
     keys, tag = 1_000_000, "large"
     with trial.bed.namespace("accept-redis-large-slot") as namespace:
         values = {"shards": {"replicasPerShard": 0}, "tuning": {"configuration": {"enable-debug-command": "local"}}}
-        release = RedisRelease(trial, namespace, "Redis 7.0", chart_name=CLUSTER, values=values)
+        release = RedisRelease(trial, namespace, "Redis 7.4", chart_name=CLUSTER, values=values)
         release.change({"server": {"resources": {"limits": {"memory": "512Mi"}}}})
         release.install()
         slot = slot_of(tag)
@@ -157,9 +157,9 @@ def standing(release: RedisRelease) -> dict:
 
 @scenario("redis-cluster-servers-killed", needs_power=True)
 def servers_killed(trial: Trial) -> None:
-    """7.0: the server that gives slots, or takes them, is killed with -9 in the middle, on the way out and in, under load."""
+    """7.4: the server that gives slots, or takes them, is killed with -9 in the middle, on the way out and in, under load."""
     with trial.bed.namespace("accept-redis-killed") as namespace:
-        release = installed(trial, namespace, "Redis 7.0")
+        release = installed(trial, namespace, "Redis 7.4")
         target = release.target()
         filling = Filling(trial, target, 250, (100, 16_384))
         load = RedisLoad(trial, target)
@@ -192,9 +192,9 @@ def servers_killed(trial: Trial) -> None:
 
 @scenario("redis-cluster-source-replaced", needs_power=True)
 def source_replaced(trial: Trial) -> None:
-    """7.0: a server hangs while it gives slots, and its replica takes over; its slots arrive without another upgrade, under load."""
+    """7.4: a server hangs while it gives slots, and its replica takes over; its slots arrive without another upgrade, under load."""
     with trial.bed.namespace("accept-redis-replaced") as namespace:
-        release = installed(trial, namespace, "Redis 7.0")
+        release = installed(trial, namespace, "Redis 7.4")
         target = release.target()
         filling = Filling(trial, target, 250, (100, 16_384))
         load = RedisLoad(trial, target)
@@ -315,9 +315,9 @@ def check_keys(release: RedisRelease) -> None:
 
 @scenario("redis-cluster-out-of-memory")
 def out_of_memory(trial: Trial) -> None:
-    """7.0: fewer shards than fit are refused; a server whose memory is full in the middle stops it, and then it goes on, under load."""
+    """7.4: fewer shards than fit are refused; a server whose memory is full in the middle stops it, and then it goes on, under load."""
     with trial.bed.namespace("accept-redis-memory") as namespace:
-        release = installed(trial, namespace, "Redis 7.0")
+        release = installed(trial, namespace, "Redis 7.4")
         target = release.target()
         filling = Filling(trial, target, 250, (100, 16_384))
         before = standing(release)
@@ -369,9 +369,9 @@ def explained(release: RedisRelease, word: str) -> str:
 
 @scenario("redis-cluster-kill-helm")
 def kill_helm(trial: Trial) -> None:
-    """7.0: the helm client is killed while slots are on their way, out and in; unlocked, an upgrade finishes it, under load."""
+    """7.4: the helm client is killed while slots are on their way, out and in; unlocked, an upgrade finishes it, under load."""
     with trial.bed.namespace("accept-redis-kill-helm") as namespace:
-        release = installed(trial, namespace, "Redis 7.0")
+        release = installed(trial, namespace, "Redis 7.4")
         target = release.target()
         filling = Filling(trial, target, 200, (100, 16_384))
         load = RedisLoad(trial, target)
@@ -393,9 +393,9 @@ def kill_helm(trial: Trial) -> None:
 
 @scenario("redis-cluster-repairs")
 def repairs(trial: Trial) -> None:
-    """7.0: a slot left open with a key on both sides, which the product's own repair gives up, is mended by an upgrade; both copies stay."""
+    """7.4: a slot left open with a key on both sides, which the product's own repair gives up, is mended by an upgrade; both copies stay."""
     with trial.bed.namespace("accept-redis-repairs") as namespace:
-        release = installed(trial, namespace, "Redis 7.0")
+        release = installed(trial, namespace, "Redis 7.4")
         owners = masters(release)
         source, target = owners[:2]
         load = RedisLoad(trial, release.target())

@@ -26,10 +26,10 @@ LEAST_RATE = 2_500
 
 @scenario("redis-sentinel-haproxy", needs_power=True)
 def haproxy(trial: Trial) -> None:
-    """7.0: clients outside by HAProxy and inside by Sentinels write at once while the master's pod stops and a replica joins."""
+    """7.4: clients outside by HAProxy and inside by Sentinels write at once while the master's pod stops and a replica joins."""
     with trial.bed.namespace("accept-redis-haproxy") as namespace:
         service = {"type": "NodePort", "nodePort": NODE_PORT, "readNodePort": READ_NODE_PORT}
-        release = Set(trial, namespace, "Redis 7.0", chart_name=SENTINEL, values={**VALUES, **passed_on(trial, service)})
+        release = Set(trial, namespace, "Redis 7.4", chart_name=SENTINEL, values={**VALUES, **passed_on(trial, service)})
         release.install()
         release.await_master()
         inside = RedisLoad(trial, release.target(), rate=RATE)
@@ -46,11 +46,11 @@ def haproxy(trial: Trial) -> None:
 
 @scenario("redis-sentinel-haproxy-tls", needs_power=True)
 def haproxy_tls(trial: Trial) -> None:
-    """7.0 with TLS alone: the same, with certificates that clients outside compare with the address of a node."""
+    """7.4 with TLS alone: the same, with certificates that clients outside compare with the address of a node."""
     with trial.bed.namespace("accept-redis-haproxy-tls") as namespace, TemporaryDirectory() as directory:
         service = {"type": "NodePort", "tlsNodePort": TLS_NODE_PORT}
         tls = {"tls": {"secretName": "certificates", "enforced": True}}
-        release = Set(trial, namespace, "Redis 7.0", chart_name=SENTINEL, values={**VALUES, **tls, **passed_on(trial, service)})
+        release = Set(trial, namespace, "Redis 7.4", chart_name=SENTINEL, values={**VALUES, **tls, **passed_on(trial, service)})
         sentinels = release.host(f"{release.full_name}-sentinel")
         # Sentinels present it too, and tell clients the names of pods.
         authority = certified(release, Path(directory, "own"), (sentinels, f"*.{release.host(f'{release.full_name}-server-pods')}"))
@@ -69,11 +69,11 @@ def haproxy_tls(trial: Trial) -> None:
 
 @scenario("redis-haproxy", needs_power=True)
 def alone(trial: Trial) -> None:
-    """7.0: clients outside reach one server through HAProxy, with TLS and without, while its pod is renewed; those inside go on."""
+    """7.4: clients outside reach one server through HAProxy, with TLS and without, while its pod is renewed; those inside go on."""
     with trial.bed.namespace("accept-redis-alone") as namespace, TemporaryDirectory() as directory:
         service = {"type": "NodePort", "nodePort": NODE_PORT_ALONE, "tlsNodePort": TLS_NODE_PORT_ALONE}
         tls = {"tls": {"secretName": "certificates"}}
-        release = RedisRelease(trial, namespace, "Redis 7.0", values={**tls, **passed_on(trial, service)})
+        release = RedisRelease(trial, namespace, "Redis 7.4", values={**tls, **passed_on(trial, service)})
         authority = certified(release, Path(directory, "own"), (release.host(release.full_name),))
         release.install()
         inside = RedisLoad(trial, release.target(), rate=RATE)

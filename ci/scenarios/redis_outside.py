@@ -76,9 +76,9 @@ def outside_older(trial: Trial) -> None:
 
 @scenario("redis-cluster-balanced", needs_power=True, alone=True)
 def balanced(trial: Trial) -> None:
-    """7.0: each server gets a balanced address under load and loses it again, and none restarts; meanwhile the cluster grows and shrinks."""
+    """7.4: each server gets a balanced address under load and loses it again, and none restarts; meanwhile the cluster grows and shrinks."""
     with trial.bed.namespace("accept-redis-balanced") as namespace:
-        release = installed(trial, namespace, "Redis 7.0")
+        release = installed(trial, namespace, "Redis 7.4")
         inside = RedisLoad(trial, release.target(), rate=RATE)
         opened(release, "load balancers", {"loadBalancers": True})
         inside.go_on(RATE)
@@ -95,10 +95,10 @@ def balanced(trial: Trial) -> None:
 
 @scenario("redis-cluster-outside-tls", needs_power=True, alone=True)
 def with_tls(trial: Trial) -> None:
-    """7.0 with TLS alone: clients compare certificates with addresses of nodes, then with names that lead to load balancers."""
+    """7.4 with TLS alone: clients compare certificates with addresses of nodes, then with names that lead to load balancers."""
     with trial.bed.namespace("accept-redis-outside-tls") as namespace, TemporaryDirectory() as directory:
         values = {"tls": {"secretName": "certificates", "enforced": True}, "outside": PORTS}
-        release = RedisRelease(trial, namespace, "Redis 7.0", chart_name=CLUSTER, values=values)
+        release = RedisRelease(trial, namespace, "Redis 7.4", chart_name=CLUSTER, values=values)
         # The authority writes names; an address goes behind one.
         nodes = [f"IP:{node_address(trial, node)}" for node in NODES]
         own = release.host(release.full_name)

@@ -32,8 +32,8 @@ esac
 
 @scenario("redis-cluster-password")
 def cluster(trial: Trial) -> None:
-    """7.0: a new password is taken beside the former one, then alone; no write of clients of both fails, and none is lost."""
-    check_cluster(trial, "Redis 7.0")
+    """7.2: a new password is taken beside the former one, then alone; no write of clients of both fails, and none is lost."""
+    check_cluster(trial, "Redis 7.2")
 
 
 @scenario("redis-cluster-password-6-2")
@@ -68,13 +68,13 @@ def check_cluster(trial: Trial, version: str) -> None:
 
 @scenario("redis-sentinel-password")
 def watched(trial: Trial) -> None:
-    """7.0: the same of a set with Sentinels and HAProxy, which both go on to reach its servers; with the new one the master moves."""
+    """7.2: the same of a set with Sentinels and HAProxy, which both go on to reach its servers; with the new one the master moves."""
     with trial.bed.namespace("accept-redis-sentinel-password") as namespace:
         trial.bed.images("haproxy:3.0")
         # Clients at two places and with two passwords all leave keys of their own.
         memory = {"server": {"resources": {"requests": {"cpu": "50m", "memory": "64Mi"}, "limits": {"memory": "512Mi"}}}}
         values = {**VALUES, **memory, "haproxy": {"enabled": True, "image": {"tag": "3.0"}}}
-        release = Set(trial, namespace, "Redis 7.0", chart_name=SENTINEL, values=values)
+        release = Set(trial, namespace, "Redis 7.2", chart_name=SENTINEL, values=values)
         release.install()
         first = release.await_master()
         replica = next(pod for pod in release.pod_names() if pod != first)

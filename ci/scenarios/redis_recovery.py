@@ -46,7 +46,7 @@ def cluster(trial: Trial) -> None:
 def recover(trial: Trial, chart: str) -> None:
     """Makes one mistake after another in a release of a chart, and corrects each with `helm upgrade` or `helm rollback`."""
     with trial.bed.namespace(f"accept-recover-{chart}") as namespace:
-        release = RedisRelease(trial, namespace, "Redis 7.0", values=SMALLEST[chart], chart_name=chart)
+        release = RedisRelease(trial, namespace, "Redis 7.2", values=SMALLEST[chart], chart_name=chart)
         trial.bed.images(release.image)
         wrong: Values = {"persistence": {"storage": {"className": "typo"}}}
         fail(release, "install", wrong | ({"sentinels": NO_SUCH_NODE} if chart == SENTINEL else {}))

@@ -8,7 +8,7 @@ from .redis_backup import HOOK, VOLUME, Values, check_restored, contents, create
 from .redis_release import CLUSTER, SENTINEL, STANDALONE, RedisRelease
 from .trial import Trial, scenario
 
-VERSION = "Redis 7.0"
+VERSION = "Redis 7.4"
 
 
 def rejects_clients(release: RedisRelease) -> set[bool]:

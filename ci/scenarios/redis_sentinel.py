@@ -258,9 +258,9 @@ def all_deleted(trial: Trial, version: str) -> None:
 
 @scenario("redis-sentinel-power", needs_power=True, alone=True)
 def power(trial: Trial) -> None:
-    """7.0: the node of the master loses its power, under load, and comes back."""
+    """7.4: the node of the master loses its power, under load, and comes back."""
     with trial.bed.namespace("accept-redis-sentinel-power") as namespace:
-        release = install(trial, namespace, "Redis 7.0")
+        release = install(trial, namespace, "Redis 7.4")
         load = RedisLoad(trial, release.target())
         master = release.master()
         node = next(pod["spec"]["nodeName"] for pod in release.pods("server") if pod["metadata"]["name"] == master)

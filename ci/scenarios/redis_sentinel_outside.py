@@ -20,9 +20,9 @@ SENTINELS_ABOVE = 10
 
 @scenario("redis-sentinel-outside", needs_power=True)
 def outside(trial: Trial) -> None:
-    """7.0: by ports of nodes, then by load balancers, without a restart; each time a replica joins and the master's pod stops."""
+    """8.6: by ports of nodes, then by load balancers, without a restart; each time a replica joins and the master's pod stops."""
     with trial.bed.namespace("accept-redis-sentinel-outside") as namespace:
-        release = Set(trial, namespace, "Redis 7.0", chart_name=SENTINEL, values={"servers": {"replicas": 1}})
+        release = Set(trial, namespace, "Redis 8.6", chart_name=SENTINEL, values={"servers": {"replicas": 1}})
         release.install()
         release.await_master()
         inside = RedisLoad(trial, release.target(), rate=RATE)

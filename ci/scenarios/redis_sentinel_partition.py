@@ -54,9 +54,9 @@ class Beside:
 
 @scenario("redis-sentinel-partition", needs_power=True)
 def partition(trial: Trial) -> None:
-    """7.0: the master is cut off and takes writes for as long as minReplicasLagSeconds says; these are lost, and one master is left."""
+    """7.4: the master is cut off and takes writes for as long as minReplicasLagSeconds says; these are lost, and one master is left."""
     with trial.bed.namespace("accept-redis-partition") as namespace:
-        release = install(trial, namespace, "Redis 7.0")
+        release = install(trial, namespace, "Redis 7.4")
         release.succeed("upgrade", {"servers": {"minReplicasLagSeconds": LAG}})
         first = release.await_master()
         load = RedisLoad(trial, release.target())

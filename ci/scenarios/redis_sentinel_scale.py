@@ -16,9 +16,9 @@ FORGOTTEN = 300
 
 @scenario("redis-sentinel-scale")
 def scale(trial: Trial) -> None:
-    """7.0: two more replicas, then three fewer with the master among them, and two more Sentinels and fewer; no write fails or is lost."""
+    """7.4: two more replicas, then three fewer with the master among them, and two more Sentinels and fewer; no write fails or is lost."""
     with trial.bed.namespace("accept-redis-sentinel-scale") as namespace:
-        release = install(trial, namespace, "Redis 7.0")
+        release = install(trial, namespace, "Redis 7.4")
         load = RedisLoad(trial, release.target())
         step(release, "five servers", {"servers": {"replicas": 4}})
         load.go_on()

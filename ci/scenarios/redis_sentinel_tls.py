@@ -22,11 +22,11 @@ RENEWED = 400
 
 @scenario("redis-sentinel-certificates")
 def certificates(trial: Trial) -> None:
-    """7.0, TLS only: the certificate is renewed while clients write by Sentinels and by HAProxy; servers go on, Sentinels restart in turn."""
+    """7.4, TLS only: the certificate is renewed while clients write by Sentinels and by HAProxy; servers go on, Sentinels restart in turn."""
     with trial.bed.namespace("accept-redis-sentinel-certificates") as namespace, TemporaryDirectory() as directory:
         trial.bed.images("haproxy:3.0")
         tls = {"tls": {"secretName": "certificates", "enforced": True}, "haproxy": {"enabled": True, "image": {"tag": "3.0"}}}
-        release = Set(trial, namespace, "Redis 7.0", chart_name=SENTINEL, values={**VALUES, **tls})
+        release = Set(trial, namespace, "Redis 7.4", chart_name=SENTINEL, values={**VALUES, **tls})
         services = [f"{release.full_name}-{name}" for name in ("sentinel", "haproxy")]
         pods = [f"*.{release.full_name}-{name}-pods" for name in ("server", "sentinel")]
         authority = Authority(Path(directory, "own"), tuple(release.host(name) for name in (*services, *pods)))

@@ -85,9 +85,9 @@ def killed(trial: Trial) -> None:
 
 @scenario("redis-sentinel-steady")
 def watched(trial: Trial) -> None:
-    """7.0: a set takes settings and larger volumes as it runs; for more memory its servers are renewed in turn, and no write is lost."""
+    """7.4: a set takes settings and larger volumes as it runs; for more memory its servers are renewed in turn, and no write is lost."""
     with trial.bed.namespace("accept-redis-sentinel-steady") as namespace:
-        release = install(trial, namespace, "Redis 7.0")
+        release = install(trial, namespace, "Redis 7.4")
         load = RedisLoad(trial, release.target())
         check_settings(release)
         check_growth(release)
@@ -125,9 +125,9 @@ def check_upgrade(trial: Trial, version: str) -> None:
 
 @scenario("redis-sentinel-node-drain", needs_power=True, alone=True)
 def node_drain(trial: Trial) -> None:
-    """7.0: each node is drained in turn under load; the master hands over as its pod stops, and no write is lost."""
+    """7.4: each node is drained in turn under load; the master hands over as its pod stops, and no write is lost."""
     with trial.bed.namespace("accept-redis-sentinel-drain") as namespace:
-        release = install(trial, namespace, "Redis 7.0")
+        release = install(trial, namespace, "Redis 7.4")
         load = RedisLoad(trial, release.target())
         drain_in_turn(release, load)
         release.await_master()
@@ -136,8 +136,8 @@ def node_drain(trial: Trial) -> None:
 
 @scenario("redis-sentinel-installed-again")
 def installed_again(trial: Trial) -> None:
-    """7.0: a set that is uninstalled and installed again has one master with all its keys."""
+    """7.4: a set that is uninstalled and installed again has one master with all its keys."""
     with trial.bed.namespace("accept-redis-sentinel-again") as namespace:
-        release = install(trial, namespace, "Redis 7.0")
+        release = install(trial, namespace, "Redis 7.4")
         check_kept_over_uninstall(release)
         release.await_master()

@@ -18,7 +18,7 @@ def self_healing(trial: Trial) -> None:
     """Redis Cluster: the schedule writes nothing when healthy, closes an open slot, and rejoins a member that lost its PVC."""
     values = {"shards": {"count": 3, "replicasPerShard": 1}, "selfHealing": {"enabled": True, "schedule": "* * * * *"}}
     with trial.bed.namespace("accept-self-healing") as namespace:
-        release = RedisRelease(trial, namespace, "Redis 7.0", values=values, chart_name=CLUSTER)
+        release = RedisRelease(trial, namespace, "Redis 7.4", values=values, chart_name=CLUSTER)
         release.install()
         trial.equal(for_each_key(release, "SET key$i value").count("OK"), KEYS, "keys written")
         check_no_writes(release)
