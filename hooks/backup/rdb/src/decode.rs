@@ -48,7 +48,10 @@ impl Decoder<'_> {
     /// One item of a counted collection.
     fn item(self, input: &mut Cursor, earliest_expiry: i64, sink: Sink) -> Result<()> {
         match self.kind {
-            1 | 2 => self.packed(input, Packing::Plain, sink),
+            1 | 2 => {
+                sink(Element::Record(1))?;
+                word(input, sink)
+            }
             14 => self.packed(input, Packing::Ziplist, sink),
             18 => match input.length()? {
                 1 => self.packed(input, Packing::Plain, sink),
@@ -136,12 +139,18 @@ fn field_expiry(field: &[u8], expiry: i64, sink: Sink) -> Result<()> {
 }
 
 fn word(input: &mut Cursor, sink: Sink) -> Result<()> {
+    if let Some(word) = input.buffered_string() {
+        return Ok(sink(Element::Word(word))?);
+    }
     let mut entries = Entries::open(input, Packing::Plain)?;
     entries.word(sink)?;
     entries.close()
 }
 
 fn held(input: &mut Cursor, sink: Sink) -> Result<Vec<u8>> {
+    if let Some(word) = input.buffered_string() {
+        return Ok(word.to_vec());
+    }
     let mut entries = Entries::open(input, Packing::Plain)?;
     let word = entries.held(sink)?;
     entries.close().map(|()| word)

@@ -4,7 +4,7 @@ use std::io::{Read, Write};
 
 use crate::error::{Error, Result};
 use crate::lzf;
-use crate::payload::{CRC, Checksum};
+use crate::payload::{Checksum, new_checksum};
 
 /// The longest string that is held in memory.
 pub const MAX_STRING: usize = 8 << 20;
@@ -33,7 +33,7 @@ impl<'a> Input<'a> {
             position: 0,
             end: 0,
             passed: 0,
-            checksum: CRC.digest(),
+            checksum: new_checksum(),
             compressed: Vec::new(),
         }
     }
@@ -44,7 +44,7 @@ impl<'a> Input<'a> {
 
     /// The checksum of all consumed bytes.
     pub fn checksum(&self) -> u64 {
-        let mut checksum = self.checksum.clone();
+        let mut checksum = self.checksum;
         checksum.update(&self.buffer[..self.position]);
         checksum.finalize()
     }
@@ -221,6 +221,20 @@ impl Cursor<'_, '_> {
             Encoding::Plain(length) => self.skip(length).map(|()| length),
             Encoding::Compressed { stored, length } => self.skip(stored).map(|()| length),
         }
+    }
+
+    /// Consumes the next string without a copy, if it is uncompressed, shorter than 16 KiB and wholly in the buffer.
+    pub fn buffered_string(&mut self) -> Option<&[u8]> {
+        let input = &mut *self.input;
+        let buffered = &input.buffer[input.position..input.end];
+        let (header, length) = match *buffered {
+            [length @ 0..0x40, ..] => (1, u16::from(length)),
+            [high @ 0x40..0x80, low, ..] => (2, u16::from_be_bytes([high & 0x3f, low])),
+            _ => return None,
+        };
+        let string = buffered.get(header..header + usize::from(length))?;
+        input.position += header + string.len();
+        Some(string)
     }
 
     /// Replaces `output` with the next string.

@@ -2,12 +2,15 @@
 
 use std::io::{self, Write};
 
-use crc::{CRC_64_REDIS, Crc, Digest, Table};
+use crc_fast::{CrcAlgorithm, Digest};
 
 use crate::format::Format;
 
-pub(crate) static CRC: Crc<u64, Table<16>> = Crc::<u64, Table<16>>::new(&CRC_64_REDIS);
-pub(crate) type Checksum = Digest<'static, u64, Table<16>>;
+pub(crate) type Checksum = Digest;
+
+pub(crate) fn new_checksum() -> Checksum {
+    Digest::new(CrcAlgorithm::Crc64Redis)
+}
 
 /// Turns the serialized value that is written to it into the argument of `RESTORE`.
 pub struct Payload<'a> {
@@ -26,7 +29,7 @@ impl<'a> Payload<'a> {
     pub fn new(output: &'a mut dyn Write, kind: u8) -> io::Result<Self> {
         let mut payload = Self {
             output,
-            checksum: CRC.digest(),
+            checksum: new_checksum(),
         };
         payload.write_all(&[kind])?;
         Ok(payload)

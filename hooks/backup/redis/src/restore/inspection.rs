@@ -28,6 +28,8 @@ use crate::usage;
 /// How many key names of plain files are remembered to find duplicates. Later ones show in the final count.
 const REMEMBERED: usize = 900_000;
 const MAX_SAMPLES: usize = 16;
+const SET_TABLE: u8 = 2;
+const HASH_TABLE: u8 = 4;
 const MODULE_VALUE: u8 = 7;
 const COMPRESSED_STRING: u8 = 0xc3;
 
@@ -318,7 +320,13 @@ impl Inspector<'_> {
             self.sample(module, value.bytes)?;
         }
         if is_large {
-            let is_checked = key.kind == 0 && !is_plain && value.memory <= self.target.max_string;
+            // These types consist only of strings, which a server wrote and which are no longer than the whole value.
+            let is_checked = !is_plain
+                && match key.kind {
+                    0 => value.memory <= self.target.max_string,
+                    SET_TABLE | HASH_TABLE => value.memory <= self.target.max_payload,
+                    _ => false,
+                };
             let large = Large {
                 bytes: value.bytes,
                 master,
