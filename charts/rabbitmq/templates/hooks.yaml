@@ -5,6 +5,7 @@
 {{- $templates := dict }}
 {{- $_ := set $pods "server" (include "rabbitmq.serverTemplate" .) }}
 {{- $_ := set $templates "server" (sha256sum $pods.server) }}
+{{- $isUnchanged := include "rabbitmq.isUnchanged" (merge (dict "digests" $templates) .) }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
@@ -240,7 +241,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -257,7 +258,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -422,7 +423,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -446,7 +447,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -476,7 +477,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}

@@ -1,6 +1,10 @@
 {{- include "rabbitmq.prepare" . -}}
 {{/* The hook Job that creates the missing generated Secrets. Random values in a template would change with every GitOps render. */}}
 {{- $name := include "rabbitmq.fullName" . }}
+{{- $exists := .Release.IsUpgrade }}
+{{- range $secret, $source := dict "hook" "Generated" "password" .Values.authentication.source "cookie" .Values.cookie.source }}
+{{- $exists = and $exists (or (ne $source "Generated") (lookup "v1" "Secret" $.Release.Namespace (print $name "-" $secret))) }}
+{{- end }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -10,7 +14,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,{{ if not $exists }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "-5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -27,7 +31,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,{{ if not $exists }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "-4"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -48,7 +52,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,{{ if not $exists }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "-3"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -72,7 +76,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,{{ if not $exists }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "-2"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}

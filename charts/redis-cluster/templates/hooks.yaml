@@ -150,6 +150,7 @@ spec:
 
       {{- end }}
 {{- end }}
+{{- $isUnchanged := include "redis-cluster.isUnchanged" (merge (dict "digests" $templates) .) }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
@@ -233,7 +234,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -250,7 +251,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -452,7 +453,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -476,7 +477,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -506,7 +507,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}

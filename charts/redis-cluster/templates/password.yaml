@@ -3,6 +3,7 @@
      It and what it needs are gone when it has succeeded; the Secret stays, as volumes do. */}}
 {{- if eq .Values.authentication.source "Generated" }}
 {{- $name := include "redis-cluster.fullName" . }}
+{{- $exists := and .Release.IsUpgrade (lookup "v1" "Secret" .Release.Namespace (print $name "-password")) }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -12,7 +13,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,{{ if not $exists }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "-5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -29,7 +30,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,{{ if not $exists }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "-4"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -50,7 +51,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,{{ if not $exists }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "-3"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -74,7 +75,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,{{ if not $exists }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "-2"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}

@@ -162,6 +162,7 @@ spec:
 
       {{- end }}
 {{- end }}
+{{- $isUnchanged := include "redis-sentinel.isUnchanged" (merge (dict "digests" $templates) .) }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
@@ -245,7 +246,7 @@ metadata:
     {{- include "redis-sentinel.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -262,7 +263,7 @@ metadata:
     {{- include "redis-sentinel.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -464,7 +465,7 @@ metadata:
     {{- include "redis-sentinel.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -488,7 +489,7 @@ metadata:
     {{- include "redis-sentinel.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -518,7 +519,7 @@ metadata:
     {{- include "redis-sentinel.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}

@@ -160,6 +160,7 @@ spec:
 
       {{- end }}
 {{- end }}
+{{- $isUnchanged := include "redis.isUnchanged" (merge (dict "digests" $templates) .) }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
@@ -243,7 +244,7 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -260,7 +261,7 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -434,7 +435,7 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -458,7 +459,7 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -488,7 +489,7 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback
+    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}

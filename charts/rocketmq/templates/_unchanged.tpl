@@ -14,8 +14,8 @@ data:
 {{- end }}
 
 {{/*
-"true" if this upgrade repeats the applied values and the last hooks finished, which leaves the pre-upgrade Job nothing to check
-or take over. Empty wherever lookup finds nothing, as under Argo CD. Takes the root with the pod template digests.
+"true" if this upgrade repeats the applied values, the last hooks finished and all pods are ready. That leaves the pre-upgrade Job
+nothing to check or take over. Empty wherever lookup finds nothing, as under Argo CD. Takes the root with the pod template digests.
 */}}
 {{- define "rocketmq.isUnchanged" -}}
 {{- if .Release.IsUpgrade }}
@@ -27,6 +27,15 @@ or take over. Empty wherever lookup finds nothing, as under Argo CD. Takes the r
 {{- $lease := lookup "v1" "ConfigMap" $namespace (print $name "-operations") | dig "data" dict }}
 {{- $journal := lookup "v1" "ConfigMap" $namespace (print $name "-journal") }}
 {{- $isIdle := and $journal (not (dig "data" "plan" "" $journal)) (not $lease.holder) (eq (toString $lease.upgradePending) "false") }}
+{{- $sets := 0 }}
+{{- $claims := 0 }}
+{{- range (lookup "apps/v1" "StatefulSet" $namespace "").items }}
+{{- if eq (dig "metadata" "labels" "midships/cluster" "" .) $name }}
+{{- $sets = add1 $sets }}
+{{- $claims = add $claims (mul .spec.replicas (len (.spec.volumeClaimTemplates | default list))) }}
+{{- $isIdle = and $isIdle (eq (int .status.readyReplicas) (int .spec.replicas)) (eq (int .status.updatedReplicas) (int .spec.replicas)) }}
+{{- end }}
+{{- end }}
 {{- range $group, $number := dict "0" (add1 .Values.brokers.replicasPerGroup | int) (ternary .Values.brokers.groups 0 .Values.brokers.enabled | toString) 0 }}
 {{- $set := printf "%s-broker-%s-%s" $name $group (include "rocketmq.brokerRole" (dict "root" $ "number" $number)) }}
 {{- $isIdle = and $isIdle (not (lookup "apps/v1" "StatefulSet" $namespace $set)) }}

@@ -26,6 +26,7 @@ mod rocketmq_pods;
 mod server_fields;
 mod trees;
 mod typed_values;
+mod unchanged_upgrades;
 mod validation;
 mod zones;
 

@@ -29,6 +29,7 @@ pub(super) const ENTRY: Entry = Entry {
     sources: sources!(
         "servers":
         "templates/connection.yaml",
+        "templates/_unchanged.tpl",
         "templates/extra-services.yaml";
         "rocketmq":
         "macros",
@@ -50,7 +51,6 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/NOTES.txt",
         "templates/_names.tpl",
         "templates/_rules.tpl",
-        "templates/_unchanged.tpl",
         "templates/advertising.yaml",
         "templates/backup.yaml",
         "templates/brokers.yaml",

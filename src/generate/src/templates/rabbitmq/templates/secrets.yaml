@@ -1,9 +1,13 @@
 {{/* The hook Job that creates the missing generated Secrets. Random values in a template would change with every GitOps render. */}}
 <% from "shared/macros" import container_security, hook_job %>
 <% from "shared/hooks" import object, passing_account %>
-<% set events = "pre-install,pre-upgrade,pre-rollback" %>
+<% set events = "pre-install,{{ if not $exists }}pre-upgrade,{{ end }}pre-rollback" %>
 <% set options = "--namespace, {{ $.Release.Namespace | quote }}, --cluster, {{ $name }}" %>
 {{- $name := include "rabbitmq.fullName" . }}
+{{- $exists := .Release.IsUpgrade }}
+{{- range $secret, $source := dict "hook" "Generated" "password" .Values.authentication.source "cookie" .Values.cookie.source }}
+{{- $exists = and $exists (or (ne $source "Generated") (lookup "v1" "Secret" $.Release.Namespace (print $name "-" $secret))) }}
+{{- end }}
 << passing_account("make-password", events, -5, "secrets", "create") >>
 ---
 apiVersion: batch/v1

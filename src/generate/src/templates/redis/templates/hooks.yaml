@@ -46,9 +46,10 @@
 {{- define "<< chart >>.afterJob" -}}
 << job("after") >>
 {{- end }}
+{{- $isUnchanged := include "<< chart >>.isUnchanged" (merge (dict "digests" $templates) .) }}
 << removals() >>
 <# Before an install there is nothing to check but the user's Secret. #>
-<% set before = '{{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}pre-upgrade,pre-rollback' %>
+<% set before = '{{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback' %>
 <% for phase, events in [("before", before), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# Only the Job is a hook in both phases. #>
 <% set needs = events if phase == "before" else "" %>

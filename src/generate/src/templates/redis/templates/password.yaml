@@ -5,7 +5,8 @@
      It and what it needs are gone when it has succeeded; the Secret stays, as volumes do. */}}
 {{- if eq .Values.authentication.source "Generated" }}
 {{- $name := include "<< chart >>.fullName" . }}
-<% set events = "pre-install,pre-upgrade,pre-rollback" %>
+{{- $exists := and .Release.IsUpgrade (lookup "v1" "Secret" .Release.Namespace (print $name "-password")) }}
+<% set events = "pre-install,{{ if not $exists }}pre-upgrade,{{ end }}pre-rollback" %>
 <% set gone = "before-hook-creation,hook-succeeded" %>
 << passing_account("make-password", events, -5, "secrets", "create") >>
 ---
