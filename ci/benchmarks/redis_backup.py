@@ -1,9 +1,7 @@
-"""Backup and restore of three Redis shards, compared with redis-cli, gzip and curl."""
+"""Backup and restore of three Redis shards, compared with redis-cli, zstd and curl."""
 
 from __future__ import annotations
 
-import binascii
-import os
 import random
 import shlex
 import statistics
@@ -15,7 +13,8 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from .measure import CACHE, ROOT, TIME, Failed, built, given_inside, measure_apart
+from .measure import ROOT, TIME, Failed, built, given_inside, measure_apart
+from .redis_datasets import DATASETS, SLOTS, Dataset, slot_of
 
 sys.path.insert(0, str(ROOT / "ci/testbed-parts"))
 
@@ -25,10 +24,7 @@ import seaweedfs  # noqa: E402
 
 IMAGE = "redis:8.8"
 PORTS = [7_000, 7_001, 7_002]
-SLOTS = 16_384
-# Megabytes of values, and the most runs at that size.
-SIZES = {100: 3, 1_000: 1}
-VALUE_BYTES = 500
+MOST_RUNS = 3
 
 
 def shard_of(slot: int) -> int:
@@ -71,16 +67,13 @@ class Bench:
             self.await_reply("cluster_state:ok", "CLUSTER", "INFO")
             yield
 
-    def write_commands(self, keys: int) -> None:
-        """Writes each shard's input for `redis-cli --pipe`. The values are hexadecimal, so they compress to about half."""
-        generator = random.Random(1)
+    def write_commands(self, dataset: Dataset) -> None:
+        """Writes each shard's input for `redis-cli --pipe`."""
         with ExitStack() as stack:
             files = [stack.enter_context((self.work / f"{port}.resp").open("wb")) for port in PORTS]
-            for number in range(keys):
-                key, value = b"key:%09d" % number, binascii.hexlify(generator.randbytes(VALUE_BYTES // 2))
-                command = b"*3\r\n$3\r\nSET\r\n$%d\r\n%b\r\n$%d\r\n%b\r\n" % (len(key), key, len(value), value)
-                files[shard_of(binascii.crc_hqx(key, 0) % SLOTS)].write(command)
-        os.sync()
+            for words in dataset.commands(random.Random(1)):
+                command = b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%b\r\n" % (len(word), word) for word in words)
+                files[shard_of(slot_of(words[1]))].write(command)
 
     def per_shard(self, script: str) -> float:
         """Runs a shell script for all shards at once, with the client in $0 and the port in $1. Returns the seconds."""
@@ -117,38 +110,38 @@ class Bench:
         with self.refilled(keys):
             pipe = self.per_shard('"$0" -p $1 --pipe <$1.resp')
         # SeaweedFS can fail its first parallel uploads. curl reports each retry, and the median leaves that run out.
-        upload = f"{shlex.join(seaweedfs.CURL)} --retry 2 --upload-file $1.gz {self.endpoint}/{seaweedfs.BUCKET}/$1.gz"
-        baseline = self.per_shard(f'"$0" -p $1 --rdb - 2>/dev/null | gzip >$1.gz; {upload}')
+        upload = f"{shlex.join(seaweedfs.CURL)} --retry 2 --upload-file $1.zst {self.endpoint}/{seaweedfs.BUCKET}/$1.zst"
+        baseline = self.per_shard(f'"$0" -p $1 --rdb - 2>/dev/null | zstd -1 >$1.zst; {upload}')
         backup = self.midships("create")
         with self.refilled(keys):
             return [backup, baseline, self.midships("restore"), pipe]
 
-    def report(self, megabytes: int, runs: int) -> None:
-        """Measures one size and prints its rows."""
-        keys = megabytes * 1_000_000 // VALUE_BYTES
-        self.write_commands(keys)
+    def report(self, dataset: Dataset, runs: int) -> None:
+        """Measures one dataset and prints its rows."""
+        self.write_commands(dataset)
         self.megabytes.clear()
-        seconds = [statistics.median(column) for column in zip(*(self.once(keys) for _ in range(runs)), strict=True)]
-        for verb, (ours, theirs), name in (("create", seconds[:2], "--rdb`, gzip, upload"), ("restore", seconds[2:], "--pipe`")):
+        seconds = [statistics.median(column) for column in zip(*(self.once(dataset.keys) for _ in range(runs)), strict=True)]
+        for verb, (ours, theirs), name in (("create", seconds[:2], "--rdb`, `zstd -1`, upload"), ("restore", seconds[2:], "--pipe`")):
             cells = f"{ours:.2f} s | {self.megabytes[verb]:.0f} MB | `redis-cli {name}: {theirs:.2f} s | {theirs / ours:.2f}x"
-            print(f"| {megabytes} MB, {keys:,} keys | `backup {verb}` | {cells} | {runs} |", flush=True)
+            print(f"| {dataset.title} | `backup {verb}` | {cells} | {runs} |", flush=True)
 
 
-def measure(hook: Path, programs: Path, sizes: dict[int, int]) -> None:
+def measure(hook: Path, programs: Path, runs: int) -> None:
     """Prints the table."""
-    with tempfile.TemporaryDirectory(dir=CACHE) as work, seaweedfs.server(Path(work)) as port:
+    # All files are in memory, so that the disk limits neither side.
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as work, seaweedfs.server(Path(work)) as port:
         bench = Bench(hook, programs, Path(work), port)
         print("| Data | Command | Time | Peak memory | Baseline | Speedup | Runs |\n" + "| --- " * 7 + "|")
         with bench.cluster():
-            for megabytes, runs in sizes.items():
-                bench.report(megabytes, runs)
+            for dataset in DATASETS:
+                bench.report(dataset, runs)
 
 
 def run(runs: int) -> None:
     """Measures in a network namespace of its own."""
     if given := given_inside():
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-        measure(given[0], given[1], {size: min(runs, most) for size, most in SIZES.items()})
+        measure(given[0], given[1], min(runs, MOST_RUNS))
         return
     binaries.build(["weed"])
     with images.unpacked(IMAGE) as root:

@@ -1,312 +1,106 @@
-"""Slots that go to a fourth master and come back, by the client of midships-hook and by the products' own clients."""
+"""Slot migration to a fourth shard and back, by the chart's hook Jobs and by `redis-cli --cluster rebalance` on the same pods."""
 
 from __future__ import annotations
 
-import json
-import multiprocessing
-import os
-import shutil
 import statistics
-import subprocess
-import sys
 import time
-from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass
-from pathlib import Path
+from collections import defaultdict
+from contextlib import closing
+from datetime import datetime
+from itertools import pairwise
 
-from .delay import delayed
-from .measure import CACHE, ROOT, Failed, built, given_inside, measure_apart
+from scenarios.bed import Bed, command_result
+from scenarios.redis_cluster import SLOTS, check_slots, length
+from scenarios.redis_load import Filling
+from scenarios.redis_release import CLUSTER, RedisRelease
+from scenarios.trial import Trial, until
 
-sys.path.insert(0, str(ROOT / "ci/testbed-parts"))
+from .measure import Failed
 
-import images  # noqa: E402 (the parts of the test bed are in another directory)
-
-# Where servers keep their files. Each writes down who has which slots at every change, so that a disk, which every cluster of the chart has,
-# costs most to who changes one slot at a time; in memory the programs alone are compared.
-PLACES = {"on a disk": CACHE, "in memory": Path("/dev/shm")}
-# Milliseconds that are added to a round trip, as within one zone. It costs most to who waits for each answer.
-DELAY = 0.3
-SERVERS, NEWEST = "redis:7.0", "redis:8.0"
-ATOMIC = "valkey:9.1"  # its servers move slots by themselves
-IMPORTING = "redis:8.8"  # has CLUSTER MIGRATION, which its redis-cli does not use
-MASTERS = 4
-SLOTS = 16_384
-FIRST_PORT = 7_000
-MOST_RUNS = 3  # each program moves for up to a minute
-ATOMIC_RUNS = 9  # a move takes about a second, and one run says little
-PATIENCE_SECONDS = 60
-QUIET_SECONDS = 10  # of the load while nothing moves
+NAME = "bench-redis-migration"
+MOST_RUNS = 3
+MEGABYTES, VALUE_BYTES = 100, 100
+STEP = "slots_placed"
+OURS = "midships"
+PIPELINED = "--cluster-pipeline 1000"
+# The options of each rebalance that a version is compared with.
+PEERS = {"Redis 7.4": ["", PIPELINED], "Redis 8.8": [PIPELINED], "Valkey 9.1": ["--cluster-use-atomic-slot-migration"]}
+VALUES = {"shards": {"replicasPerShard": 0}, "authentication": {"source": "None"}, "server": {"resources": {"limits": {"memory": "512Mi"}}}}
+# Timed inside the pod, so that `kubectl exec` does not count against the peer.
+REBALANCE = 'set -e; cut -d" " -f1 /proc/uptime; redis-cli --cluster rebalance "$@" >/dev/null; cut -d" " -f1 /proc/uptime'
 
 
-@dataclass(frozen=True)
-class Data:
-    """Values that are moved, and the paced load beside them."""
-
-    size: int  # bytes of a value
-    megabytes: int
-    rate: int  # writes a second, which leave processor time on two cores
-
-
-DATA = [Data(100, 40, 5_000), Data(16_384, 200, 500)]
+def step_seconds(log: str) -> float:
+    """The duration of the migration step in a timestamped log, from the last line before it. That includes its journal writes."""
+    lines = log.splitlines()
+    first = next((before for before, line in pairwise(lines) if f" {STEP}: " in line), None)
+    last = next((line for line in reversed(lines) if f" {STEP}: done" in line), None)
+    if first is None or last is None:
+        raise Failed(f"the Job did not finish the step {STEP}: {log[-1000:]}")
+    return (datetime.fromisoformat(last.split()[0]) - datetime.fromisoformat(first.split()[0])).total_seconds()
 
 
-@dataclass(frozen=True)
-class Program:
-    """One way of moving slots."""
+def scale(release: RedisRelease, shards: int, job: str) -> tuple[float, float]:
+    """Scales with Helm. Returns the seconds of the migration step in the given Job, and of the whole upgrade."""
+    bed, begun = release.bed, time.monotonic()
+    helm = release.begin("upgrade", {"shards": {"count": shards}})
 
-    title: str
-    out: list[object]  # to four masters
-    back: list[object]  # to three
+    def running() -> str:
+        pods = bed.api.list("pods", release.namespace, f"job-name={release.full_name}-{job}")
+        return next((pod["metadata"]["name"] for pod in pods if pod["status"]["phase"] == "Running"), "")
 
-
-def cli(root: Path, *words: object, check: bool = True) -> str:
-    """What the client of an image says."""
-    command = ["chroot", str(root), "/usr/local/bin/redis-cli", *map(str, words)]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    if check and done.returncode != 0:
-        raise Failed(f"`redis-cli {' '.join(map(str, words))}` ended with {done.returncode}: {(done.stdout + done.stderr)[-800:]}")
-    return done.stdout
-
-
-def ask(root: Path, number: int, *words: object) -> str:
-    """What a server answers."""
-    return cli(root, "-p", FIRST_PORT + number, *words)
-
-
-def await_all(what: str, condition: object) -> None:
-    """Waits for a condition of all servers."""
-    end = time.monotonic() + PATIENCE_SECONDS
-    while not all(condition(number) for number in range(MASTERS)):
-        if time.monotonic() > end:
-            raise Failed(f"after {PATIENCE_SECONDS} s still not: {what}")
-        time.sleep(0.05)
-
-
-@contextmanager
-def cluster(root: Path) -> Iterator[list[str]]:
-    """Four masters, of which the first three have the slots; their addresses."""
-    processes = []
-    try:
-        for number in range(MASTERS):
-            port = FIRST_PORT + number
-            (root / f"data/{port}").mkdir(parents=True, exist_ok=True)
-            options = ["--port", port, "--dir", f"/data/{port}", "--cluster-enabled", "yes", "--save", "", "--appendonly", "yes"]
-            # Else a master without slots would become a replica.
-            options += ["--cluster-allow-replica-migration", "no"]
-            command = ["chroot", root, "/usr/local/bin/redis-server", *options]
-            # Redis 7.2 and later do not start with a locale that the image lacks.
-            environment = {**os.environ, "LC_ALL": "C"}
-            processes.append(subprocess.Popen([str(word) for word in command], stdout=subprocess.DEVNULL, env=environment))
-        await_all("the servers answer", lambda number: "PONG" in cli(root, "-p", FIRST_PORT + number, "PING", check=False))
-        for number in range(3):
-            ask(root, number, "CLUSTER", "ADDSLOTSRANGE", number * SLOTS // 3, (number + 1) * SLOTS // 3 - 1)
-        for number in range(MASTERS):
-            ask(root, number, "CLUSTER", "SET-CONFIG-EPOCH", number + 1)
-            ask(root, 0, "CLUSTER", "MEET", "127.0.0.1", FIRST_PORT + number)
-        await_all("they know each other", lambda number: f"cluster_known_nodes:{MASTERS}" in ask(root, number, "CLUSTER", "INFO"))
-        await_all("the cluster serves", lambda number: "cluster_state:ok" in ask(root, number, "CLUSTER", "INFO"))
-        yield [f"127.0.0.1:{FIRST_PORT + number}" for number in range(MASTERS)]
-    finally:
-        for process in processes:
-            process.kill()
-            process.wait()
-        shutil.rmtree(root / "data")  # else the next cluster began with this one's keys
-
-
-@contextmanager
-def filled(load: Path, addresses: list[str], megabytes: int, size: int) -> Iterator[None]:
-    """Writes so many megabytes of values of a size, which must all be there at the end."""
-    words = ["--mode", "cluster", "--servers", ",".join(addresses), "--megabytes", str(megabytes), "--sizes", str(size)]
-    subprocess.run([load, "fill", *words], check=True, stdout=subprocess.DEVNULL)
-    yield
-    subprocess.run([load, "verify", *words], check=True, stdout=subprocess.DEVNULL)
-
-
-def spin(core: int) -> None:
-    """Takes what nobody else wants of a core."""
-    os.sched_setaffinity(0, {core})
-    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
-    while True:
-        pass
-
-
-@contextmanager
-def awake() -> Iterator[None]:
-    """Keeps all cores from sleeping. A virtual one may take longer to wake than a write takes while slots move."""
-    spinners = [multiprocessing.get_context("fork").Process(target=spin, args=(core,), daemon=True) for core in os.sched_getaffinity(0)]
-    for spinner in spinners:
-        spinner.start()
-    try:
-        yield
-    finally:
-        for spinner in spinners:
-            spinner.kill()
-            spinner.join()
-
-
-def owned(root: Path) -> list[int]:
-    """How many slots each master has, by what the first one says."""
-    numbers = {}
-    for line in ask(root, 0, "CLUSTER", "NODES").splitlines():
-        parts = line.split()
-        ends = [part.split("-") for part in parts[8:] if not part.startswith("[")]
-        port = int(parts[1].split("@")[0].rpartition(":")[2])
-        numbers[port - FIRST_PORT] = sum(int(end[-1]) - int(end[0]) + 1 for end in ends)
-    return [numbers[number] for number in range(MASTERS)]
-
-
-def moved(root: Path, command: list[object], masters: int) -> float:
-    """How many seconds a command took, after which so many masters must have the slots, as evenly as redis-cli has it."""
-    begun = time.monotonic()
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, check=False)
+    pod = until(f"the {job} Job runs", running, 300)
+    log = command_result([*bed.kubectl, "logs", "--follow", "--timestamps", "--namespace", release.namespace, pod]).stdout
+    if (result := helm.finish()).returncode != 0:
+        raise Failed(f"helm upgrade failed: {result.stderr[-1000:]}")
     seconds = time.monotonic() - begun
-    if done.returncode != 0:
-        raise Failed(f"`{command[0]}` ended with {done.returncode}: {(done.stdout + done.stderr)[-800:]}")
-    expected = [SLOTS / masters if number < masters else 0 for number in range(MASTERS)]
-    found = owned(root)
-    if any(abs(has - wanted) > wanted * 0.03 for has, wanted in zip(found, expected, strict=True)):
-        told = f"it said: {(done.stdout + done.stderr)[-500:]}"
-        raise Failed(f"after `{command[0]}` the masters have {found} slots, wanted were about {expected}; {told}")
-    return seconds
+    check_slots(release, shards)
+    return step_seconds(log), seconds
 
 
-def under_load(load: Path, addresses: list[str], data: Data) -> subprocess.Popen:
-    """Starts the paced load, and waits until it runs."""
-    # All keys are written within ten seconds, so that few come while slots move.
-    words = [load, "run", "--mode", "cluster", "--servers", ",".join(addresses), "--rate", data.rate, "--keys", data.rate * 10]
-    process = subprocess.Popen(
-        [*map(str, words), "--value-size", str(data.size)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
-    )
-    for line in process.stdout:
-        if json.loads(line).get("acknowledged", 0) > data.rate:
-            return process
-    raise Failed("the load ended early")
+def rebalance(release: RedisRelease, shards: int, options: str) -> float:
+    """Empties or refills the fourth shard with the product's CLI, and returns the seconds."""
+    first, *_, last = release.pod_names()
+    weight = f"--cluster-weight {release.cli(last, 'CLUSTER', 'MYID').strip()}=0" if shards == 3 else "--cluster-use-empty-masters"
+    address = f"{release.pods()[0]['status']['podIP']}:6379"
+    begun, ended = map(float, release.run(first, REBALANCE, address, *weight.split(), *options.split()).split())
+    own = next(line for line in release.cli(last, "CLUSTER", "NODES").splitlines() if "myself" in line)
+    if abs(sum(map(length, own.split()[8:])) - (shards - 3) * SLOTS // 4) > 3:
+        raise Failed(f"rebalance to {shards} shards left the fourth with: {own}")
+    return ended - begun
 
 
-def ended(load: subprocess.Popen) -> dict:
-    """Ends the load, and returns its summary, in which nothing may be lost."""
-    said, _ = load.communicate("end\n")
-    summary = json.loads(said.splitlines()[-1])
-    if summary["lost"] or summary["stale"]:
-        raise Failed(f"acknowledged writes are missing: {summary['findings']}")
-    return summary
+def configure(release: RedisRelease, fsync: str) -> None:
+    """The hook suspends fsync while slots move, so its peers get the same. An empty master must not become a replica."""
+    for pod in release.pod_names():
+        release.cli(pod, "CONFIG", "SET", "appendfsync", fsync, "cluster-allow-replica-migration", "no")
 
 
-def noticed(summary: dict) -> list[object]:
-    """What the clients of a load have noticed: the p99.9 of a write, and how many failed."""
-    return [f"{summary['latency']['p999']:.3g} ms", summary["failed"]]
+def measure(release: RedisRelease, runs: int) -> list[str]:
+    """The table rows of one version."""
+    release.install()
+    filling = Filling(release.trial, release.target(), MEGABYTES, (VALUE_BYTES,))
+    times: dict[str, list[tuple[float, float]]] = defaultdict(list)
+    for _ in range(runs):
+        out = scale(release, 4, "after")
+        configure(release, "no")
+        for options in PEERS[release.version]:
+            emptied = rebalance(release, 3, options)
+            times[f"rebalance {options}"].append((rebalance(release, 4, options), emptied))
+        configure(release, "everysec")
+        back = scale(release, 3, "before")
+        times[OURS].append((out[0], back[0]))
+        times["the whole helm upgrade"].append((out[1], back[1]))
+    filling.check()
+    medians = {title: [statistics.median(way) for way in zip(*pairs, strict=True)] for title, pairs in times.items()}
+    ours, server = sum(medians[OURS]), release.version
+    return [f"| {server} | {title} | {it[0]:.2f} s | {it[1]:.2f} s | {sum(it) / ours:.2f} | {runs} |" for title, it in medians.items()]
 
 
-def row(words: list[object]) -> str:
-    """A row of the table."""
-    return f"| {' | '.join(map(str, words))} |"
-
-
-def print_head() -> None:
-    """Prints the head of the table."""
-    head = ["servers", "values", "clients", "way", "program", "median", "beside midships", "p99.9 of a write", "failed writes", "runs"]
-    print(f"{row(head)}\n{row(['---'] * len(head))}", flush=True)
-
-
-def inside(runs: int, mover: Path, load: Path) -> None:
-    """Measures all and prints the table, where the network holds nothing but these servers."""
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    print_head()
-    with awake():
-        for place in PLACES:
-            measure_at(place, PLACES[place], runs, mover, load)
-        with delayed(DELAY):
-            measure_at(f"on a disk, {DELAY} ms apart", CACHE, runs, mover, load)
-
-
-def measure_at(place: str, files: Path, runs: int, mover: Path, load: Path) -> None:
-    """Measures all with the servers' files at one place."""
-    with ExitStack() as stack:
-        root, newest, atomic = (stack.enter_context(images.unpacked(image, files)) for image in (SERVERS, NEWEST, ATOMIC))
-        of_redis = {"redis-cli of 7.0": [root], "redis-cli of 8.0": [newest]}
-        of_valkey = {"valkey-cli of 9.1, atomic": [atomic, "--cluster-use-atomic-slot-migration"]}
-        for image, where, others, times in ((SERVERS, root, of_redis, min(runs, MOST_RUNS)), (ATOMIC, atomic, of_valkey, ATOMIC_RUNS)):
-            measure_data(f"{image} {place}", where, others, times, mover, load)
-    measure_imports(place, files, runs, mover, load)
-
-
-def measure_imports(place: str, files: Path, runs: int, mover: Path, load: Path) -> None:
-    """Measures Redis 8.8 with its files at one place."""
-    with images.unpacked(IMPORTING, files) as root:
-        # Without /proc in the chroot, the loader cannot resolve the programs' relative library path.
-        shutil.copytree(root / "usr/local/lib", root / "usr/lib", dirs_exist_ok=True)
-        measure_data(f"{IMPORTING} {place}", root, {"redis-cli of 8.8": [root]}, min(runs, MOST_RUNS), mover, load)
-
-
-def measure_data(servers: str, root: Path, others: dict[str, list[object]], runs: int, mover: Path, load: Path) -> None:
-    """Measures one server version with each kind of data, idle and under load."""
-    for data in DATA:
-        with cluster(root) as addresses, filled(load, addresses, data.megabytes, data.size):
-            ways = programs(mover, root, others, addresses)
-            for is_loaded in (False, True):
-                measure(servers, root, ways, load if is_loaded else None, data, runs)
-
-
-def programs(mover: Path, root: Path, others: dict[str, list[object]], addresses: list[str]) -> list[Program]:
-    """What is measured, ours first; the others by where they are and what they are told in addition."""
-    last = ask(root, MASTERS - 1, "CLUSTER", "MYID").strip()
-
-    def of_product(title: str, where: Path, *options: str) -> Program:
-        command = ["chroot", where, "/usr/local/bin/redis-cli", "--cluster", "rebalance", addresses[0], *options]
-        return Program(title, [*command, "--cluster-use-empty-masters"], [*command, "--cluster-weight", f"{last}=0"])
-
-    ours = Program("midships", [mover, 0, *addresses], [mover, 1, *addresses])
-    return [ours, *(of_product(title, *words) for title, words in others.items())]
-
-
-def measure(servers: str, root: Path, ways: list[Program], load: Path | None, data: Data, runs: int) -> None:
-    """Has each program move slots out and back, and prints what it took."""
-    first: dict[int, float] = {}
-    setting = [servers, f"{data.size} bytes", f"{data.rate:,} writes a second" if load else "none"]
-    if load:
-        # It also writes each of its keys once, so that the first program has as many to move as the last.
-        clients = under_load(load, [f"127.0.0.1:{FIRST_PORT}"], data)
-        time.sleep(QUIET_SECONDS)
-        print(row([*setting, "nothing moves", "", "", "", *noticed(ended(clients)), 1]), flush=True)
-    for program in ways:
-        took: dict[int, list[float]] = {MASTERS: [], MASTERS - 1: []}
-        clients = under_load(load, [f"127.0.0.1:{FIRST_PORT}"], data) if load else None
-        for _ in range(runs):
-            for masters, command in ((MASTERS, program.out), (MASTERS - 1, program.back)):
-                took[masters].append(moved(root, command, masters))
-        of_clients = noticed(ended(clients)) if clients else ["", ""]
-        for masters, seconds in took.items():
-            median = statistics.median(seconds)
-            first.setdefault(masters, median)
-            ratio = "" if program is ways[0] else f"{median / first[masters]:.1f} times"
-            way = "3 to 4" if masters == MASTERS else "4 to 3"
-            print(row([*setting, way, program.title, f"{median:.3g} s", ratio, *of_clients, runs]), flush=True)
-
-
-def prepared(*names: str) -> tuple[Path, Path]:
-    """Builds some images, the program that moves slots and that of the load; where these two are."""
-    mover = built("--workspace", "--example", "place-slots")
-    built_load = subprocess.run([ROOT / "ci/load-redis/build"], stdout=subprocess.PIPE, text=True, check=True)
-    for name in names:
-        images.built(name)
-    return mover, Path(built_load.stdout.strip(), "load-redis")
-
-
-def run_imports(runs: int) -> None:
-    """Like `run`, but only Redis 8.8 on a disk."""
-    if given := given_inside():
-        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-        print_head()
-        with awake():
-            measure_imports("on a disk", CACHE, runs, *given)
-        return
-    measure_apart("redis-migration-8-8", runs, *prepared(IMPORTING))
-
-
-def run(runs: int) -> None:
-    """Prepares all outside, and measures in a network and with processes of its own. Needs root."""
-    if given := given_inside():
-        inside(runs, *given)
-        return
-    measure_apart("redis-migration", runs, *prepared(SERVERS, NEWEST, ATOMIC, IMPORTING))
+def run(runs: int, versions: tuple[str, ...] = tuple(PEERS)) -> None:
+    """Measures on the running test bed, and prints a table per version."""
+    with closing(Bed()) as bed:
+        for version in versions:
+            with bed.namespace(NAME) as namespace:
+                rows = measure(RedisRelease(Trial(bed, NAME), namespace, version, values=VALUES, chart_name=CLUSTER), min(runs, MOST_RUNS))
+            print("| Server | Program | 3 to 4 | 4 to 3 | Ratio to midships | Runs |", "| --- " * 6 + "|", *rows, sep="\n", flush=True)

@@ -10,8 +10,8 @@ import time
 from pathlib import Path
 
 from .delay import delayed
+from .loopback_cluster import FIRST_PORT, MASTERS, PATIENCE_SECONDS, SERVERS, ask, cluster, filled, images, prepared, row
 from .measure import Failed, given_inside, measure_apart
-from .redis_migration import FIRST_PORT, MASTERS, PATIENCE_SECONDS, PLACES, SERVERS, ask, cluster, filled, images, prepared, row
 
 DELAY = 300  # milliseconds of a round trip
 BUS_PORTS = range(FIRST_PORT + 10_000, FIRST_PORT + 10_000 + MASTERS)
@@ -27,7 +27,7 @@ def keys(root: Path) -> int:
 def inside(runs: int, mover: Path, load: Path) -> None:
     """Moves slots out and back, and prints what it took, where the network holds nothing but these servers."""
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    with images.unpacked(SERVERS, PLACES["in memory"]) as root, cluster(root) as addresses, filled(load, addresses, 2, 100):
+    with images.unpacked(SERVERS, Path("/dev/shm")) as root, cluster(root) as addresses, filled(load, addresses, 2, 100):
         written = keys(root)
         for number in range(MASTERS):
             ask(root, number, "CONFIG", "SET", "cluster-node-timeout", NODE_TIMEOUT)
