@@ -1,15 +1,18 @@
-"""Every family across three zones, one per node, of which one is lost: its pods drop off the network without closing a connection."""
+"""Every family across three zones, one per node, of which one loses power. Clients connect through Services."""
 
 from __future__ import annotations
 
 import json
+import subprocess
+import sys
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
-from typing import Any
 
-from .bed import Bed, merged
+from . import service_probe
+from .bed import merged
 from .chart_release import ChartRelease
+from .kubernetes import ready
 from .load import Load
 from .rabbitmq_release import RabbitMQ, declared
 from .redis_cluster import ZONE
@@ -24,6 +27,8 @@ NODES = ["node1", "node2", "node3"]
 ZONED = {"zones": {"enabled": True}}
 REPORT_SECONDS = 3  # until a load has reported the last writes before an outage
 RATE = 200
+PROXY_SECONDS = 5  # until kube-proxy has dropped an endpoint
+CALM_SECONDS = 5
 
 
 class UnratedLoad(Load):
@@ -56,28 +61,30 @@ def master_zones(release: RedisRelease, without: str = "") -> list[str]:
 
 
 @contextmanager
-def outage(release: ChartRelease, zone: str) -> Iterator[None]:
-    """Disconnects the release's pods in a zone. The node keeps running, so Kubernetes does not help with the failover."""
-    pods = release.bed.api.list("pods", release.namespace, f"midships/cluster={release.full_name},midships/component!=hook")
-    links = [link_of(release.bed, pod) for pod in pods if pod["spec"]["nodeName"] == zone]
-
-    def switch(state: str) -> None:
-        release.bed.testbed("node", zone, "sh", "-ec", "; ".join(f"ip link set {link} {state}" for link in links))
-        release.trial.note(f"{len(links)} pods of {release.full_name} in {zone} are {state}")
-
+def outage(release: ChartRelease, zone: str) -> Iterator[float]:
+    """Powers a zone's node off, and yields the time. Afterwards, waits until its pods are back."""
+    begun = time.monotonic()
+    release.bed.testbed("kill-node", zone)
+    release.trial.note(f"{zone} is off")
     try:
-        switch("down")
-        yield
+        yield begun
     finally:
-        switch("up")
+        release.bed.testbed("start-node", zone)
+    release.await_ready(400)
 
 
-def link_of(bed: Bed, pod: dict[str, Any]) -> str:
-    """The node's end of a pod's network link."""
-    where = ["--namespace", pod["metadata"]["namespace"], pod["metadata"]["name"]]
-    index = int(bed.testbed("kubectl", "exec", *where, "--", "cat", "/sys/class/net/eth0/iflink"))
-    links = json.loads(bed.testbed("node", pod["spec"]["nodeName"], "ip", "-json", "link"))
-    return next(str(link["ifname"]) for link in links if link["ifindex"] == index)
+@contextmanager
+def new_connections(release: ChartRelease, zone: str, service: str, begun: float) -> Iterator[None]:
+    """Measures for how long a Service sends new connections to the lost zone, and checks that this ends."""
+    command = release.bed.net(sys.executable, "-P", service_probe.__file__, *service.split(":"))
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as probe:
+        yield
+        until("the lost pods are not ready", lambda: not any(ready(pod) for pod in release.pods() if pod["spec"]["nodeName"] == zone), 120)
+        time.sleep(PROXY_SECONDS + CALM_SECONDS)
+        result = json.loads(probe.communicate()[0])
+    last = max(result["failures"], default=begun)
+    release.trial.check(result["end"] - last > CALM_SECONDS, f"{service} still sends connections to the lost zone")
+    release.trial.figure(f"{release.chart_name}, new connections", f"some failed for {last - begun:.0f} s")
 
 
 def check_spread(release: ChartRelease, component: str) -> None:
@@ -88,13 +95,11 @@ def check_spread(release: ChartRelease, component: str) -> None:
 def lose_redis_master(release: RedisRelease) -> None:
     """Loses the zone of a master under load. Replication is asynchronous, so the last writes may be missing."""
     trial, masters = release.trial, master_zones(release)
-    # A Service would keep sending connections to the disconnected pods, whose probes run inside them.
-    target, first = release.target(), "sentinel" if release.chart_name == SENTINEL else "server"
-    port = target.servers[0].rpartition(":")[2]
-    target.servers = [f"{pod['status']['podIP']}:{port}" for pod in release.pods(first)]
+    target = release.target()
     filling, load = Filling(trial, target, 1, (1_000,)), RedisLoad(trial, target, rate=RATE)
-    with outage(release, masters[0]):
-        until("the master is replaced", lambda: len(master_zones(release, masters[0])) == len(masters), 180, every=3)
+    with outage(release, masters[0]) as begun:
+        with new_connections(release, masters[0], target.servers[0], begun):
+            until("the master is replaced", lambda: len(master_zones(release, masters[0])) == len(masters), 180, every=3)
         load.go_on(10 * RATE, 180)
         filling.check()
         summary = load.stop()
@@ -135,9 +140,11 @@ def rabbitmq(trial: Trial, namespace: str) -> None:
     check_spread(release, "server")
     load = release.load(["orders"])
     leader = str(until("the queue has a leader", lambda: release.api("queues/%2F/orders").get("leader"), 120, every=2))
-    with outage(release, places(release, "server")[leader.removeprefix("rabbit@").partition(".")[0]]):
-        time.sleep(REPORT_SECONDS)
-        load.await_progress(300)
+    zone = places(release, "server")[leader.removeprefix("rabbit@").partition(".")[0]]
+    with outage(release, zone) as begun:
+        with new_connections(release, zone, f"{release.host()}:5672", begun):
+            time.sleep(REPORT_SECONDS)
+            load.await_progress(300)
         load.verify(label="rabbitmq", seconds=300)
     release.check_one_cluster(400)
 
@@ -151,12 +158,12 @@ def rocketmq(trial: Trial, namespace: str) -> None:
     (election,) = elections(release).values()
     zone = places(release, "broker")[f"{address_of(election, election['masterBrokerId']).split('.')[0]}-0"]
     load = UnratedLoad(release, next(node for node in NODES if node != zone))
-    with outage(release, zone):
-        began = time.monotonic()
+    # No Service balances these clients: they know each name server, and each broker has a Service of its own.
+    with outage(release, zone) as begun:
         time.sleep(REPORT_SECONDS)
         before = load.acknowledged()
         until("messages are acknowledged again", lambda: load.acknowledged() > before, 300, every=1)
-        gap = time.monotonic() - began
+        gap = time.monotonic() - begun
     figures = load.finish(send_errors=None)
     trial.figure("rocketmq", f"lost {figures['lost']} of {figures['acknowledged']} messages, no sends for {gap:.0f} s")
 
