@@ -25,11 +25,13 @@ class Entry:
     minutes: float
     charts: list[str]
     operations: list[str]
+    release: bool = False
 
     @property
     def tags(self) -> list[str]:
         """Everything that `--tag` and `--without` match."""
-        return [*self.charts, *self.operations, *(["slow"] if self.minutes > SLOW_MINUTES else [])]
+        flags = {"slow": self.minutes > SLOW_MINUTES, "release": self.release}
+        return [*self.charts, *self.operations, *(tag for tag, is_set in flags.items() if is_set)]
 
 
 def read_catalog(defined: Iterable[str]) -> dict[str, Entry]:

@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 import tempfile
+import tomllib
 import unittest
 from pathlib import Path
 
@@ -33,6 +34,20 @@ class Tags(unittest.TestCase):
         lines = subprocess.check_output([CI / "accept", "--list"], text=True).splitlines()
         for name, entry in read_catalog(line.partition(":")[0] for line in lines).items():
             self.assertTrue(entry.charts and entry.operations, name)
+
+
+class ReleaseSweep(unittest.TestCase):
+    def setUp(self):
+        self.catalog = read_catalog(tomllib.loads((CI / "scenarios/catalog.toml").read_text()))
+        self.sweep = [self.catalog[name] for name in by_tags(self.catalog, list(self.catalog), ["release"], [])]
+
+    def test_it_covers_every_chart_and_operation(self):
+        wanted = {tag for entry in self.catalog.values() for tag in entry.operations} - {"simulator", "load-generator"}
+        wanted |= {chart.parent.name for chart in CI.parent.glob("charts/*/Chart.yaml")}
+        self.assertEqual(wanted - {tag for entry in self.sweep for tag in entry.tags}, set())
+
+    def test_it_fits_into_four_hours(self):
+        self.assertLessEqual(sum(entry.minutes for entry in self.sweep), 240)
 
 
 class Budget(unittest.TestCase):
