@@ -138,7 +138,7 @@ fn only_a_healthy_unchanged_release_skips_the_pre_upgrade_jobs() {
             ),
         ] {
             let jobs = release.jobs("pre-upgrade", |cluster| {
-                *cluster.pointer_mut(&path).unwrap() = value
+                *cluster.pointer_mut(&path).unwrap() = value;
             });
             assert_eq!(jobs, ["before"], "{chart}: {path}");
         }
@@ -154,7 +154,7 @@ fn only_a_healthy_unchanged_release_skips_the_pre_upgrade_jobs() {
             assert_eq!(jobs, ["before"], "{chart}: {kind}");
         }
         let jobs = release.jobs("pre-upgrade", |cluster| {
-            cluster["Secret"][format!("{name}-password")] = json!({})
+            cluster["Secret"][format!("{name}-password")] = json!({});
         });
         assert_eq!(jobs, ["make-password"], "{chart}");
     }
