@@ -1,3 +1,5 @@
+  # This fragment continues the `exposed` list of each short form, so it starts indented.
+  # yamllint disable-line rule:indentation
   - path: backup.destination.s3.bucket
     title: S3 bucket
     titleZh: S3 存储桶
