@@ -84,10 +84,11 @@ class Bench:
             raise Failed(f"`{script}` failed")
         return time.monotonic() - begun
 
-    def midships(self, verb: str) -> float:
+    def midships(self, verb: str, keys: int) -> float:
         """Runs a backup subcommand, records its peak memory, and returns the seconds."""
         command = [str(TIME), "--format=%M", str(self.hook), "backup", verb, "--servers", f"127.0.0.1:{PORTS[0]}"]
-        command += ["--store", f"s3://{seaweedfs.BUCKET}/bench", "--endpoint", self.endpoint]
+        # `latest` refuses a backup with far fewer keys than an older one in its directory.
+        command += ["--store", f"s3://{seaweedfs.BUCKET}/{keys}", "--endpoint", self.endpoint]
         keys = {"AWS_ACCESS_KEY_ID": seaweedfs.ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": seaweedfs.SECRET_KEY}
         begun = time.monotonic()
         result = subprocess.run(command, env=keys, capture_output=True, text=True, check=False)
@@ -112,9 +113,9 @@ class Bench:
         # SeaweedFS can fail its first parallel uploads. curl reports each retry, and the median leaves that run out.
         upload = f"{shlex.join(seaweedfs.CURL)} --retry 2 --upload-file $1.zst {self.endpoint}/{seaweedfs.BUCKET}/$1.zst"
         baseline = self.per_shard(f'"$0" -p $1 --rdb - 2>/dev/null | zstd -1 >$1.zst; {upload}')
-        backup = self.midships("create")
+        backup = self.midships("create", keys)
         with self.refilled(keys):
-            return [backup, baseline, self.midships("restore"), pipe]
+            return [backup, baseline, self.midships("restore", keys), pipe]
 
     def report(self, dataset: Dataset, runs: int) -> None:
         """Measures one dataset and prints its rows."""
