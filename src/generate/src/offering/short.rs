@@ -19,7 +19,7 @@ macro_rules! sources {
             $chart,
             concat!(
                 include_str!(concat!("short/", $chart, ".yaml")),
-                include_str!("short/backup-destination.yaml"),
+                include_str!("short/backup-destination.yaml.part"),
             ),
         )),+]
     };
