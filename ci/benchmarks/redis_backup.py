@@ -89,9 +89,9 @@ class Bench:
         command = [str(TIME), "--format=%M", str(self.hook), "backup", verb, "--servers", f"127.0.0.1:{PORTS[0]}"]
         # `latest` refuses a backup with far fewer keys than an older one in its directory.
         command += ["--store", f"s3://{seaweedfs.BUCKET}/{keys}", "--endpoint", self.endpoint]
-        keys = {"AWS_ACCESS_KEY_ID": seaweedfs.ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": seaweedfs.SECRET_KEY}
+        login = {"AWS_ACCESS_KEY_ID": seaweedfs.ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": seaweedfs.SECRET_KEY}
         begun = time.monotonic()
-        result = subprocess.run(command, env=keys, capture_output=True, text=True, check=False)
+        result = subprocess.run(command, env=login, capture_output=True, text=True, check=False)
         if result.returncode != 0:
             raise Failed(f"backup {verb} failed: {result.stdout}{result.stderr}")
         self.megabytes[verb] = max(self.megabytes.get(verb, 0), int(result.stderr.split()[-1]) * 1_024 / 1e6)
