@@ -140,6 +140,12 @@ class ChartRelease:
         self.trial.figure("install seconds", round(seconds, 1))
         self.await_ready()
 
+    def helm_test(self) -> None:
+        """Runs `helm test`, which must pass."""
+        result = self.helm("test", "--timeout", "5m")
+        self.trial.check(result.returncode == 0, f"helm test failed: {(result.stdout + result.stderr)[-3000:]}")
+        self.trial.note("helm test passed")
+
     def await_ready(self, seconds: float = 120) -> None:
         """Waits until all servers are ready."""
         until("all pods are ready", lambda: all(ready(pod) for pod in self.pods()), seconds)

@@ -19,8 +19,7 @@ def install(release: ChartRelease) -> None:
     release.install()
     addresses = [address["ip"] for pod in release.pods() for address in pod["status"]["podIPs"]]
     release.trial.check(all(":" in ip for ip in addresses), f"pods have IPv4 addresses; boot the test bed with {VARIABLE}=1: {addresses}")
-    result = release.helm("test", "--timeout", "5m", "--logs")
-    release.trial.equal(result.returncode, 0, f"exit code of helm test ({result.stdout[-1000:]}{result.stderr[-1000:]})")
+    release.helm_test()
 
 
 @scenario("redis-ipv6", needs_variable=VARIABLE)

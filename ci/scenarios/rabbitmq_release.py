@@ -163,9 +163,3 @@ class RabbitMQ(ChartRelease):
         status = output([*self.bed.net(program("midships-hook"), "status", "--release", self.name, "--namespace", self.namespace)])
         for text in (self.events("MessagesLost"), status.partition("DATA LOSS")[2]):
             self.trial.check(f'"{queue}"' in text, f"{queue} is not named in: {text}")
-
-    def helm_test(self) -> None:
-        """Runs `helm test`, which must pass."""
-        result = self.helm("test", "--timeout", "5m")
-        self.trial.check(result.returncode == 0, f"helm test failed: {(result.stdout + result.stderr)[-3000:]}")
-        self.trial.note("helm test passed")
