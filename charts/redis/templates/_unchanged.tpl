@@ -21,9 +21,9 @@ nothing to check or take over. Empty wherever lookup finds nothing, as under Arg
 {{- if .Release.IsUpgrade }}
 {{- $name := include "redis.fullName" . }}
 {{- $namespace := .Release.Namespace }}
-{{- $desired := include "redis.hookData" . | fromYaml | dig "data" "desired.json" "" }}
-{{- $applied := lookup "v1" "ConfigMap" $namespace (print $name "-after") | dig "data" "desired.json" "" }}
-{{- if and $applied (eq $desired $applied) (not (fromJson $applied | dig "values" "backup" "beforeUpgrade" false)) }}
+{{- $desired := pick (include "redis.hookData" . | fromYaml).data "desired.json" "manifest.json" }}
+{{- $applied := pick (lookup "v1" "ConfigMap" $namespace (print $name "-after") | dig "data" dict) "desired.json" "manifest.json" }}
+{{- if and (deepEqual $desired $applied) (not (get $desired "desired.json" | fromJson | dig "values" "backup" "beforeUpgrade" false)) }}
 {{- $lease := lookup "v1" "ConfigMap" $namespace (print $name "-operations") | dig "data" dict }}
 {{- $journal := lookup "v1" "ConfigMap" $namespace (print $name "-journal") }}
 {{- $isIdle := and $journal (not (dig "data" "plan" "" $journal)) (not $lease.holder) (eq (toString $lease.upgradePending) "false") }}

@@ -21,18 +21,14 @@ nothing to check or take over. Empty wherever lookup finds nothing, as under Arg
 {{- if .Release.IsUpgrade }}
 {{- $name := include "rocketmq.fullName" . }}
 {{- $namespace := .Release.Namespace }}
-{{- $desired := include "rocketmq.hookData" . | fromYaml | dig "data" "desired.json" "" }}
-{{- $applied := lookup "v1" "ConfigMap" $namespace (print $name "-after") | dig "data" "desired.json" "" }}
-{{- if and $applied (eq $desired $applied) (not (fromJson $applied | dig "values" "backup" "beforeUpgrade" false)) }}
+{{- $desired := pick (include "rocketmq.hookData" . | fromYaml).data "desired.json" "manifest.json" }}
+{{- $applied := pick (lookup "v1" "ConfigMap" $namespace (print $name "-after") | dig "data" dict) "desired.json" "manifest.json" }}
+{{- if and (deepEqual $desired $applied) (not (get $desired "desired.json" | fromJson | dig "values" "backup" "beforeUpgrade" false)) }}
 {{- $lease := lookup "v1" "ConfigMap" $namespace (print $name "-operations") | dig "data" dict }}
 {{- $journal := lookup "v1" "ConfigMap" $namespace (print $name "-journal") }}
 {{- $isIdle := and $journal (not (dig "data" "plan" "" $journal)) (not $lease.holder) (eq (toString $lease.upgradePending) "false") }}
-{{- $sets := 0 }}
-{{- $claims := 0 }}
 {{- range (lookup "apps/v1" "StatefulSet" $namespace "").items }}
 {{- if eq (dig "metadata" "labels" "midships/cluster" "" .) $name }}
-{{- $sets = add1 $sets }}
-{{- $claims = add $claims (mul .spec.replicas (len (.spec.volumeClaimTemplates | default list))) }}
 {{- $isIdle = and $isIdle (eq (int .status.readyReplicas) (int .spec.replicas)) (eq (int .status.updatedReplicas) (int .spec.replicas)) }}
 {{- end }}
 {{- end }}

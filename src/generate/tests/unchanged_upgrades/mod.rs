@@ -121,6 +121,10 @@ fn only_a_healthy_unchanged_release_skips_the_pre_upgrade_jobs() {
                 json!("{}"),
             ),
             (
+                format!("/ConfigMap/{name}-after/data/manifest.json"),
+                json!("{}"),
+            ),
+            (
                 format!("/ConfigMap/{name}-journal"),
                 json!({"data": {"plan": "{}"}}),
             ),

@@ -13,20 +13,24 @@ nothing to check or take over. Empty wherever lookup finds nothing, as under Arg
 {{- if .Release.IsUpgrade }}
 {{- $name := include "<< chart >>.fullName" . }}
 {{- $namespace := .Release.Namespace }}
-{{- $desired := include "<< chart >>.hookData" . | fromYaml | dig "data" "desired.json" "" }}
-{{- $applied := lookup "v1" "ConfigMap" $namespace (print $name "-after") | dig "data" "desired.json" "" }}
+{{- $desired := pick (include "<< chart >>.hookData" . | fromYaml).data "desired.json" "manifest.json" }}
+{{- $applied := pick (lookup "v1" "ConfigMap" $namespace (print $name "-after") | dig "data" dict) "desired.json" "manifest.json" }}
 <# The pre-upgrade backup mounts the ConfigMap of the pre-upgrade Job. #>
-{{- if and $applied (eq $desired $applied) (not (fromJson $applied | dig "values" "backup" "beforeUpgrade" false)) }}
+{{- if and (deepEqual $desired $applied) (not (get $desired "desired.json" | fromJson | dig "values" "backup" "beforeUpgrade" false)) }}
 {{- $lease := lookup "v1" "ConfigMap" $namespace (print $name "-operations") | dig "data" dict }}
 {{- $journal := lookup "v1" "ConfigMap" $namespace (print $name "-journal") }}
 {{- $isIdle := and $journal (not (dig "data" "plan" "" $journal)) (not $lease.holder) (eq (toString $lease.upgradePending) "false") }}
 <# With --wait, the post-upgrade Job starts only when all pods are ready, so it cannot repair one. #>
+<% if chart != "rocketmq" %>
 {{- $sets := 0 }}
 {{- $claims := 0 }}
+<% endif %>
 {{- range (lookup "apps/v1" "StatefulSet" $namespace "").items }}
 {{- if eq (dig "metadata" "labels" "midships/cluster" "" .) $name }}
+<% if chart != "rocketmq" %>
 {{- $sets = add1 $sets }}
 {{- $claims = add $claims (mul .spec.replicas (len (.spec.volumeClaimTemplates | default list))) }}
+<% endif %>
 {{- $isIdle = and $isIdle (eq (int .status.readyReplicas) (int .spec.replicas)) (eq (int .status.updatedReplicas) (int .spec.replicas)) }}
 {{- end }}
 {{- end }}
