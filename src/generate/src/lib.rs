@@ -16,6 +16,7 @@ mod monitoring;
 mod normalize;
 mod offering;
 mod readme;
+mod redact;
 mod registry;
 mod report;
 mod review;

@@ -6,6 +6,8 @@ use schemars::{JsonSchema, SchemaGenerator};
 use serde::Serialize;
 use serde_json::Value;
 
+use crate::redact;
+
 /// The version of [`Report`]: it changes when a field goes away or changes its meaning, not when one is added.
 const VERSION: u32 = 1;
 
@@ -13,10 +15,10 @@ const VERSION: u32 = 1;
 const LONGEST_LABEL: usize = 60;
 
 /// Findings as a compiler shows its errors: with the lines of the text, what is allowed and what is likely to be meant.
-/// The text is the one that was checked; `file` is how it is called.
+/// The text is the one that was checked; `file` is how it is called. Credentials in quoted lines are masked.
 #[must_use]
 pub fn render(findings: &[Finding], text: &str, file: &str, is_coloured: bool) -> String {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let text = &redact::source(text.strip_prefix('\u{feff}').unwrap_or(text));
     let renderer = if is_coloured {
         Renderer::styled()
     } else {
@@ -26,7 +28,7 @@ pub fn render(findings: &[Finding], text: &str, file: &str, is_coloured: bool) -
         .iter()
         .map(|finding| renderer.render(&groups(finding, text, file)))
         .collect();
-    shown.join("\n\n")
+    redact::urls(&shown.join("\n\n"))
 }
 
 fn groups<'a>(finding: &'a Finding, text: &'a str, file: &'a str) -> Vec<Group<'a>> {
