@@ -71,6 +71,7 @@ def network_policy(trial: Trial) -> None:
             release.succeed("upgrade", {"commonLabels": {"team": "shop"}}, major=3)
             backup_command(release, "create")
             check_console(console, release)
+            check_dry_run(console, release)
             stop_servers(release)
 
 
@@ -91,3 +92,13 @@ def check_console(console: Console, release: ChartRelease) -> None:
     [response] = console.answers([{"path": path, "headers": bearer(token(release.trial, release.namespace, "operator"))}])
     release.trial.equal(response["status"], 200, f"status of the topology ({response['body']})")
     release.trial.check('"problems":[]' in response["body"], f"servers that the console cannot reach: {response['body']}")
+
+
+def check_dry_run(console: Console, release: ChartRelease) -> None:
+    """The new pod of a dry run waits for the policies to admit it, and finds the release healthy."""
+    path = f"/api/v1/namespaces/{release.namespace}/releases/{release.full_name}/operations/bring_about"
+    headers = [*bearer(token(release.trial, release.namespace, "operator")), ("Content-Type", "application/json")]
+    [response] = console.answers([{"method": "POST", "path": path, "headers": headers, "body": json.dumps({"act": "Plan"})}])
+    release.trial.equal(response["status"], 200, f"status of the dry run ({response['body']})")
+    text = json.loads(response["body"])["plan"]["text"]
+    release.trial.check("nothing to do" in text and ": would " not in text, f"the dry run found a problem: {text}")

@@ -43,18 +43,26 @@ where
     S: Step,
     W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
 {
-    let open = match world.read_journal() {
-        Ok(stored) => match Journal::verify(&stored) {
-            Ok(journal) if journal.open().is_none() => None,
-            Ok(_) | Err(_) => Some(journal::describe(&stored)),
-        },
-        Err(StoreFault::Interrupted(interrupted)) => return Err(interrupted),
-        Err(fault) => Some(lease::described("reading the journal", &fault)),
-    };
+    let open = describe_open_plan(world)?;
     let planning = survey(operation, None, None)
         .carry(world)
         .map_err(interruption)?;
     Ok(Preview { open, planning })
+}
+
+/// Describes the journal if a plan is open or the journal cannot be read.
+///
+/// # Errors
+/// When the world was interrupted.
+pub fn describe_open_plan<W: World>(world: &mut W) -> Result<Option<String>, Interrupted> {
+    match world.read_journal() {
+        Ok(stored) => Ok(match Journal::verify(&stored) {
+            Ok(journal) if journal.open().is_none() => None,
+            Ok(_) | Err(_) => Some(journal::describe(&stored)),
+        }),
+        Err(StoreFault::Interrupted(interrupted)) => Err(interrupted),
+        Err(fault) => Ok(Some(lease::described("reading the journal", &fault))),
+    }
 }
 
 /// Plans from a single observation, without waiting, writing or taking the lease.

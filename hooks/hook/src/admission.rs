@@ -14,16 +14,21 @@ use crate::operate::{IDENTITY, runtime};
 const LIMIT: Duration = Duration::from_secs(8);
 const RETRY: Duration = Duration::from_millis(200);
 
+/// How long to wait for admission, or `None` outside a Job.
+pub fn limit() -> Option<Duration> {
+    std::env::var_os(IDENTITY).map(|_| LIMIT)
+}
+
 /// In a Job, waits briefly until each server that has a DNS record accepts a connection. Call it outside any async runtime.
 pub fn wait(addresses: &[String]) {
-    if std::env::var_os(IDENTITY).is_some()
+    if let Some(limit) = limit()
         && let Ok(runtime) = runtime()
     {
         runtime.block_on(async {
             futures::future::join_all(
                 addresses
                     .iter()
-                    .map(|address| timeout(LIMIT, accepted(address))),
+                    .map(|address| timeout(limit, accepted(address))),
             )
             .await;
         });

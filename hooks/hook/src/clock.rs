@@ -1,6 +1,6 @@
 //! The clock of a run: it starts at the system's time and then only goes forward with the time that passed.
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use midships_engine::step::Moment;
 use rustix::time::{ClockId, Timespec, clock_gettime};
@@ -24,6 +24,11 @@ impl Clock {
             began: u64::try_from(began.as_millis()).unwrap_or(0),
             since_boot: since_boot(),
         }
+    }
+
+    /// The time since the clock started.
+    pub fn elapsed(&self) -> Duration {
+        Duration::from_millis(self.now() - self.began)
     }
 
     /// Milliseconds since the Unix epoch.

@@ -1,5 +1,6 @@
 //! `plan`: prints what `run` would do.
 
+use crate::admission;
 use crate::arguments::{self, Phase};
 use crate::clock::Clock;
 use crate::desired::File;
@@ -16,6 +17,7 @@ pub fn plan(arguments: &arguments::Plan) -> Exit {
 
 fn preview(arguments: &arguments::Plan, clock: Clock) -> Result<Exit, Failure> {
     let release = families::release(&File::read(&arguments.desired)?)?;
+    admission::wait(&release.addresses());
     let session = release.connect(&Context {
         clock,
         access: &arguments.access,

@@ -123,6 +123,11 @@ impl<F: Family> RealWorld<F> {
         self.glance = true;
     }
 
+    /// The time since the run started.
+    pub fn elapsed(&self) -> Duration {
+        self.clock.elapsed()
+    }
+
     /// What the look that was interrupted would have waited for, if that is why.
     pub fn awaited(&mut self) -> Option<String> {
         self.awaited.take()

@@ -1,8 +1,10 @@
 //! Prints the plans of a release's operations.
 
 use midships_engine::runner;
-use midships_engine::step::{Planning, Step};
+use midships_engine::step::{Operation, Planning, Step};
+use midships_engine::world::{Interrupted, World};
 
+use crate::admission;
 use crate::exit::Exit;
 use crate::family::{Family, Work};
 use crate::log;
@@ -20,40 +22,48 @@ where
     W: Work,
 {
     world.glance();
-    let mut exit = Exit::Done;
-    let mut open_told = false;
-    for operation in works.flat_map(|work| work.operations()) {
-        let title = format!("{} ({})", operation.name(), operation.phase());
-        match runner::plan_only(&mut world, operation.as_ref()) {
-            Ok(preview) => {
-                if let Some(open) = preview.open.filter(|_| !open_told) {
-                    log::say(&format!(
-                        "a run would first finish or roll back this unfinished plan:\n{open}"
-                    ));
-                    open_told = true;
-                }
-                log::say(&format!("{title}: {}", described(&preview.planning)));
-                if matches!(preview.planning, Planning::Refused(_)) {
-                    exit = Exit::Refused;
-                }
-            }
-            Err(interrupted) => {
-                if let Some(why) = world.awaited() {
-                    log::say(&format!("{title}: would wait before planning: {why}"));
-                    continue;
-                }
-                log::complain(&format!("{title}: interrupted: {}", interrupted.why));
-                return Exit::Crash;
-            }
+    let operations = works.flat_map(|work| work.operations());
+    print_plans(&mut world, operations).unwrap_or_else(|interrupted| {
+        log::complain(&format!("interrupted: {}", interrupted.why));
+        Exit::Crash
+    })
+}
+
+/// Plans each operation from one observation. Confirming it, as a run does, would add a second per operation.
+fn print_plans<F, S>(
+    world: &mut RealWorld<F>,
+    operations: impl Iterator<Item = Box<dyn Operation<Step = S>>>,
+) -> Result<Exit, Interrupted>
+where
+    F: Family<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    S: Step,
+{
+    if let Some(open) = runner::describe_open_plan(world)? {
+        log::say(&format!(
+            "a run would first finish or roll back this unfinished plan:\n{open}"
+        ));
+    }
+    let (mut exit, patience) = (Exit::Done, admission::limit().unwrap_or_default());
+    for operation in operations {
+        let mut planning = runner::plan_once(world, operation.as_ref())?;
+        // Planning can discover servers, such as a transfer's brokers, that do not admit this pod yet.
+        while matches!(planning, Planning::Wait { .. }) && world.elapsed() < patience {
+            world.pause(operation.limits().poll_milliseconds)?;
+            planning = runner::plan_once(world, operation.as_ref())?;
+        }
+        let (name, phase) = (operation.name(), operation.phase());
+        log::say(&format!("{name} ({phase}): {}", described(&planning)));
+        if matches!(planning, Planning::Refused(_)) {
+            exit = Exit::Refused;
         }
     }
-    exit
+    Ok(exit)
 }
 
 fn described<S: Step>(planning: &Planning<S>) -> String {
     match planning {
         Planning::Nothing { why } | Planning::Absent { why } => format!("nothing to do: {why}"),
-        Planning::Wait { why, .. } => format!("would wait: {why}"),
+        Planning::Wait { why, .. } => format!("would wait before planning: {why}"),
         Planning::Refused(problem) => format!("would be refused: {}", told(problem)),
         Planning::Steps(steps) => {
             let lines = steps.iter().enumerate().map(|(index, step)| {
