@@ -12,6 +12,7 @@ import org.apache.rocketmq.client.impl.ClientRemotingProcessor;
 import org.apache.rocketmq.client.impl.MQClientAPIImpl;
 import org.apache.rocketmq.common.TopicConfig;
 import org.apache.rocketmq.remoting.RPCHook;
+import org.apache.rocketmq.remoting.exception.RemotingConnectException;
 import org.apache.rocketmq.remoting.netty.NettyClientConfig;
 import org.apache.rocketmq.remoting.protocol.header.UpdateConsumerOffsetRequestHeader;
 import org.apache.rocketmq.remoting.protocol.route.BrokerData;
@@ -27,6 +28,7 @@ final class Cluster implements AutoCloseable {
     /** The topic that brokers know from their start; the protocol wants its name in a creation. */
     private static final String TEMPLATE_TOPIC = "TBW102";
     private static final long MASTER = 0;
+    private static final int CONNECT_ATTEMPTS = 10;
 
     private final MQClientAPIImpl calls;
 
@@ -54,6 +56,19 @@ final class Cluster implements AutoCloseable {
 
     /** Creates topic, groups and pairs, and waits until every name server of the list routes the topic to every master. */
     static void prepare(Options options) throws Exception {
+        // NetworkPolicies admit a new pod asynchronously, so its first connections can be refused.
+        for (int attempt = 1; attempt < CONNECT_ATTEMPTS; attempt++) {
+            try {
+                prepareOnce(options);
+                return;
+            } catch (RemotingConnectException refused) {
+                TimeUnit.SECONDS.sleep(1);
+            }
+        }
+        prepareOnce(options);
+    }
+
+    private static void prepareOnce(Options options) throws Exception {
         options.finish("name-servers", "topic", "queues", "groups", "seconds", "more-topics", "more-groups", "order", "begin",
             "credentials");
         String topic = options.text("topic");
