@@ -113,3 +113,21 @@ def host_path_pinning(trial: Trial) -> None:
 def nodes(release: Release) -> dict[str, str]:
     """The node of each server."""
     return {pod["metadata"]["name"]: pod["spec"].get("nodeName", "") for pod in release.pods()}
+
+
+@scenario("rocketmq-revert-without-hooks")
+def revert_without_hooks(trial: Trial) -> None:
+    """A mistake is applied and reverted without hooks. The next upgrade changes no value, but replaces the pods that are left Pending."""
+    with trial.bed.namespace("accept-rocketmq-revert") as namespace:
+        release = Release(trial, namespace, "5.4.0", values={"brokers": SINGLE})
+        release.install()
+        good, stored = release.values, store_message(release)
+        without_hooks = [*release.chart, "--no-hooks"]
+        release.succeed("upgrade", {"brokers": NOWHERE, "nameServers": NOWHERE}, chart=without_hooks)
+        for pod in release.pods():
+            trial.bed.api.delete("pods", namespace, pod["metadata"]["name"])
+        until("both pods are Pending", lambda: sum("nodeName" not in pod["spec"] for pod in release.pods()) == 2, 180)
+        release.values = good
+        release.succeed("upgrade", chart=without_hooks)
+        release.succeed("upgrade")
+        trial.equal(stored_bytes(release), stored, "length of the commit log")
