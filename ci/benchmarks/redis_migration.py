@@ -23,8 +23,9 @@ MEGABYTES, VALUE_BYTES = 100, 100
 STEP = "slots_placed"
 OURS = "midships"
 PIPELINED = "--cluster-pipeline 1000"
-# The options of each rebalance that a version is compared with.
-PEERS = {"Redis 7.4": ["", PIPELINED], "Redis 8.8": [PIPELINED], "Valkey 9.1": ["--cluster-use-atomic-slot-migration"]}
+ATOMIC = "--cluster-use-atomic-slot-migration"
+# The options and `appendfsync` of each rebalance. Without replicas, the hook uses `always` while slots move; `no` favors the peer.
+PEERS = {"Redis 7.4": [("", "no"), (PIPELINED, "no")], "Redis 8.8": [(PIPELINED, "no")], "Valkey 9.1": [(ATOMIC, "no"), (ATOMIC, "always")]}
 VALUES = {"shards": {"replicasPerShard": 0}, "authentication": {"source": "None"}, "server": {"resources": {"limits": {"memory": "512Mi"}}}}
 # Timed inside the pod, so that `kubectl exec` does not count against the peer.
 REBALANCE = 'set -e; cut -d" " -f1 /proc/uptime; redis-cli --cluster rebalance "$@" >/dev/null; cut -d" " -f1 /proc/uptime'
@@ -71,7 +72,7 @@ def rebalance(release: RedisRelease, shards: int, options: str) -> float:
 
 
 def configure(release: RedisRelease, fsync: str) -> None:
-    """The hook suspends fsync while slots move, so its peers get the same. An empty master must not become a replica."""
+    """Sets the fsync policy, and keeps an empty master from becoming a replica."""
     for pod in release.pod_names():
         release.cli(pod, "CONFIG", "SET", "appendfsync", fsync, "cluster-allow-replica-migration", "no")
 
@@ -83,10 +84,10 @@ def measure(release: RedisRelease, runs: int) -> list[str]:
     times: dict[str, list[tuple[float, float]]] = defaultdict(list)
     for _ in range(runs):
         out = scale(release, 4, "after")
-        configure(release, "no")
-        for options in PEERS[release.version]:
+        for options, fsync in PEERS[release.version]:
+            configure(release, fsync)
             emptied = rebalance(release, 3, options)
-            times[f"rebalance {options}"].append((rebalance(release, 4, options), emptied))
+            times[f"rebalance {options}, appendfsync {fsync}"].append((rebalance(release, 4, options), emptied))
         configure(release, "everysec")
         back = scale(release, 3, "before")
         times[OURS].append((out[0], back[0]))
