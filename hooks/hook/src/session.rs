@@ -63,8 +63,6 @@ where
         let Self { mut world, work } = *self;
         world.glance();
         work(phase).operations().iter().find_map(|operation| {
-            // Forgets the wait that interrupted the previous operation.
-            world.awaited();
             match runner::plan_only(&mut world, operation.as_ref())
                 .ok()?
                 .planning

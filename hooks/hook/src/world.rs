@@ -117,8 +117,7 @@ impl<F: Family> RealWorld<F> {
         &self.identity
     }
 
-    /// From now on nothing is told, no Event written and nothing waited for: for a person who asks
-    /// what a run would do.
+    /// Suppresses reports and Events, and interrupts planning that would wait.
     pub fn glance(&mut self) {
         self.glance = true;
     }
@@ -126,11 +125,6 @@ impl<F: Family> RealWorld<F> {
     /// The time since the run started.
     pub fn elapsed(&self) -> Duration {
         self.clock.elapsed()
-    }
-
-    /// What the look that was interrupted would have waited for, if that is why.
-    pub fn awaited(&mut self) -> Option<String> {
-        self.awaited.take()
     }
 
     /// Gives the lease back after an interruption by a signal, so that the next run need not wait
@@ -257,8 +251,8 @@ impl<F: Family> World for RealWorld<F> {
                 why: problem.why.clone(),
             });
         }
-        if let Some(why) = &self.awaited {
-            return Err(Interrupted { why: why.clone() });
+        if let Some(why) = self.awaited.take() {
+            return Err(Interrupted { why });
         }
         self.carry(async |_, _| tokio::time::sleep(Duration::from_millis(milliseconds)).await)
     }

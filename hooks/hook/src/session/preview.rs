@@ -21,7 +21,6 @@ where
         >,
     W: Work,
 {
-    world.glance();
     let operations = works.flat_map(|work| work.operations());
     print_plans(&mut world, operations).unwrap_or_else(|interrupted| {
         log::complain(&format!("interrupted: {}", interrupted.why));
