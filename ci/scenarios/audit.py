@@ -13,7 +13,7 @@ from .console import page_transfer
 from .gitops import gitops_rocketmq
 from .helm_variants import no_hooks_rocketmq
 from .release import Release
-from .rocketmq_kills import kill_name_server_restarts
+from .rocketmq_kills import kill_name_server_restarts, kill_restarts
 from .rocketmq_recovery import SINGLE, recover, revert_without_hooks
 from .rocketmq_volumes import grow
 from .trial import Trial, scenario, until
@@ -46,7 +46,16 @@ def late_scale_out(trial: Trial) -> None:
 # Together they use every right of these Jobs. What has passed on another test bed has left nothing in this one's log.
 WITNESSES = {
     ("failure",): (gitops_rocketmq,),
-    ("before", "after"): (grow, revert_without_hooks, recover, late_scale_out, no_hooks_rocketmq, gitops_rocketmq, kill_name_server_restarts),
+    ("before", "after"): (
+        grow,
+        revert_without_hooks,
+        recover,
+        late_scale_out,
+        kill_name_server_restarts,
+        kill_restarts,
+        no_hooks_rocketmq,
+        gitops_rocketmq,
+    ),
     # The Job that a person asks for; a release of the operation chart has an account of its own.
     ("transfer",): (page_transfer,),
 }

@@ -8,6 +8,7 @@ from typing import Any
 from .authority import Authority
 from .bed import command_result, output
 from .chart_release import ChartRelease
+from .helm_variants import upgrade_without_hooks
 from .kubernetes import lives
 from .rabbitmq_load import Load
 from .rabbitmq_release import RabbitMQ, declared
@@ -77,7 +78,7 @@ def sentinel(trial: Trial, namespace: str) -> None:
     names = services("Master", "Replicas", "Client")
     trial.check("kubectl delete service" in release.refused("upgrade", names), "a Service name in use is not explained")
     api.delete("services", namespace, "old-master")
-    release.succeed("upgrade", names, chart=[*release.chart, "--no-hooks"])
+    upgrade_without_hooks(release, names)
 
     def via(address: str, *words: str) -> str:
         login, _, own = connection(release)["uri"].partition("@")

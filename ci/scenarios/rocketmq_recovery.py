@@ -5,6 +5,7 @@ from __future__ import annotations
 import secrets
 
 from .chart_release import Helm
+from .helm_variants import upgrade_without_hooks
 from .kubernetes import lives
 from .release import Release
 from .rocketmq_groups import RUNTIME, asked
@@ -122,12 +123,11 @@ def revert_without_hooks(trial: Trial) -> None:
         release = Release(trial, namespace, "5.4.0", values={"brokers": SINGLE})
         release.install()
         good, stored = release.values, store_message(release)
-        without_hooks = [*release.chart, "--no-hooks"]
-        release.succeed("upgrade", {"brokers": NOWHERE, "nameServers": NOWHERE}, chart=without_hooks)
+        upgrade_without_hooks(release, {"brokers": NOWHERE, "nameServers": NOWHERE})
         for pod in release.pods():
             trial.bed.api.delete("pods", namespace, pod["metadata"]["name"])
         until("both pods are Pending", lambda: sum("nodeName" not in pod["spec"] for pod in release.pods()) == 2, 180)
         release.values = good
-        release.succeed("upgrade", chart=without_hooks)
+        upgrade_without_hooks(release, {})
         release.succeed("upgrade")
         trial.equal(stored_bytes(release), stored, "length of the commit log")
