@@ -1,5 +1,6 @@
-"""Compares the parts of workloads whose change restarts pods or is rejected by Kubernetes."""
+"""Compares the parts of workloads whose change restarts pods or is rejected by Kubernetes, and the parts of Services that clients rely on."""
 
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
@@ -42,6 +43,24 @@ def frozen(objects: list[dict[str, Any]]) -> dict[str, Any]:
         for item in objects
         if item["kind"] in ("StatefulSet", "Deployment")
     }
+
+
+def services(objects: list[dict[str, Any]]) -> dict[str, Any]:
+    """The selector and the ports of each Service, and whether it is headless."""
+    return {
+        f"Service/{item['metadata']['name']}": {
+            "selector": item["spec"].get("selector"),
+            "isHeadless": item["spec"].get("clusterIP") == "None",
+            "ports": {str(port.get("name", port["port"])): {"protocol": "TCP", **port} for port in item["spec"].get("ports", [])},
+        }
+        for item in objects
+        if item["kind"] == "Service"
+    }
+
+
+def is_addition(path: str, old: object) -> bool:
+    """Whether a difference is a new Service or a new port, which breaks no client."""
+    return old is None and re.fullmatch(r"/Service/[^/]+(/ports/[^/]+)?", path) is not None
 
 
 def by_name(items: object) -> dict[str, object] | None:

@@ -93,7 +93,7 @@ def dependencies(sources: Path) -> dict[str, set[str]]:
     modules = {}
     for file in sorted(sources.rglob("*.rs")):
         name = file.relative_to(sources)
-        own = name.parent.parts if name.stem in ("lib", "mod") else name.with_suffix("").parts
+        own = name.parent.parts if name.stem in ("lib", "main", "mod") else name.with_suffix("").parts
         modules[own] = parse(str(name), own, file.read_text())
     return {module.file: {file for path in module.used for file in files_on(path, modules)} - {module.file} for module in modules.values()}
 

@@ -7,7 +7,7 @@ from pathlib import Path
 from runner.rust_imports import dependencies, find_cycle
 
 HOOKS = Path(__file__).resolve().parents[2] / "hooks"
-ACYCLIC = [*sorted(HOOKS.glob("operations/*/src")), HOOKS / "console/src"]
+ACYCLIC = [*sorted(HOOKS.glob("operations/*/src")), *sorted(HOOKS.glob("clients/*/src")), HOOKS / "console/src", HOOKS / "hook/src"]
 
 
 class Crates(unittest.TestCase):
@@ -15,7 +15,7 @@ class Crates(unittest.TestCase):
         self.assertGreater(len(ACYCLIC), 1)
         for sources in ACYCLIC:
             with self.subTest(crate=sources.parent.name):
-                self.assertTrue((sources / "lib.rs").is_file())
+                self.assertTrue(any((sources / name).is_file() for name in ("lib.rs", "main.rs")))
                 cycle = find_cycle(sources)
                 self.assertFalse(cycle, f"import cycle: {' -> '.join(cycle)}; move the shared items to a file that imports none of these")
 

@@ -16,9 +16,17 @@ metadata:
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  gitops: {{ .midships.isGitOps | quote }}
-  creates-secrets: {{ .midships.createsSecrets | quote }}
-  desired.json: {{ dict "format" 1 "chart" "nfs-storage" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" dict "values" .midships.hookValues | toJson | quote }}
+  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets) (dict) }}
+  rendering.json: {{ toJson $input | quote }}
+  {{- if .midships.mayHaveOlderHook }}
+  # Hook images before 0.3.0 read these fields of rendering.json from keys of their own.
+  gitops: {{ quote $input.gitOps }}
+  creates-secrets: {{ quote $input.createsSecrets }}
+  {{- with $input.connection }}
+  connection.json: {{ toJson . | quote }}
+  {{- end }}
+  {{- end }}
+  desired.json: {{ dict "format" 1 "chart" "nfs-storage" "chartVersion" "0.3.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" dict "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.

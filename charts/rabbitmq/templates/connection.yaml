@@ -6,6 +6,9 @@
 {{- $isTls := .Values.tls.enforced }}
 secret: {{ $name }}-connection
 labels: {{ toJson .Values.commonLabels }}
+{{- if .midships.isLive }}
+earlyOwner: {{ $name }}-connection-owner
+{{- end }}
 scheme: {{ ternary "amqps" "amqp" $isTls }}
 path: /%2F
 files: {password: password}
@@ -15,7 +18,7 @@ data:
   username: {{ quote .Values.authentication.username }}
 {{- end }}
 {{- if .Values.connectionSecret.enabled }}
-{{- if or .midships.hasOldValues (hasPrefix "0.1." (toString .Values.hook.image.tag)) }}
+{{- if .midships.hasFirstHook }}
 {{- fail "connectionSecret.enabled: the hook image of version 0.1 cannot write this Secret. Upgrade with --reset-then-reuse-values, and remove hook.image.tag if you set it." }}
 {{- end }}
 # Owns the Secret of the same name, so that Kubernetes deletes both together.
@@ -32,4 +35,24 @@ metadata:
   {{- end }}
 data:
   {{- (include "rabbitmq.connection" . | fromYaml).data | toYaml | nindent 2 }}
+{{- if .midships.isLive }}
+{{- $name := include "rabbitmq.fullName" . }}
+---
+# The pre-install Job creates this ConfigMap as the Secret's first owner, so that undoing a failed install deletes the Secret.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-connection-owner
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: post-delete
+    helm.sh/hook-weight: "5"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+{{- end }}
 {{- end }}

@@ -5,7 +5,6 @@
 {{- $templates := dict }}
 {{- $_ := set $pods "server" (include "rabbitmq.serverTemplate" .) }}
 {{- $_ := set $templates "server" (sha256sum $pods.server) }}
-{{- $isUnchanged := include "rabbitmq.isUnchanged" (merge (dict "digests" $templates) .) }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
@@ -241,7 +240,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -258,7 +257,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -296,6 +295,12 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-connection"]
     verbs: [get]
+  {{- if $.midships.isLive }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-connection-owner"]
+    verbs: [create, patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- end }}
   {{- end }}
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
@@ -370,6 +375,12 @@ rules:
     verbs: [get, create, patch, delete]
   {{- end }}
   {{- if not $.midships.installed }}
+  {{- $_ := set $rendering "hasInstallStore" true }}
+  # The journal and the lease under which PVCs are deleted before a first install.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-before-journal", "{{ $name }}-before-operations"]
+    verbs: [get, create, patch, update]
   {{- $labels := list }}
   {{- range $pods }}
   {{- $labels = append $labels (fromYaml .).metadata.labels }}
@@ -423,7 +434,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -447,26 +458,33 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+{{- if $.Values.connectionSecret.enabled }}
+{{- $_ := set $rendering "connection" (include "rabbitmq.connection" $ | fromYaml) }}
+{{- end }}
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  gitops: {{ .midships.isGitOps | quote }}
-  creates-secrets: {{ .midships.createsSecrets | quote }}
-  desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
+  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets) ($rendering) }}
+  rendering.json: {{ toJson $input | quote }}
+  {{- if .midships.mayHaveOlderHook }}
+  # Hook images before 0.3.0 read these fields of rendering.json from keys of their own.
+  gitops: {{ quote $input.gitOps }}
+  creates-secrets: {{ quote $input.createsSecrets }}
+  {{- with $input.connection }}
+  connection.json: {{ toJson . | quote }}
+  {{- end }}
+  {{- end }}
+  desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.3.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
-  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
-  {{- if $.Values.connectionSecret.enabled }}
-  connection.json: {{ include "rabbitmq.connection" $ | fromYaml | toJson | quote }}
-  {{- end }}
-  rendering.json: {{ toJson $rendering | quote }}
+  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.3.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
 apiVersion: batch/v1
 kind: Job
@@ -477,7 +495,7 @@ metadata:
     {{- include "rabbitmq.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: pre-install,{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
@@ -668,11 +686,6 @@ rules:
     resourceNames: ["{{ $name }}-after"]
     verbs: [get]
   {{- end }}
-  # Helm keeps the failed Job of a hook that has been turned off.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-restore", "{{ $name }}-migrate"]
-    verbs: [delete]
   {{- if $.Values.connectionSecret.enabled }}
   - apiGroups: [""]
     resources: [secrets]
@@ -682,6 +695,12 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-connection"]
     verbs: [get]
+  {{- if $.midships.isLive }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-connection-owner"]
+    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- end }}
   {{- end }}
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
@@ -756,6 +775,26 @@ rules:
     resourceNames: ["{{ $name }}-probe"]
     verbs: [get, create, patch, delete]
   {{- end }}
+  {{- $disabled := list }}
+  {{- if not (and $.Values.backup.enabled $.Values.backup.beforeUpgrade) }}{{ $disabled = append $disabled (print $name "-pre-backup") }}{{ end }}
+  {{- if not $.Values.restore.enabled }}{{ $disabled = append $disabled (print $name "-restore") }}{{ end }}
+  {{- if not $.Values.migration.enabled }}{{ $disabled = append $disabled (print $name "-migrate") }}{{ end }}
+  {{- with $disabled }}
+  {{- $_ := set $rendering "disabledJobs" . }}
+  # Helm keeps the failed Job of a hook that has been turned off.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: {{ toJson . }}
+    verbs: [get, delete]
+  {{- end }}
+  {{- if and $.midships.isLive $.Release.IsInstall }}
+  {{- $_ := set $rendering "ownsHookObjects" true }}
+  # To have this Job deleted if Helm undoes the install.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- end }}
   {{- if $.Values.alerts.enabled }}
   {{- $_ := set $rendering "recordsSuccess" true }}
   - apiGroups: [""]
@@ -797,20 +836,27 @@ metadata:
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
+{{- if $.Values.connectionSecret.enabled }}
+{{- $_ := set $rendering "connection" (include "rabbitmq.connection" $ | fromYaml) }}
+{{- end }}
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  gitops: {{ .midships.isGitOps | quote }}
-  creates-secrets: {{ .midships.createsSecrets | quote }}
-  desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
+  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets) ($rendering) }}
+  rendering.json: {{ toJson $input | quote }}
+  {{- if .midships.mayHaveOlderHook }}
+  # Hook images before 0.3.0 read these fields of rendering.json from keys of their own.
+  gitops: {{ quote $input.gitOps }}
+  creates-secrets: {{ quote $input.createsSecrets }}
+  {{- with $input.connection }}
+  connection.json: {{ toJson . | quote }}
+  {{- end }}
+  {{- end }}
+  desired.json: {{ dict "format" 1 "chart" "rabbitmq" "chartVersion" "0.3.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
-  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
-  {{- if $.Values.connectionSecret.enabled }}
-  connection.json: {{ include "rabbitmq.connection" $ | fromYaml | toJson | quote }}
-  {{- end }}
-  rendering.json: {{ toJson $rendering | quote }}
+  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.3.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
 apiVersion: batch/v1
 kind: Job

@@ -150,7 +150,15 @@ spec:
 
       {{- end }}
 {{- end }}
-{{- $isUnchanged := include "redis-cluster.isUnchanged" (merge (dict "digests" $templates) .) }}
+{{- $preparesInstall := $.Values.connectionSecret.enabled }}
+{{- if and $.midships.isLive (not $.midships.installed) }}
+{{- range (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace "").items }}
+{{- $preparesInstall = or $preparesInstall (and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) (not .spec.volumeName)) }}
+{{- end }}
+{{- range $.Values.imagePullSecrets }}
+{{- $preparesInstall = and $preparesInstall (or (not $.midships.createsSecrets) (lookup "v1" "Secret" $.Release.Namespace .)) }}
+{{- end }}
+{{- end }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
@@ -234,7 +242,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -251,7 +259,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -289,6 +297,12 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-connection"]
     verbs: [get]
+  {{- if $.midships.isLive }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-connection-owner"]
+    verbs: [create, patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- end }}
   {{- end }}
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
@@ -363,14 +377,6 @@ rules:
       {{- end }}
     verbs: [patch]
   {{- end }}
-  # To keep an apply without hooks from deleting a StatefulSet that has not been drained.
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames:
-      {{- range $shard := until 64 }}
-      - {{ $name }}-shard-{{ $shard }}
-      {{- end }}
-    verbs: [patch]
   {{- $isOffline := not $.midships.isLive }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
   {{- if $rendering.keepsPods }}
@@ -400,6 +406,12 @@ rules:
     verbs: [get, create, patch, delete]
   {{- end }}
   {{- if not $.midships.installed }}
+  {{- $_ := set $rendering "hasInstallStore" true }}
+  # The journal and the lease under which PVCs are deleted before a first install.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-before-journal", "{{ $name }}-before-operations"]
+    verbs: [get, create, patch, update]
   {{- $labels := list }}
   {{- range $pods }}
   {{- $labels = append $labels (fromYaml .).metadata.labels }}
@@ -443,6 +455,25 @@ rules:
     verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
   {{- end }}
   {{- end }}
+  # To keep an apply without hooks from deleting a StatefulSet that has not been drained.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      {{- range $shard := until 64 }}
+      - {{ $name }}-shard-{{ $shard }}
+      {{- end }}
+    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- if $.midships.isLive }}
+  {{- $_ := set $rendering "owners" (list (print $name "-servers") (print $name "-configuration")) }}
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames: ["{{ $name }}-servers"]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-configuration"]
+    verbs: [get]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -453,7 +484,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -477,26 +508,33 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+{{- if $.Values.connectionSecret.enabled }}
+{{- $_ := set $rendering "connection" (include "redis-cluster.connection" $ | fromYaml) }}
+{{- end }}
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  gitops: {{ .midships.isGitOps | quote }}
-  creates-secrets: {{ .midships.createsSecrets | quote }}
-  desired.json: {{ dict "format" 1 "chart" "redis-cluster" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
+  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets) ($rendering) }}
+  rendering.json: {{ toJson $input | quote }}
+  {{- if .midships.mayHaveOlderHook }}
+  # Hook images before 0.3.0 read these fields of rendering.json from keys of their own.
+  gitops: {{ quote $input.gitOps }}
+  creates-secrets: {{ quote $input.createsSecrets }}
+  {{- with $input.connection }}
+  connection.json: {{ toJson . | quote }}
+  {{- end }}
+  {{- end }}
+  desired.json: {{ dict "format" 1 "chart" "redis-cluster" "chartVersion" "0.3.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
-  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
-  {{- if $.Values.connectionSecret.enabled }}
-  connection.json: {{ include "redis-cluster.connection" $ | fromYaml | toJson | quote }}
-  {{- end }}
-  rendering.json: {{ toJson $rendering | quote }}
+  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.3.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
 apiVersion: batch/v1
 kind: Job
@@ -507,7 +545,7 @@ metadata:
     {{- include "redis-cluster.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
@@ -698,11 +736,6 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-after"]
     verbs: [get]
-  # Helm keeps the failed Job of a hook that has been turned off.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-restore"]
-    verbs: [delete]
   {{- if $.Values.connectionSecret.enabled }}
   - apiGroups: [""]
     resources: [secrets]
@@ -712,6 +745,12 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-connection"]
     verbs: [get]
+  {{- if $.midships.isLive }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-connection-owner"]
+    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- end }}
   {{- end }}
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
@@ -770,18 +809,6 @@ rules:
       {{- end }}
     verbs: [patch]
   {{- end }}
-  # To keep an apply without hooks from deleting a StatefulSet that has not been drained.
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames:
-      {{- range $shard := until 64 }}
-      - {{ $name }}-shard-{{ $shard }}
-      {{- end }}
-    verbs: [patch]
-  - apiGroups: [""]
-    resources: [serviceaccounts]
-    resourceNames: ["{{ $name }}-after"]
-    verbs: [get]
   {{- if and true (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -818,12 +845,56 @@ rules:
     resourceNames: ["{{ $name }}-probe"]
     verbs: [get, create, patch, delete]
   {{- end }}
+  {{- $disabled := list }}
+  {{- if not (and $.Values.backup.enabled $.Values.backup.beforeUpgrade) }}{{ $disabled = append $disabled (print $name "-pre-backup") }}{{ end }}
+  {{- if not $.Values.restore.enabled }}{{ $disabled = append $disabled (print $name "-restore") }}{{ end }}
+  {{- with $disabled }}
+  {{- $_ := set $rendering "disabledJobs" . }}
+  # Helm keeps the failed Job of a hook that has been turned off.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: {{ toJson . }}
+    verbs: [get, delete]
+  {{- end }}
+  {{- if and $.midships.isLive $.Release.IsInstall }}
+  {{- $_ := set $rendering "ownsHookObjects" true }}
+  # To have this Job deleted if Helm undoes the install.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- end }}
   {{- if $.Values.alerts.enabled }}
   {{- $_ := set $rendering "recordsSuccess" true }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-synced"]
     verbs: [patch]
+  {{- end }}
+  # To keep an apply without hooks from deleting a StatefulSet that has not been drained.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames:
+      {{- range $shard := until 64 }}
+      - {{ $name }}-shard-{{ $shard }}
+      {{- end }}
+    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- if $.midships.isLive }}
+  {{- $_ := set $rendering "owners" (list (print $name "-servers") (print $name "-configuration")) }}
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames: ["{{ $name }}-servers"]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-configuration"]
+    verbs: [get]
+  {{- end }}
+  {{- if $.midships.mayHaveOlderHook }}
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [get]
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -859,20 +930,27 @@ metadata:
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
+{{- if $.Values.connectionSecret.enabled }}
+{{- $_ := set $rendering "connection" (include "redis-cluster.connection" $ | fromYaml) }}
+{{- end }}
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  gitops: {{ .midships.isGitOps | quote }}
-  creates-secrets: {{ .midships.createsSecrets | quote }}
-  desired.json: {{ dict "format" 1 "chart" "redis-cluster" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
+  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets) ($rendering) }}
+  rendering.json: {{ toJson $input | quote }}
+  {{- if .midships.mayHaveOlderHook }}
+  # Hook images before 0.3.0 read these fields of rendering.json from keys of their own.
+  gitops: {{ quote $input.gitOps }}
+  creates-secrets: {{ quote $input.createsSecrets }}
+  {{- with $input.connection }}
+  connection.json: {{ toJson . | quote }}
+  {{- end }}
+  {{- end }}
+  desired.json: {{ dict "format" 1 "chart" "redis-cluster" "chartVersion" "0.3.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
-  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
-  {{- if $.Values.connectionSecret.enabled }}
-  connection.json: {{ include "redis-cluster.connection" $ | fromYaml | toJson | quote }}
-  {{- end }}
-  rendering.json: {{ toJson $rendering | quote }}
+  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.3.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
 apiVersion: batch/v1
 kind: Job

@@ -386,7 +386,7 @@ tls:
 
 {{/* Non-empty if the release has a standby agent. The hook image of version 0.1 does not contain one. */}}
 {{- define "redis.hasAgent" -}}
-{{- if and (eq (include "redis.siteRole" .) "Standby") (not .midships.hasOldValues) (not (hasPrefix "0.1." (toString .Values.hook.image.tag))) }}true{{ end }}
+{{- if and (eq (include "redis.siteRole" .) "Standby") (not .midships.hasFirstHook) }}true{{ end }}
 {{- end }}
 
 {{/* The image of the server: the official one unless something is set. */}}

@@ -1,6 +1,6 @@
 {{- include "redis.prepare" . -}}
 {{/* The pod of `helm test`. The hook image of version 0.1 does not have its command. */}}
-{{- if not (hasPrefix "0.1." (toString .Values.hook.image.tag)) }}
+{{- if not .midships.hasFirstHook }}
 apiVersion: v1
 kind: Pod
 metadata:

@@ -6,6 +6,9 @@
 {{- $isTls := .Values.tls.enforced }}
 secret: {{ $name }}-connection
 labels: {{ toJson .Values.commonLabels }}
+{{- if .midships.isLive }}
+earlyOwner: {{ $name }}-connection-owner
+{{- end }}
 {{- $hasPassword := include "redis.passwordSecret" . }}
 {{- $scheme := ternary "rediss" "redis" $isTls }}
 {{- $port := ternary 6380 6379 $isTls }}
@@ -21,7 +24,7 @@ data:
   {{- end }}
 {{- end }}
 {{- if .Values.connectionSecret.enabled }}
-{{- if or .midships.hasOldValues (hasPrefix "0.1." (toString .Values.hook.image.tag)) }}
+{{- if .midships.hasFirstHook }}
 {{- fail "connectionSecret.enabled: the hook image of version 0.1 cannot write this Secret. Upgrade with --reset-then-reuse-values, and remove hook.image.tag if you set it." }}
 {{- end }}
 # Owns the Secret of the same name, so that Kubernetes deletes both together.
@@ -38,4 +41,24 @@ metadata:
   {{- end }}
 data:
   {{- (include "redis.connection" . | fromYaml).data | toYaml | nindent 2 }}
+{{- if .midships.isLive }}
+{{- $name := include "redis.fullName" . }}
+---
+# The pre-install Job creates this ConfigMap as the Secret's first owner, so that undoing a failed install deletes the Secret.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-connection-owner
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis.labels" $ | nindent 4 }}
+    midships/component: hook
+  annotations:
+    helm.sh/hook: post-delete
+    helm.sh/hook-weight: "5"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- with $.Values.commonAnnotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+{{- end }}
 {{- end }}

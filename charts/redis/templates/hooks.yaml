@@ -160,7 +160,15 @@ spec:
 
       {{- end }}
 {{- end }}
-{{- $isUnchanged := include "redis.isUnchanged" (merge (dict "digests" $templates) .) }}
+{{- $preparesInstall := $.Values.connectionSecret.enabled }}
+{{- if and $.midships.isLive (not $.midships.installed) }}
+{{- range (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace "").items }}
+{{- $preparesInstall = or $preparesInstall (and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) (not .spec.volumeName)) }}
+{{- end }}
+{{- range $.Values.imagePullSecrets }}
+{{- $preparesInstall = and $preparesInstall (or (not $.midships.createsSecrets) (lookup "v1" "Secret" $.Release.Namespace .)) }}
+{{- end }}
+{{- end }}
 {{- if not $.midships.uniqueObjects }}
 ---
 apiVersion: v1
@@ -244,7 +252,7 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -261,7 +269,7 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "2"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -299,6 +307,12 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-connection"]
     verbs: [get]
+  {{- if $.midships.isLive }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-connection-owner"]
+    verbs: [create, patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- end }}
   {{- end }}
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
@@ -382,6 +396,12 @@ rules:
     verbs: [get, create, patch, delete]
   {{- end }}
   {{- if not $.midships.installed }}
+  {{- $_ := set $rendering "hasInstallStore" true }}
+  # The journal and the lease under which PVCs are deleted before a first install.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-before-journal", "{{ $name }}-before-operations"]
+    verbs: [get, create, patch, update]
   {{- $labels := list }}
   {{- range $pods }}
   {{- $labels = append $labels (fromYaml .).metadata.labels }}
@@ -435,7 +455,7 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "3"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
@@ -459,26 +479,33 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "4"
     helm.sh/hook-delete-policy: before-hook-creation
     {{- with omit $.Values.commonAnnotations "argocd.argoproj.io/sync-wave" }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+{{- if $.Values.connectionSecret.enabled }}
+{{- $_ := set $rendering "connection" (include "redis.connection" $ | fromYaml) }}
+{{- end }}
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  gitops: {{ .midships.isGitOps | quote }}
-  creates-secrets: {{ .midships.createsSecrets | quote }}
-  desired.json: {{ dict "format" 1 "chart" "redis" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
+  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets) ($rendering) }}
+  rendering.json: {{ toJson $input | quote }}
+  {{- if .midships.mayHaveOlderHook }}
+  # Hook images before 0.3.0 read these fields of rendering.json from keys of their own.
+  gitops: {{ quote $input.gitOps }}
+  creates-secrets: {{ quote $input.createsSecrets }}
+  {{- with $input.connection }}
+  connection.json: {{ toJson . | quote }}
+  {{- end }}
+  {{- end }}
+  desired.json: {{ dict "format" 1 "chart" "redis" "chartVersion" "0.3.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
-  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
-  {{- if $.Values.connectionSecret.enabled }}
-  connection.json: {{ include "redis.connection" $ | fromYaml | toJson | quote }}
-  {{- end }}
-  rendering.json: {{ toJson $rendering | quote }}
+  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.3.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
 apiVersion: batch/v1
 kind: Job
@@ -489,7 +516,7 @@ metadata:
     {{- include "redis.labels" $ | nindent 4 }}
     midships/component: hook
   annotations:
-    helm.sh/hook: {{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback
+    helm.sh/hook: {{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback
     helm.sh/hook-weight: "5"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     {{- $logs := $.Values.hook.outputLogs | default "Auto" }}
@@ -692,11 +719,6 @@ rules:
     resourceNames: ["{{ $name }}-after"]
     verbs: [get]
   {{- end }}
-  # Helm keeps the failed Job of a hook that has been turned off.
-  - apiGroups: [batch]
-    resources: [jobs]
-    resourceNames: ["{{ $name }}-pre-backup", "{{ $name }}-restore"]
-    verbs: [delete]
   {{- if $.Values.connectionSecret.enabled }}
   - apiGroups: [""]
     resources: [secrets]
@@ -706,6 +728,12 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-connection"]
     verbs: [get]
+  {{- if $.midships.isLive }}
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["{{ $name }}-connection-owner"]
+    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- end }}
   {{- end }}
   # To yield to the Job of a newer revision.
   - apiGroups: [batch]
@@ -767,6 +795,25 @@ rules:
     resourceNames: ["{{ $name }}-probe"]
     verbs: [get, create, patch, delete]
   {{- end }}
+  {{- $disabled := list }}
+  {{- if not (and $.Values.backup.enabled $.Values.backup.beforeUpgrade) }}{{ $disabled = append $disabled (print $name "-pre-backup") }}{{ end }}
+  {{- if not $.Values.restore.enabled }}{{ $disabled = append $disabled (print $name "-restore") }}{{ end }}
+  {{- with $disabled }}
+  {{- $_ := set $rendering "disabledJobs" . }}
+  # Helm keeps the failed Job of a hook that has been turned off.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: {{ toJson . }}
+    verbs: [get, delete]
+  {{- end }}
+  {{- if and $.midships.isLive $.Release.IsInstall }}
+  {{- $_ := set $rendering "ownsHookObjects" true }}
+  # To have this Job deleted if Helm undoes the install.
+  - apiGroups: [batch]
+    resources: [jobs]
+    resourceNames: ["{{ $name }}-after"]
+    verbs: [patch{{ if $.midships.openShift }}, delete{{ end }}]
+  {{- end }}
   {{- if $.Values.alerts.enabled }}
   {{- $_ := set $rendering "recordsSuccess" true }}
   - apiGroups: [""]
@@ -808,20 +855,27 @@ metadata:
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
+{{- if $.Values.connectionSecret.enabled }}
+{{- $_ := set $rendering "connection" (include "redis.connection" $ | fromYaml) }}
+{{- end }}
 data:
   # Lets the hook distinguish a rollback from an upgrade.
   revision: {{ .Release.Revision | quote }}
-  gitops: {{ .midships.isGitOps | quote }}
-  creates-secrets: {{ .midships.createsSecrets | quote }}
-  desired.json: {{ dict "format" 1 "chart" "redis" "chartVersion" "0.2.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
+  {{- $input := merge (dict "gitOps" .midships.isGitOps "createsSecrets" .midships.createsSecrets) ($rendering) }}
+  rendering.json: {{ toJson $input | quote }}
+  {{- if .midships.mayHaveOlderHook }}
+  # Hook images before 0.3.0 read these fields of rendering.json from keys of their own.
+  gitops: {{ quote $input.gitOps }}
+  creates-secrets: {{ quote $input.createsSecrets }}
+  {{- with $input.connection }}
+  connection.json: {{ toJson . | quote }}
+  {{- end }}
+  {{- end }}
+  desired.json: {{ dict "format" 1 "chart" "redis" "chartVersion" "0.3.0" "release" .Release.Name "namespace" .Release.Namespace "fullName" $name "templates" $templates "values" .midships.hookValues | toJson | quote }}
   # The changed values that only templates read, by path.
   manifest.json: {{ dict "legacyDefaults" .midships.legacyDefaults "values" .midships.manifestValues | toJson | quote }}
   # Defaults set when the chart was published. Tools that export the values omit them.
-  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.2.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
-  {{- if $.Values.connectionSecret.enabled }}
-  connection.json: {{ include "redis.connection" $ | fromYaml | toJson | quote }}
-  {{- end }}
-  rendering.json: {{ toJson $rendering | quote }}
+  defaults.json: "{\"hook\":{\"image\":{\"repository\":\"midships/hook\",\"tag\":\"0.3.0\",\"pullPolicy\":\"IfNotPresent\"}}}"
 ---
 apiVersion: batch/v1
 kind: Job

@@ -6,6 +6,7 @@
 //! has seen the last renewal, under its own clock, and waits for the longest command on top. Both
 //! write on condition that nobody wrote in between.
 
+use crate::remedy::Remedy::{Reapply, SkipHooks};
 use crate::report::Report;
 use crate::step::{Moment, Problem};
 use crate::takeover::HolderWatch;
@@ -308,9 +309,7 @@ impl Lease {
 pub(crate) fn missing(what: &str, object: String) -> Problem {
     Problem {
         why: format!("the {what} does not exist; the chart creates it"),
-        remedy: format!(
-            "recreate {object} with `helm upgrade --reuse-values` (add --no-hooks only if that is refused too), then retry"
-        ),
+        remedy: format!("to recreate {object}, {Reapply}; if that is refused too, {SkipHooks}"),
         object,
     }
 }

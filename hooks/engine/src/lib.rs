@@ -3,6 +3,7 @@
 pub mod harness;
 pub mod journal;
 mod lease;
+pub mod remedy;
 pub mod repair;
 pub mod report;
 pub mod runner;

@@ -2,6 +2,7 @@
 
 use crate::journal::Journal;
 use crate::lease;
+use crate::remedy::Remedy::{Reapply, Rollback};
 use crate::report::Outcome;
 use crate::runner::{self, REPAIR_PHASE, Surveys, is_abandonable};
 use crate::step::{Limits, Operation, Planning, Problem, Seen, Step};
@@ -49,7 +50,7 @@ where
         is_needed = open.plan.phase == REPAIR_PHASE;
         if !is_needed && open.effective() > 0 && !is_abandonable::<S>(open) {
             return Ok(Healing::Skipped(format!(
-                "operation {} is unfinished; run `helm upgrade` to finish it or `helm rollback` to undo it",
+                "operation {} is unfinished; to finish it, {Reapply}; to undo it, {Rollback}",
                 open.plan.operation
             )));
         }

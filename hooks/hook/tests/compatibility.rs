@@ -1,8 +1,9 @@
 //! Journals, `desired.json` files and backups written by the released versions open without losing anything.
 //!
-//! The fixtures in `released/` were recorded at commit b7b359a, and those in `released/2b5d7e4` at that commit. Never regenerate them.
+//! The fixtures in `released/` were recorded at commit b7b359a, and those in its subdirectories at the commits that name them. Never regenerate them.
 #![cfg(test)]
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -16,6 +17,7 @@ use midships_model::{
     midships_console, nfs_storage, rabbitmq, redis, redis_cluster, redis_restore, redis_sentinel,
     rocketmq, rocketmq_topic_transfer,
 };
+use midships_operations_guards::rendering::Rendering;
 use midships_operations_rabbitmq::steps::RabbitmqStep;
 use midships_operations_redis::steps::RedisStep;
 use midships_operations_rocketmq::steps::RocketmqStep;
@@ -25,7 +27,7 @@ use serde_json::Value;
 
 fn fixtures(directory: &str) -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
-    let entries = ["", "2b5d7e4"]
+    let entries = ["", "2b5d7e4", "27d6c48"]
         .iter()
         .flat_map(|release| fs::read_dir(root.join(release).join(directory)))
         .flatten();
@@ -164,5 +166,38 @@ fn released_desired_states_open() {
             other => panic!("unknown chart {other}"),
         };
         assert_preserved(&stored["values"], &opened, &path.display().to_string());
+    }
+}
+
+#[test]
+fn released_hook_inputs_open() {
+    let inputs = fixtures("releases")
+        .into_iter()
+        .map(|release| release.join("input.json"));
+    let inputs: Vec<BTreeMap<String, String>> = inputs
+        .filter(|path| path.exists())
+        .map(|path| read(&path))
+        .collect();
+    assert!(
+        inputs
+            .iter()
+            .any(|keys| keys.contains_key("connection.json"))
+    );
+    for keys in inputs {
+        let rendering = Rendering::read(|key| keys.get(key).cloned()).unwrap();
+        assert_eq!(rendering.has_guards, keys.contains_key("rendering.json"));
+        assert_eq!(
+            rendering.creates_secrets.to_string(),
+            keys["creates-secrets"]
+        );
+        let stored = keys
+            .get("connection.json")
+            .map(|text| serde_json::from_str::<Value>(text).unwrap()["data"].take());
+        assert_eq!(
+            rendering
+                .connection
+                .map(|connection| serde_json::json!(connection.data)),
+            stored
+        );
     }
 }

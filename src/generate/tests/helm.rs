@@ -11,6 +11,7 @@ mod existing_releases;
 mod gitops;
 mod hidden_fields;
 mod hook_jobs;
+mod hook_jobs;
 mod hook_objects;
 mod network_policies;
 mod nfs_chart;
@@ -26,7 +27,6 @@ mod rocketmq_pods;
 mod server_fields;
 mod trees;
 mod typed_values;
-mod unchanged_upgrades;
 mod validation;
 mod zones;
 

@@ -32,17 +32,18 @@ pub const FIELD_MANAGER: &str = "midships-hook";
 /// The label that names the Helm release of an object.
 pub const RELEASE_LABEL: &str = "app.kubernetes.io/instance";
 
-/// A kind of objects that can be listed in a namespace.
-pub(crate) trait Listed:
+/// Objects per request. Only one page is in memory in its full form.
+const PAGE: u32 = 32;
+
+/// A kind whose objects are in a namespace.
+pub trait Namespaced:
     Resource<Scope = NamespaceResourceScope, DynamicType = ()> + Clone + Debug + DeserializeOwned
 {
 }
 
-impl<K> Listed for K where
-    K: Resource<Scope = NamespaceResourceScope, DynamicType = ()>
-        + Clone
-        + Debug
-        + DeserializeOwned
+impl<
+    K: Resource<Scope = NamespaceResourceScope, DynamicType = ()> + Clone + Debug + DeserializeOwned,
+> Namespaced for K
 {
 }
 
@@ -210,7 +211,7 @@ impl Client {
                 Ok(Answer::Claims(claims.await?))
             }
             Query::ConfigMap { name } => {
-                let found = self.config_map(name).await?;
+                let found = self.get::<core::ConfigMap>(name).await?;
                 Ok(Answer::ConfigMap(found.map(ConfigMap::from)))
             }
         }
@@ -219,7 +220,7 @@ impl Client {
     /// The objects of a kind that a cluster has.
     pub(crate) async fn of_cluster<K, T>(&self, kind: &str, cluster: &str) -> Result<Vec<T>>
     where
-        K: Listed,
+        K: Namespaced,
         T: From<K>,
     {
         let object = format!("{kind} of {cluster}");
@@ -229,14 +230,35 @@ impl Client {
     /// The objects of a kind with a value of a label, sorted by name.
     async fn labelled<K, T>(&self, object: String, label: &str, value: &str) -> Result<Vec<T>>
     where
-        K: Listed,
+        K: Namespaced,
         T: From<K>,
     {
+        let selector = ListParams::default().labels(&format!("{label}={value}"));
+        self.pages(object, selector, |item: K| Some(item.into()))
+            .await
+    }
+
+    pub(crate) async fn pages<K: Namespaced, T>(
+        &self,
+        object: String,
+        selector: ListParams,
+        convert: impl Fn(K) -> Option<T>,
+    ) -> Result<Vec<T>> {
         let api: Api<K> = Api::namespaced(self.api.clone(), &self.namespace);
-        let parameters = ListParams::default().labels(&format!("{label}={value}"));
-        let mut items = self.bounded(object, api.list(&parameters)).await?.items;
-        items.sort_by(|left, right| left.meta().name.cmp(&right.meta().name));
-        Ok(items.into_iter().map(T::from).collect())
+        let (mut selector, mut found) = (selector.limit(PAGE), Vec::new());
+        loop {
+            let page = self.bounded(object.clone(), api.list(&selector)).await?;
+            for mut item in page.items {
+                item.meta_mut().managed_fields = None;
+                let name = item.meta().name.clone();
+                found.extend(convert(item).map(|item| (name, item)));
+            }
+            selector.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());
+            if selector.continue_token.is_none() {
+                found.sort_by(|left, right| left.0.cmp(&right.0));
+                return Ok(found.into_iter().map(|(_, item)| item).collect());
+            }
+        }
     }
 
     /// Performs one command once.
@@ -331,7 +353,7 @@ impl Client {
     ) -> Result<(), CommandFault> {
         let object = format!("ConfigMap {name}");
         let found = self
-            .config_map(name)
+            .get::<core::ConfigMap>(name)
             .await
             .map_err(|error| error.command_fault())?;
         let Some(mut found) = found else {
@@ -424,12 +446,6 @@ impl Client {
         }
     }
 
-    async fn config_map(&self, name: &str) -> Result<Option<core::ConfigMap>> {
-        let api: Api<core::ConfigMap> = Api::namespaced(self.api.clone(), &self.namespace);
-        self.bounded(format!("ConfigMap {name}"), api.get_opt(name))
-            .await
-    }
-
     /// The `ConfigMaps` of a Helm release, sorted by name. For people's commands: the Jobs of a
     /// release have no right to list them.
     ///
@@ -456,10 +472,7 @@ impl Client {
     /// # Errors
     /// When there is no answer.
     pub async fn job_unfinished(&self, name: &str) -> Result<bool> {
-        let api: Api<batch::Job> = Api::namespaced(self.api.clone(), &self.namespace);
-        let job = self
-            .bounded(format!("Job {name}"), api.get_opt(name))
-            .await?;
+        let job = self.get::<batch::Job>(name).await?;
         Ok(job.is_some_and(|job| unfinished(&job)))
     }
 }

@@ -215,8 +215,13 @@ impl Resized<'_> {
 /// lower revision, so the applied `ConfigMap` records that such a tool manages the release.
 #[must_use]
 pub fn allows_smaller_size(wanted: Option<u64>, applied: Option<&ConfigMap>) -> bool {
-    let gitops = applied.and_then(|map| map.data.get("gitops"));
-    gitops.is_some_and(|flag| flag == "true") || is_rollback(wanted, applied)
+    let key = |name: &str| applied?.data.get(name);
+    let rendering =
+        key("rendering.json").and_then(|text| serde_json::from_str::<serde_json::Value>(text).ok());
+    // Charts before 0.3.0 have a key of its own.
+    rendering.is_some_and(|rendering| rendering["gitOps"] == true)
+        || key("gitops").is_some_and(|flag| flag == "true")
+        || is_rollback(wanted, applied)
 }
 
 /// Whether a revision is an earlier one than that which stands, of which a `ConfigMap` tells.

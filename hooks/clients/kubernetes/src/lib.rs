@@ -19,6 +19,7 @@ pub mod objects;
 pub mod pinning;
 pub mod release;
 pub mod store;
+mod typed;
 
 pub use client::{Client, TIMEOUT};
 pub use error::Error;

@@ -42,6 +42,8 @@ pub struct Store {
     lease: Kept,
     /// Extra keys that every write of the lease sets.
     marks: Data,
+    /// The prefix of the journal's keys; empty for the main journal.
+    section: &'static str,
 }
 
 /// A `ConfigMap` and what was last seen of it.
@@ -123,9 +125,10 @@ impl Client {
     /// # Errors
     /// When the request fails.
     pub async fn config_map_uid(&self, name: &str) -> Result<Option<String>> {
-        let api: Api<core::ConfigMap> = Api::namespaced(self.api.clone(), &self.namespace);
-        let found = self.bounded(format!("ConfigMap {name}"), api.get_opt(name));
-        Ok(found.await?.and_then(|map| map.metadata.uid))
+        Ok(self
+            .get::<core::ConfigMap>(name)
+            .await?
+            .and_then(|map| map.metadata.uid))
     }
 }
 
@@ -138,7 +141,16 @@ impl Store {
             journal: Kept::new(format!("{full_name}-journal")),
             lease: Kept::new(format!("{full_name}-operations")),
             marks: Data::new(),
+            section: "",
         }
+    }
+
+    /// Uses a second journal in the same ConfigMap, under keys with this prefix. Its plans neither block nor are blocked by those of the
+    /// main journal, and hooks that do not know it preserve it.
+    #[must_use]
+    pub fn section(mut self, prefix: &'static str) -> Self {
+        self.section = prefix;
+        self
     }
 
     /// The client underneath.
@@ -160,7 +172,11 @@ impl Store {
     /// # Errors
     /// [`StoreFault::Missing`] when the `ConfigMap` does not exist, and the other faults by the answer.
     pub async fn read_journal(&mut self) -> Result<Stored, StoreFault> {
-        self.journal.read(&self.client).await
+        let whole = self.journal.read(&self.client).await?;
+        Ok(Stored {
+            data: section_of(whole.data, self.section),
+            ..whole
+        })
     }
 
     /// Replaces the journal's data if the journal still has the given version, and returns the new version.
@@ -170,7 +186,9 @@ impl Store {
     pub async fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault> {
         let written = self
             .journal
-            .replace(&self.client, &journal.version, |_| Ok(journal.data.clone()))
+            .replace(&self.client, &journal.version, |whole| {
+                Ok(with_section(whole, self.section, &journal.data))
+            })
             .await?;
         Ok(written.version)
     }
@@ -233,6 +251,24 @@ impl Store {
         .await?;
         Ok(true)
     }
+}
+
+fn section_of(whole: Data, prefix: &str) -> Data {
+    whole
+        .into_iter()
+        .filter_map(|(key, text)| Some((key.strip_prefix(prefix)?.to_owned(), text)))
+        .collect()
+}
+
+fn with_section(whole: &Data, prefix: &str, section: &Data) -> Data {
+    let mut next = whole.clone();
+    next.retain(|key, _| !key.starts_with(prefix));
+    next.extend(
+        section
+            .iter()
+            .map(|(key, text)| (format!("{prefix}{key}"), text.clone())),
+    );
+    next
 }
 
 fn stored(object: &core::ConfigMap) -> Stored {
@@ -322,6 +358,35 @@ mod tests {
     fn read(data: Data) -> Result<LeaseRecord> {
         let version = "7".to_owned();
         record("a-operations", &Stored { version, data })
+    }
+
+    #[test]
+    fn a_section_is_invisible_to_the_main_journal_and_survives_its_writes() {
+        use midships_engine::journal::{Journal, Note};
+
+        let section = Data::from([("plan".to_owned(), "of a later version".to_owned())]);
+        let data = with_section(
+            &Data::from([("guards.old".to_owned(), String::new())]),
+            "guards.",
+            &section,
+        );
+        let main = Journal::verify(&Stored {
+            version: String::new(),
+            data,
+        })
+        .unwrap();
+        assert_eq!(main.open(), None);
+        let note = Note {
+            step: String::new(),
+            undoing: false,
+            why: String::new(),
+            progress: None,
+            moment: 1,
+            epoch: 1,
+        };
+        let written = with_section(&Data::new(), "", &main.with_note(&note).stored().data);
+        assert!(written.contains_key("progress"));
+        assert_eq!(section_of(written, "guards."), section);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use redis::{Pipeline, Value};
 
 use crate::connection::{Answer, CallError, Connection};
-use crate::migration::bytes;
+use crate::replies::bytes;
 use crate::slots::slot_of;
 
 /// The keys that are compared at a time. Their whole contents are read.

@@ -8,7 +8,7 @@ use redis::{Pipeline, Value};
 use sha2::{Digest, Sha256};
 
 use crate::connection::{CallError, Connection, Refusal};
-use crate::migration::bytes;
+use crate::replies::bytes;
 
 /// A password hash that no password has. The chart's `users.sh` gives it to every user from `authentication.users`.
 const DECLARED: &[u8; 65] = b"#0000000000000000000000000000000000000000000000000000000000000000";

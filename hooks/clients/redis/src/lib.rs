@@ -1,6 +1,7 @@
 //! What Redis and Valkey servers are asked and told, and what they answer.
 
 mod batches;
+mod cluster;
 pub mod connection;
 mod copies;
 mod definitions;
@@ -8,6 +9,7 @@ pub mod information;
 pub mod migration;
 pub mod nodes;
 pub mod passwords;
+mod replies;
 pub mod request;
 pub mod role;
 pub mod slot_imports;

@@ -16,11 +16,12 @@ use snafu::Snafu;
 use tokio::sync::Mutex;
 
 use crate::batches::{Batches, Key};
+pub use crate::cluster::counts;
+use crate::cluster::{names, nodes, set};
 use crate::connection::{Answer, CallError, Client, Connection, Credentials, Refusal, add};
 use crate::copies;
 use crate::information::Information;
 use crate::nodes::NodeId;
-use crate::request::nodes;
 use crate::slots::{Slot, Slots};
 
 /// The slots that are opened together at first and at least, and at most. Since Valkey 8.0 a server has its replicas confirm each change.
@@ -536,25 +537,6 @@ fn is_refused(refusal: &Refusal) -> bool {
     !refusal.text.contains("use SETSLOT only with masters")
 }
 
-pub(crate) fn bytes(value: Value) -> Option<Vec<u8>> {
-    match value {
-        Value::BulkString(bytes) => Some(bytes),
-        _ => None,
-    }
-}
-
-/// `CLUSTER SETSLOT` for each of some slots.
-pub(crate) fn set(slots: &Slots, words: &[&str]) -> Pipeline {
-    let mut commands = Pipeline::new();
-    for slot in slots.iter() {
-        let number = slot.to_string();
-        let mut command = vec!["CLUSTER", "SETSLOT", &number];
-        command.extend(words);
-        add(&mut commands, &command);
-    }
-    commands
-}
-
 /// What makes slots that are on their way to a server its own.
 ///
 /// Since version 6.2 it tells every other server at once of each slot that it closes while that is on its way, upon which each of them
@@ -574,59 +556,11 @@ fn closed(slots: &Slots, to: &str) -> Pipeline {
     commands
 }
 
-/// The names of keys that a server has of each of some slots, up to a number for each.
-pub(crate) async fn names(
-    server: &Connection,
-    most: Vec<(Slot, u64)>,
-) -> Result<Vec<Vec<Vec<u8>>>, CallError> {
-    let mut commands = Pipeline::new();
-    for (slot, number) in most {
-        let command = commands.cmd("CLUSTER").arg("GETKEYSINSLOT");
-        command.arg(u16::from(slot)).arg(number);
-    }
-    let mut names = Vec::new();
-    for value in server.send_all(&commands).await? {
-        let keys = match value {
-            Value::Array(values) => values.into_iter().map(bytes).collect(),
-            _ => None,
-        };
-        names.push(keys.ok_or_else(|| server.malformed("a list of keys"))?);
-    }
-    Ok(names)
-}
-
 /// Those of some slots of which a server has keys.
 async fn filled(server: &mut Connection, slots: &Slots) -> Result<Slots, CallError> {
     let counts = counts(server, slots).await?.into_iter();
     let filled = counts.filter(|(_, keys)| *keys > 0);
     Ok(filled.map(|(slot, _)| slot).collect())
-}
-
-/// How many keys a server has of each of some slots.
-///
-/// # Errors
-/// When it does not answer, or not with numbers.
-pub async fn counts(server: &mut Connection, slots: &Slots) -> Result<Vec<(Slot, u64)>, CallError> {
-    let mut commands = Pipeline::new();
-    for slot in slots.iter() {
-        commands
-            .cmd("CLUSTER")
-            .arg("COUNTKEYSINSLOT")
-            .arg(u16::from(slot));
-    }
-    let answers = server.send_all(&commands).await?;
-    let mut counts = Vec::new();
-    for (slot, value) in slots.iter().zip(answers) {
-        let keys = match value {
-            Value::Int(keys) => u64::try_from(keys).ok(),
-            _ => None,
-        };
-        counts.push((
-            slot,
-            keys.ok_or_else(|| server.malformed("a number of keys"))?,
-        ));
-    }
-    Ok(counts)
 }
 
 #[cfg(test)]

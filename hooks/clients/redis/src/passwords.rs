@@ -9,7 +9,6 @@ use secrecy::{ExposeSecret, SecretString};
 use sha2::{Digest, Sha256};
 
 use crate::connection::{CallError, Connection, Credentials, Refusal};
-use crate::request::Answer;
 
 /// The user that everybody is who names none.
 const USER: &str = "default";
@@ -51,7 +50,7 @@ pub(crate) async fn ask(
     server: &mut Connection,
     credentials: &Credentials,
     holder: &Holder,
-) -> Result<Answer, CallError> {
+) -> Result<Passwords, CallError> {
     let user = server.ask(&["ACL", "GETUSER", USER]).await?;
     let digests = digests(&user).ok_or_else(|| server.malformed("an ACL GETUSER response"))?;
     let question: &[&str] = match holder {
@@ -66,10 +65,10 @@ pub(crate) async fn ask(
         Some(digest) if Some(digest) == previous.as_ref() => Password::Previous,
         _ => Password::Other,
     };
-    Ok(Answer::Passwords(Passwords {
+    Ok(Passwords {
         taken: digests.iter().map(known).collect(),
         shows: shows(&shown, &credentials.password),
-    }))
+    })
 }
 
 /// Has the caller's passwords taken, and no others if only these are wanted. Clients that are connected stay so.
@@ -78,7 +77,7 @@ pub(crate) async fn take(
     credentials: &Credentials,
     holder: &Holder,
     only: bool,
-) -> Result<Answer, CallError> {
+) -> Result<(), CallError> {
     let mut words = vec!["ACL".to_owned(), "SETUSER".to_owned(), USER.to_owned()];
     if only {
         words.push("resetpass".to_owned());
@@ -97,7 +96,7 @@ pub(crate) async fn show(
     server: &mut Connection,
     credentials: &Credentials,
     holder: &Holder,
-) -> Result<Answer, CallError> {
+) -> Result<(), CallError> {
     match holder {
         Holder::Server => tell(server, &["CONFIG", "SET", "masterauth"], credentials).await?,
         Holder::Sentinel(master) => {
@@ -137,13 +136,12 @@ async fn tell(
 }
 
 /// Has it written down what was told: the pod may be the last to hear of a new Secret.
-async fn written_down(server: &mut Connection, holder: &Holder) -> Result<Answer, CallError> {
+async fn written_down(server: &mut Connection, holder: &Holder) -> Result<(), CallError> {
     let command = match holder {
         Holder::Server => ["CONFIG", "REWRITE"],
         Holder::Sentinel(_) => ["SENTINEL", "FLUSHCONFIG"],
     };
-    server.ask(&command).await?;
-    Ok(Answer::Done)
+    server.ask(&command).await.map(drop)
 }
 
 /// The digests of the passwords that a user has, and none if it needs no password.

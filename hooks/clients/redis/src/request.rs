@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use redis::{Pipeline, Value};
 
+use crate::cluster::{counts, nodes, set};
 use crate::connection::{CallError, Client, Connection, Credentials, Refusal, add};
 use crate::information::Information;
-use crate::migration::{counts, set};
 use crate::nodes::{NodeId, Nodes};
 use crate::passwords::{self, Holder, Passwords};
+use crate::replies::pairs;
 use crate::role::{self, RoleChange};
 use crate::slot_imports::{self, SlotImports};
 use crate::slot_migrations::{self, SlotMigration};
@@ -231,13 +232,19 @@ impl Client {
             }
             Request::Configuration(names) => configuration(&mut server, names).await,
             Request::Passwords(holder) => {
-                passwords::ask(&mut server, self.secret(address)?, holder).await
+                passwords::ask(&mut server, self.secret(address)?, holder)
+                    .await
+                    .map(Answer::Passwords)
             }
             Request::TakePasswords { holder, only } => {
-                passwords::take(&mut server, self.secret(address)?, holder, *only).await
+                passwords::take(&mut server, self.secret(address)?, holder, *only)
+                    .await
+                    .map(|()| Answer::Done)
             }
             Request::ShowPassword(holder) => {
-                passwords::show(&mut server, self.secret(address)?, holder).await
+                passwords::show(&mut server, self.secret(address)?, holder)
+                    .await
+                    .map(|()| Answer::Done)
             }
             Request::Quorum(master) => {
                 server.text(&["SENTINEL", "CKQUORUM", master]).await?;
@@ -409,13 +416,6 @@ fn commands(request: &Request) -> Pipeline {
     commands
 }
 
-/// Which nodes a server knows, and what it knows of them.
-pub(crate) async fn nodes(server: &mut Connection) -> Result<Nodes, CallError> {
-    let text = server.text(&["CLUSTER", "NODES"]).await?;
-    text.parse()
-        .map_err(|_| server.malformed("a CLUSTER NODES response"))
-}
-
 /// What a server has of some settings: one is asked for at a time, since versions before 7.0 take no more.
 async fn configuration(server: &mut Connection, names: &[String]) -> Result<Answer, CallError> {
     let mut commands = Pipeline::new();
@@ -439,20 +439,6 @@ fn replicas(value: &Value) -> Option<Vec<Information>> {
         .iter()
         .map(|replica| pairs(replica).map(Information::from_iter));
     known.collect()
-}
-
-/// Names and values, one after the other, as servers answer them.
-pub(crate) fn pairs(value: &Value) -> Option<Vec<(String, String)>> {
-    let Value::Array(parts) = value else {
-        return None;
-    };
-    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-    let pairs = parts.chunks_exact(2).map(|pair| match pair {
-        [Value::BulkString(name), Value::BulkString(value)] => Some((text(name), text(value))),
-        [Value::BulkString(name), Value::Int(value)] => Some((text(name), value.to_string())),
-        _ => None,
-    });
-    pairs.collect()
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use redis::{Pipeline, Value};
 
 use crate::connection::{CallError, Connection, Credentials, Refusal, add};
 use crate::information::Information;
-use crate::request::pairs;
+use crate::replies::pairs;
 
 /// The setting with the address that a replica reports to its master.
 pub const ANNOUNCED_IP: &str = "replica-announce-ip";

@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep};
 use crate::connection::{CallError, Client, Connection, add};
 use crate::information::Information;
 use crate::migration::Task;
-use crate::request::pairs;
+use crate::replies::pairs;
 use crate::slot_migrations::{SlotMigration, Stage, is_unknown};
 
 /// The `CLUSTER INFO` field that counts running migrations, including failed imports that will be retried.

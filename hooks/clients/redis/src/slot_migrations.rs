@@ -8,7 +8,7 @@ use redis::{Pipeline, Value};
 use crate::connection::{CallError, Connection, Refusal, add};
 use crate::information::Information;
 use crate::nodes::NodeId;
-use crate::request::pairs;
+use crate::replies::pairs;
 use crate::slots::Slots;
 
 /// How far a slot migration is.

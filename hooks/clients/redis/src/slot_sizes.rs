@@ -2,8 +2,8 @@
 
 use redis::{Pipeline, Value};
 
+use crate::cluster::{counts, names};
 use crate::connection::{CallError, Connection};
-use crate::migration::{counts, names};
 use crate::slots::{Slot, Slots};
 
 /// The number of keys measured in each slot.

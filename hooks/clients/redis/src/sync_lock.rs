@@ -7,7 +7,7 @@ use redis::Pipeline;
 use secrecy::ExposeSecret;
 
 use crate::connection::{CallError, Connection, Credentials, add};
-use crate::request::pairs;
+use crate::replies::pairs;
 
 /// The start script writes the same text.
 const LOCKED: &str = "midships-sync-locked";
@@ -41,7 +41,14 @@ pub async fn set_foreign(
 ) -> Result<(), CallError> {
     let current = login(server).await?;
     let (user, password) = match (is_locked, own.filter(|_| current.has_users), master) {
-        (true, Some(_), _) if current.user == LOCKED => return Ok(()),
+        // The readiness probe locks a replica without changing its password.
+        (true, Some(_), master)
+            if current.user == LOCKED
+                && master
+                    .is_none_or(|master| master.password.expose_secret() != current.password) =>
+        {
+            return Ok(());
+        }
         (true, Some(own), _) => (LOCKED, own.password.expose_secret()),
         (true, None, _) => (LOCKED, LOCKED),
         (false, _, Some(master)) => (

@@ -1,17 +1,27 @@
 //! What servers answer, and how it is read from their frames and, for simulated servers, written into them.
 
-use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Map;
-use snafu::{OptionExt, ResultExt, Snafu, ensure};
+use snafu::{OptionExt, ResultExt, ensure};
 
 use crate::connections::{ClientConnection, ConsumerConnections};
+pub use crate::decoding::{
+    DONE, DecodeError, ERROR, GOING_AWAY, NO_MESSAGE, NO_PERMISSION, NO_TOPIC, NOT_FOUND,
+    NOT_LEADER, NOT_ONLINE, UNSUPPORTED,
+};
+use crate::decoding::{
+    DeclinedSnafu, FieldSnafu, GoingAwaySnafu, HeaderSnafu, MessagesSnafu, NotAnAnswerSnafu,
+    PropertiesSnafu, json, with_other,
+};
 use crate::election::{self, Elections};
-use crate::fastjson::{self, Key, Value};
+use crate::fastjson::{Key, Value};
 use crate::frame::Frame;
 use crate::message;
+pub use crate::message::Message;
+use crate::metadata::topic_configuration;
+pub use crate::metadata::{SubscriptionGroup, TopicConfiguration};
 use crate::node::{Node, WHOLE_BODY};
 use crate::offsets::{ConsumeStatistics, ConsumerOffsets, DelayOffsets, TopicStatistics};
 use crate::properties;
@@ -19,27 +29,6 @@ use crate::replication::ReplicationStatus;
 use crate::request::Request;
 use crate::timers::TimerMetrics;
 use crate::version::ProductVersion;
-
-/// Response code: done.
-pub const DONE: i32 = 0;
-/// Response code: an error inside the server, which may have stopped half-way.
-pub const ERROR: i32 = 1;
-/// Response code: the server has no such request. Brokers before 4.9.1 and name servers before 5.0.0 stay silent.
-pub const UNSUPPORTED: i32 = 3;
-/// Response code: the server asks who one is, or does not let one do this (`NO_PERMISSION`).
-pub const NO_PERMISSION: i32 = 16;
-/// Response code: no broker has the topic.
-pub const NO_TOPIC: i32 = 17;
-/// Response code: no message arrived in time.
-pub const NO_MESSAGE: i32 = 19;
-/// Response code: nothing found under this name.
-pub const NOT_FOUND: i32 = 22;
-/// Response code: nobody of the group is connected.
-pub const NOT_ONLINE: i32 = 206;
-/// Response code: the controller is not the one that leads.
-pub const NOT_LEADER: i32 = 2007;
-/// Response code of a server of 5.3 or later that is stopping and did not take the request.
-pub const GOING_AWAY: i32 = 1500;
 
 /// The header field that says where a message is stored.
 const STORED_AT: &str = "queueOffset";
@@ -108,15 +97,6 @@ pub enum Reply {
     Elections(Option<Elections>),
     /// What was told is done.
     Accepted,
-}
-
-/// A message as a broker keeps it.
-#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Message {
-    /// Its place in its queue, from 0.
-    pub offset: u64,
-    /// What was sent.
-    pub body: Vec<u8>,
 }
 
 /// The brokers that a name server lists.
@@ -189,101 +169,6 @@ pub struct TopicConfigurations {
     pub other: Map<String, serde_json::Value>,
 }
 
-/// A topic's configuration at one broker.
-#[derive(Clone, Debug, Default, Eq, PartialEq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct TopicConfiguration {
-    /// The topic's name.
-    pub name: String,
-    /// Number of queues that are read.
-    pub read_queues: u32,
-    /// Number of queues that are written.
-    pub write_queues: u32,
-    /// Bits: 4 read, 2 write, 1 inherited.
-    pub permission: u32,
-    /// Whether it is an ordered topic.
-    pub order: bool,
-    /// All other fields as the broker said them, also those that this client does not know.
-    pub other: Map<String, serde_json::Value>,
-}
-
-impl TopicConfiguration {
-    /// The bit of the permission that lets a topic be written.
-    pub const WRITE: u32 = 2;
-    /// The product's name of the field that says how messages are filtered.
-    pub(crate) const FILTER_TYPE: &str = "topicFilterType";
-    /// The product's name of the system flag.
-    pub(crate) const SYSTEM_FLAG: &str = "topicSysFlag";
-    /// The product's name of the attributes, which topics have since 5.0.0.
-    pub(crate) const ATTRIBUTES: &str = "attributes";
-
-    /// A topic that is read and written and has nothing special.
-    #[must_use]
-    pub fn plain(name: &str, queues: u32) -> Self {
-        let mut other = Map::new();
-        other.insert(Self::FILTER_TYPE.to_owned(), "SINGLE_TAG".into());
-        other.insert(Self::SYSTEM_FLAG.to_owned(), 0.into());
-        Self {
-            name: name.to_owned(),
-            read_queues: queues,
-            write_queues: queues,
-            permission: 6,
-            order: false,
-            other,
-        }
-    }
-
-    /// How messages are filtered, `SINGLE_TAG` unless the broker said otherwise.
-    #[must_use]
-    pub fn filter_type(&self) -> &str {
-        let said = self.other.get(Self::FILTER_TYPE);
-        said.and_then(serde_json::Value::as_str)
-            .unwrap_or("SINGLE_TAG")
-    }
-
-    /// The system flag; 0 unless the broker said otherwise.
-    #[must_use]
-    pub fn system_flag(&self) -> i64 {
-        let said = self.other.get(Self::SYSTEM_FLAG);
-        said.and_then(serde_json::Value::as_i64).unwrap_or(0)
-    }
-
-    /// The attributes by name; none where the broker knows none, before 5.0.0.
-    #[must_use]
-    pub fn attributes(&self) -> Option<BTreeMap<String, String>> {
-        let said = self.other.get(Self::ATTRIBUTES)?.as_object()?;
-        let attribute = |(name, value): (&String, &serde_json::Value)| {
-            let value = value
-                .as_str()
-                .map_or_else(|| value.to_string(), str::to_owned);
-            (name.clone(), value)
-        };
-        Some(said.iter().map(attribute).collect())
-    }
-
-    /// The same with these attributes and no others.
-    #[must_use]
-    pub fn with_attributes(mut self, attributes: BTreeMap<String, String>) -> Self {
-        if attributes.is_empty() {
-            self.other.remove(Self::ATTRIBUTES);
-        } else {
-            let attributes: Map<String, serde_json::Value> = attributes
-                .into_iter()
-                .map(|(name, value)| (name, value.into()))
-                .collect();
-            self.other
-                .insert(Self::ATTRIBUTES.to_owned(), attributes.into());
-        }
-        self
-    }
-
-    /// Whether messages may be sent to it.
-    #[must_use]
-    pub fn is_written(&self) -> bool {
-        self.permission & Self::WRITE != 0 && self.write_queues > 0
-    }
-}
-
 /// A broker's subscription groups.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -294,109 +179,6 @@ pub struct SubscriptionGroups {
     pub data_version: DataVersion,
     /// All else that the broker said, as it said it.
     pub other: Map<String, serde_json::Value>,
-}
-
-/// A subscription group's configuration at one broker.
-#[derive(Clone, Debug, Default, Eq, PartialEq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct SubscriptionGroup {
-    /// The group's name.
-    pub name: String,
-    /// Whether its members may consume.
-    pub consume_enabled: bool,
-    /// All other fields as the broker said them, also those that this client does not know.
-    pub other: Map<String, serde_json::Value>,
-}
-
-/// Why a frame holds no answer to a request.
-#[derive(Debug, Clone, Eq, PartialEq, Snafu)]
-pub enum DecodeError {
-    /// The server said no.
-    #[snafu(display("the server (version {version}) rejected the request with code {code} ({}): {}", meaning(*code), first_line(remark)))]
-    Declined {
-        /// The server's version.
-        version: ProductVersion,
-        /// The response code.
-        code: i32,
-        /// What the server remarked.
-        remark: String,
-    },
-    /// The server is stopping and did not take the request.
-    #[snafu(display(
-        "the server (version {version}) is shutting down; retry, or use another server"
-    ))]
-    GoingAway {
-        /// The server's version.
-        version: ProductVersion,
-    },
-    /// The frame is a request.
-    #[snafu(display("the frame is a request; expected a response (flag bit 0 set)"))]
-    NotAnAnswer,
-    /// The body is not what the product's JSON library writes.
-    #[snafu(display("the body is not JSON: {source}"))]
-    Json {
-        /// What is wrong with it.
-        source: fastjson::Error,
-    },
-    /// The body is not a list of properties.
-    #[snafu(display("the body is not a list of properties: {source}"))]
-    Properties {
-        /// What is wrong with it.
-        source: properties::Error,
-    },
-    /// A header field is missing or is no number.
-    #[snafu(display("the header field `{field}` is missing or not a non-negative integer"))]
-    Header {
-        /// Its name.
-        field: &'static str,
-    },
-    /// The body is not a list of messages.
-    #[snafu(display("the body is not a RocketMQ 4 or 5 message list"))]
-    Messages,
-    /// A field of the body is missing or has the wrong form.
-    #[snafu(display("field `{field}` of the body is missing or invalid; expected {expected}"))]
-    Field {
-        /// Its path.
-        field: String,
-        /// What it must be.
-        expected: &'static str,
-    },
-}
-
-/// A response code in words (`ResponseCode` of the product).
-fn meaning(code: i32) -> &'static str {
-    match code {
-        ERROR => "internal server error",
-        2 => "busy",
-        UNSUPPORTED => "request not supported by this version",
-        10 => "flush to disk timed out",
-        11 => "replica not available",
-        12 => "flush to replica timed out",
-        13 => "invalid message",
-        14 => "service not available",
-        15 => "version not supported",
-        16 => "no permission; check the access keys and the broker's list of protected properties",
-        NO_TOPIC => "no such topic",
-        NO_MESSAGE => "no message arrived in time",
-        21 => "offset out of range",
-        NOT_FOUND => "not found",
-        24 => "no such subscription",
-        26 => "no such subscription group",
-        NOT_ONLINE => "no consumer of the group is online",
-        NOT_LEADER => "this controller is not the leader",
-        2009 => "the broker is unknown to the controller, or is still alive",
-        2011 => "the broker is already the master",
-        2012 => "the broker is not in the in-sync set",
-        _ => "unknown code",
-    }
-}
-
-/// The first line of a remark, at most 300 characters: remarks may hold whole stack traces.
-fn first_line(remark: &str) -> String {
-    match remark.lines().next() {
-        None | Some("") => "no remark".to_owned(),
-        Some(line) => line.chars().take(300).collect(),
-    }
 }
 
 /// Reads the answer to a request.
@@ -437,11 +219,6 @@ pub fn decode(request: &Request, frame: &Frame) -> Result<Answer, DecodeError> {
         }
     };
     Ok(Answer { version, reply })
-}
-
-/// Reads a body as the product's JSON library writes it.
-pub(crate) fn json(body: &[u8]) -> Result<Value, DecodeError> {
-    fastjson::parse(body).context(JsonSnafu)
 }
 
 /// Reads a body in JSON by one of the readers below.
@@ -593,24 +370,6 @@ fn data_version(node: &Node) -> Result<DataVersion, DecodeError> {
     })
 }
 
-pub(crate) fn topic_configuration(node: &Node) -> Result<TopicConfiguration, DecodeError> {
-    let known = [
-        "topicName",
-        "readQueueNums",
-        "writeQueueNums",
-        "perm",
-        "order",
-    ];
-    Ok(TopicConfiguration {
-        name: node.field("topicName").text()?,
-        read_queues: node.field("readQueueNums").count()?,
-        write_queues: node.field("writeQueueNums").count()?,
-        permission: node.field("perm").count()?,
-        order: node.field("order").boolean()?,
-        other: node.without(&known)?,
-    })
-}
-
 fn topic_configurations(root: &Node) -> Result<TopicConfigurations, DecodeError> {
     let topics = root
         .field("topicConfigTable")
@@ -637,77 +396,6 @@ fn subscription_groups(root: &Node) -> Result<SubscriptionGroups, DecodeError> {
         data_version: data_version(&root.field("dataVersion"))?,
         other: root.without(&["subscriptionGroupTable", "dataVersion"])?,
     })
-}
-
-impl TopicConfiguration {
-    /// All fields under the product's names, as the broker said them.
-    #[must_use]
-    pub fn to_value(&self) -> Value {
-        with_other(
-            vec![
-                ("topicName", Value::Text(self.name.clone())),
-                ("readQueueNums", Value::Integer(self.read_queues.into())),
-                ("writeQueueNums", Value::Integer(self.write_queues.into())),
-                ("perm", Value::Integer(self.permission.into())),
-                ("order", Value::Boolean(self.order)),
-            ],
-            &self.other,
-        )
-    }
-}
-
-impl SubscriptionGroup {
-    pub(crate) fn read(node: &Node) -> Result<Self, DecodeError> {
-        Ok(Self {
-            name: node.field("groupName").text()?,
-            consume_enabled: node.field("consumeEnable").boolean()?,
-            other: node.without(&["groupName", "consumeEnable"])?,
-        })
-    }
-
-    /// All fields under the product's names, as the broker said them.
-    #[must_use]
-    pub fn to_value(&self) -> Value {
-        with_other(
-            vec![
-                ("groupName", Value::Text(self.name.clone())),
-                ("consumeEnable", Value::Boolean(self.consume_enabled)),
-            ],
-            &self.other,
-        )
-    }
-}
-
-/// Requests are told apart and sorted; the order of fields that were only passed on makes no difference.
-macro_rules! ordered_by_value {
-    ($name:ty) => {
-        impl Ord for $name {
-            fn cmp(&self, other: &Self) -> Ordering {
-                self.to_value().sorted().cmp(&other.to_value().sorted())
-            }
-        }
-
-        impl PartialOrd for $name {
-            fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-                Some(self.cmp(other))
-            }
-        }
-    };
-}
-
-ordered_by_value!(TopicConfiguration);
-ordered_by_value!(SubscriptionGroup);
-
-pub(crate) fn with_other<'a>(
-    mut known: Vec<(&'a str, Value)>,
-    other: &'a Map<String, serde_json::Value>,
-) -> Value {
-    known.extend(
-        other
-            .iter()
-            .map(|(name, value)| (name.as_str(), Value::from(value))),
-    );
-    Value::object(known)
 }
 
 /// Writes the answer to a request's frame as a server of the answer's version does: for servers that are simulated.
@@ -903,4 +591,64 @@ fn data_version_value(version: DataVersion) -> Value {
         entries.push(("stateVersion", Value::Integer(state)));
     }
     Value::object(entries)
+}
+
+#[cfg(test)]
+mod election_tests {
+    use super::{Answer, DecodeError, Reply, answered, decode};
+    use crate::frame::Frame;
+    use crate::request::{Request, encode};
+    use crate::version::ProductVersion;
+
+    /// What a controller of 5.5.0 answered of a group whose replica had just come, and of one that has lost its master.
+    const BODY: &str = concat!(
+        r#"{"replicasInfoTable":{"shop_orders-0":{"inSyncReplicas":[{"alive":true,"brokerAddress":"orders-0-1:10911","#,
+        r#""brokerId":2,"brokerName":"shop_orders-0"}],"masterAddress":"orders-0-1:10911","masterBrokerId":2,"#,
+        r#""masterEpoch":1,"notInSyncReplicas":[{"alive":true,"brokerAddress":"orders-0-0:10911","brokerId":1,"#,
+        r#""brokerName":"shop_orders-0"}],"syncStateSetEpoch":1},"shop_orders-1":{"inSyncReplicas":[{"alive":false,"#,
+        r#""brokerAddress":"orders-1-0:10911","brokerId":1,"brokerName":"shop_orders-1"}],"masterEpoch":1,"#,
+        r#""notInSyncReplicas":[],"syncStateSetEpoch":4}}}"#
+    );
+
+    fn asked() -> Frame {
+        let groups = ["shop_orders-0".to_owned(), "shop_orders-1".to_owned()].into();
+        encode(&Request::Elections { groups }, 3)
+    }
+
+    fn read(frame: &Frame) -> Result<Answer, DecodeError> {
+        let groups = ["shop_orders-0".to_owned()].into();
+        decode(&Request::Elections { groups }, frame)
+    }
+
+    #[test]
+    fn a_controllers_answer_tells_masters_and_who_is_in_sync() {
+        let mut frame = Frame::answer(&asked(), 0);
+        frame.body = BODY.into();
+        let answer = read(&frame).unwrap();
+        let Reply::Elections(Some(elections)) = &answer.reply else {
+            panic!("{answer:?}")
+        };
+        let first = &elections["shop_orders-0"];
+        assert_eq!(first.master, Some(2));
+        assert_eq!((first.in_sync.len(), first.not_in_sync.len()), (1, 1));
+        assert_eq!(first.not_in_sync[0].address, "orders-0-0:10911");
+        let second = &elections["shop_orders-1"];
+        assert_eq!((second.master, second.in_sync[0].alive), (None, false));
+        // As a simulated controller writes it, it is read alike.
+        assert_eq!(read(&answered(&asked(), &answer)).unwrap(), answer);
+    }
+
+    #[test]
+    fn one_that_does_not_lead_knows_nothing() {
+        let answer = Answer {
+            version: ProductVersion(0),
+            reply: Reply::Elections(None),
+        };
+        assert_eq!(read(&answered(&asked(), &answer)).unwrap(), answer);
+    }
+
+    #[test]
+    fn names_of_groups_are_sent_as_a_list() {
+        assert_eq!(asked().body, br#"["shop_orders-0","shop_orders-1"]"#);
+    }
 }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Map;
 
-use crate::answer::{DecodeError, with_other};
+use crate::decoding::{DecodeError, with_other};
 use crate::fastjson::Value;
 use crate::node::Node;
 use crate::version::ProductVersion;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Map;
 
-use crate::answer::{DecodeError, with_other};
+use crate::decoding::{DecodeError, with_other};
 use crate::fastjson::Value;
 use crate::node::Node;
 
@@ -121,65 +121,5 @@ impl ElectedBroker {
             ("alive", Value::Boolean(self.alive)),
         ];
         with_other(known, &self.other)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::answer::{Answer, DecodeError, Reply, answered, decode};
-    use crate::frame::Frame;
-    use crate::request::{Request, encode};
-    use crate::version::ProductVersion;
-
-    /// What a controller of 5.5.0 answered of a group whose replica had just come, and of one that has lost its master.
-    const BODY: &str = concat!(
-        r#"{"replicasInfoTable":{"shop_orders-0":{"inSyncReplicas":[{"alive":true,"brokerAddress":"orders-0-1:10911","#,
-        r#""brokerId":2,"brokerName":"shop_orders-0"}],"masterAddress":"orders-0-1:10911","masterBrokerId":2,"#,
-        r#""masterEpoch":1,"notInSyncReplicas":[{"alive":true,"brokerAddress":"orders-0-0:10911","brokerId":1,"#,
-        r#""brokerName":"shop_orders-0"}],"syncStateSetEpoch":1},"shop_orders-1":{"inSyncReplicas":[{"alive":false,"#,
-        r#""brokerAddress":"orders-1-0:10911","brokerId":1,"brokerName":"shop_orders-1"}],"masterEpoch":1,"#,
-        r#""notInSyncReplicas":[],"syncStateSetEpoch":4}}}"#
-    );
-
-    fn asked() -> Frame {
-        let groups = ["shop_orders-0".to_owned(), "shop_orders-1".to_owned()].into();
-        encode(&Request::Elections { groups }, 3)
-    }
-
-    fn read(frame: &Frame) -> Result<Answer, DecodeError> {
-        let groups = ["shop_orders-0".to_owned()].into();
-        decode(&Request::Elections { groups }, frame)
-    }
-
-    #[test]
-    fn a_controllers_answer_tells_masters_and_who_is_in_sync() {
-        let mut frame = Frame::answer(&asked(), 0);
-        frame.body = BODY.into();
-        let answer = read(&frame).unwrap();
-        let Reply::Elections(Some(elections)) = &answer.reply else {
-            panic!("{answer:?}")
-        };
-        let first = &elections["shop_orders-0"];
-        assert_eq!(first.master, Some(2));
-        assert_eq!((first.in_sync.len(), first.not_in_sync.len()), (1, 1));
-        assert_eq!(first.not_in_sync[0].address, "orders-0-0:10911");
-        let second = &elections["shop_orders-1"];
-        assert_eq!((second.master, second.in_sync[0].alive), (None, false));
-        // As a simulated controller writes it, it is read alike.
-        assert_eq!(read(&answered(&asked(), &answer)).unwrap(), answer);
-    }
-
-    #[test]
-    fn one_that_does_not_lead_knows_nothing() {
-        let answer = Answer {
-            version: ProductVersion(0),
-            reply: Reply::Elections(None),
-        };
-        assert_eq!(read(&answered(&asked(), &answer)).unwrap(), answer);
-    }
-
-    #[test]
-    fn names_of_groups_are_sent_as_a_list() {
-        assert_eq!(asked().body, br#"["shop_orders-0","shop_orders-1"]"#);
     }
 }

@@ -8,7 +8,7 @@ use std::fmt;
 use snafu::{Snafu, ensure};
 
 /// Most bytes of a text: a whole frame.
-pub const LARGEST_TEXT: usize = crate::frame::LARGEST_FRAME;
+pub const LARGEST_TEXT: usize = 16 * 1024 * 1024;
 /// How deep arrays and objects may be nested. Real bodies stay below ten.
 pub const DEEPEST: usize = 64;
 /// Most values of a text, so that its memory is bounded. Keys count too. A frame full of topics holds about 1,800,000.

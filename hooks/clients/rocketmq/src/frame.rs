@@ -12,7 +12,7 @@ use snafu::{OptionExt, ResultExt, Snafu, ensure};
 use crate::fastjson::{self, Value};
 
 /// Most bytes of a frame after its first length: the default of the servers' `frameMaxLength`.
-pub const LARGEST_FRAME: usize = 16 * 1024 * 1024;
+pub const LARGEST_FRAME: usize = fastjson::LARGEST_TEXT;
 /// Most bytes of a header. Real ones have some hundred; the rest of a frame's bytes are its body.
 pub const LARGEST_HEADER: usize = 1024 * 1024;
 /// Bit of the flag that tells an answer from a request.

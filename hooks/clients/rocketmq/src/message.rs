@@ -1,6 +1,15 @@
 //! Messages as brokers keep and send them: a fixed row of numbers, then body, topic and properties with their lengths.
 
-use crate::answer::Message;
+use serde::{Deserialize, Serialize};
+
+/// A message as a broker keeps it.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub struct Message {
+    /// Its place in its queue, from 0.
+    pub offset: u64,
+    /// What was sent.
+    pub body: Vec<u8>,
+}
 
 /// What tells a message whose topic has one byte for its length, as all have up to 4.x.
 const SHORT_TOPIC: [u8; 4] = 0xdaa3_20a7_u32.to_be_bytes();

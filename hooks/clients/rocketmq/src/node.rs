@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Map;
 
-use crate::answer::DecodeError;
+use crate::decoding::DecodeError;
 use crate::fastjson::{Key, Value};
 
 /// The path of a body itself.

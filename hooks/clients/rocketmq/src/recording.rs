@@ -146,7 +146,7 @@ fn from_hexadecimal(digits: &str) -> Option<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Frame;
+    use crate::frame::Frame;
 
     #[test]
     fn bytes_come_back_as_they_were() {

@@ -8,12 +8,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::Map;
 use snafu::{OptionExt, ResultExt, Snafu, ensure};
 
-use crate::answer::{self, DecodeError, SubscriptionGroup, TopicConfiguration};
+use crate::decoding::{self, DecodeError};
 use crate::fastjson::Value;
 use crate::frame::Frame;
+use crate::metadata::{self, SubscriptionGroup, TopicConfiguration};
 use crate::node::Node;
 use crate::properties;
-use crate::topic_list;
 use crate::version::ProductVersion;
 
 /// What is asked or told. The numbers are the product's request codes, the same from 4.5.0 to 5.5.0.
@@ -447,7 +447,9 @@ pub fn encode(request: &Request, opaque: i32) -> Frame {
         Request::PutSubscriptionGroup { group } => {
             frame.body = group.to_value().to_fastjson().into_bytes();
         }
-        Request::PutTopics { configurations } => frame.body = topic_list::write(configurations),
+        Request::PutTopics { configurations } => {
+            frame.body = metadata::write_topics(configurations);
+        }
         Request::Elections { groups } => {
             let names = groups.iter().cloned().map(Value::Text).collect();
             frame.body = Value::Array(names).to_fastjson().into_bytes();
@@ -761,7 +763,7 @@ pub fn requested(frame: &Frame) -> Result<Request, Error> {
         14 | 15 | 200 | 202 | 203 | 204 | 207 | 208 | 300 => of_groups(&header)?,
         17 => header.put_topic()?,
         18 => Request::PutTopics {
-            configurations: topic_list::read(&frame.body).context(BodySnafu { code })?,
+            configurations: metadata::read_topics(&frame.body).context(BodySnafu { code })?,
         },
         215 => Request::DeleteTopic {
             topic: header.text("topic")?,
@@ -820,7 +822,7 @@ fn of_groups(header: &Header) -> Result<Request, Error> {
             with_offsets: header.boolean("cleanOffset")?,
         },
         200 => {
-            let body = answer::json(&header.frame.body)
+            let body = decoding::json(&header.frame.body)
                 .and_then(|value| SubscriptionGroup::read(&Node::of(&value)));
             Request::PutSubscriptionGroup {
                 group: body.context(BodySnafu { code })?,
@@ -858,7 +860,7 @@ impl Header<'_> {
     fn of_controllers(&self) -> Result<Request, Error> {
         let code = self.frame.code;
         if code == 1006 {
-            let groups = answer::json(&self.frame.body)
+            let groups = decoding::json(&self.frame.body)
                 .and_then(|value| Node::of(&value).set_of_texts())
                 .context(BodySnafu { code })?;
             return Ok(Request::Elections { groups });

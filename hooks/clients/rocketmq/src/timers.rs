@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Map;
 
-use crate::answer::{DecodeError, with_other};
+use crate::decoding::{DecodeError, with_other};
 use crate::fastjson::Value;
 use crate::node::Node;
 

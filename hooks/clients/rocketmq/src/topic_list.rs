@@ -1,16 +1,10 @@
 //! Several topics in one request. A broker writes its whole table after each request, which is most of what making a topic takes.
 
-use crate::answer::{self, DecodeError, TopicConfiguration};
-use crate::fastjson::Value;
-use crate::node::Node;
 use crate::request::Request;
 use crate::version::ProductVersion;
 
 /// How many topics a request has at most: a broker has to be done with them within the time of one call.
 const MOST_TOPICS: usize = 250;
-
-/// The one field of the product's `CreateTopicListRequestBody`.
-const FIELD: &str = "topicConfigList";
 
 /// The same requests with those that set topics joined, as far as a broker of a version takes that. Their order is not kept.
 #[must_use]
@@ -34,45 +28,10 @@ pub fn gathered(requests: Vec<Request>, version: ProductVersion) -> Vec<Request>
     lists.chain(others).collect()
 }
 
-/// The body of the request. Attributes are changes there, each with its sign.
-pub(crate) fn write(topics: &[TopicConfiguration]) -> Vec<u8> {
-    let signed = topics
-        .iter()
-        .map(|topic| renamed(topic.clone(), |name| format!("+{name}")).to_value());
-    let body = Value::object([(FIELD, Value::Array(signed.collect()))]);
-    body.to_fastjson().into_bytes()
-}
-
-/// The topics of such a body.
-pub(crate) fn read(body: &[u8]) -> Result<Vec<TopicConfiguration>, DecodeError> {
-    let value = answer::json(body)?;
-    let unsigned = |node| {
-        let topic = answer::topic_configuration(&node)?;
-        Ok(renamed(topic, |name| {
-            name.trim_start_matches('+').to_owned()
-        }))
-    };
-    Node::of(&value)
-        .field(FIELD)
-        .items()?
-        .into_iter()
-        .map(unsigned)
-        .collect()
-}
-
-/// A topic with other names for its attributes.
-fn renamed(topic: TopicConfiguration, rename: impl Fn(&str) -> String) -> TopicConfiguration {
-    let attributes = topic.attributes().unwrap_or_default().into_iter();
-    topic.with_attributes(
-        attributes
-            .map(|(name, value)| (rename(&name), value))
-            .collect(),
-    )
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::metadata::TopicConfiguration;
     use crate::request::{encode, requested};
 
     fn put(number: usize, without: &[&str]) -> Request {

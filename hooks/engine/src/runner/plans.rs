@@ -5,6 +5,7 @@ use super::steps::{Established, place_of};
 use super::survey::survey;
 use crate::journal::{self, Ending, Event, Open, Plan, State};
 use crate::lease::{self, Stop};
+use crate::remedy::Remedy::Upgrade;
 use crate::report::{Outcome, Place, Report};
 use crate::step::{Direction, Moment, Operation, Planning, Problem, Step};
 use crate::world::World;
@@ -114,7 +115,7 @@ where
                     plan.operation
                 ),
                 remedy: format!(
-                    "run `helm upgrade` with the chart version and values that started {}, then retry",
+                    "{Upgrade} with the chart version and values that started {}, then retry",
                     plan.operation
                 ),
             })));

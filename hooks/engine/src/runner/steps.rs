@@ -3,6 +3,7 @@
 use super::context::{Runner, ask, defect};
 use crate::journal::{Event, Note, State};
 use crate::lease::{self, Stop};
+use crate::remedy::Remedy::{Rollback, Upgrade};
 use crate::report::{Place, Report};
 use crate::step::{Direction, Limits, Memory, Moment, Problem, Progress, Seen, Step, Verdict};
 use crate::takeover;
@@ -403,10 +404,10 @@ impl<S> Effort<'_, S> {
         Problem {
             object: self.place.name.clone(),
             why,
-            remedy: "if the new values caused this, run `helm upgrade` with corrected values or \
-                     `helm rollback`; otherwise check the logs and Events of the affected pods, \
-                     fix the cause and retry"
-                .to_owned(),
+            remedy: format!(
+                "if the new values caused this, {Upgrade} with corrected values or {Rollback}; otherwise check the logs \
+                     and Events of the affected pods, fix the cause and retry"
+            ),
         }
     }
 }

@@ -10,20 +10,21 @@ use midships_backup::draft::Destination;
 use midships_backup::manifest::{BEFORE_RESTORE, DURING_RESTORE, Manifest};
 use midships_backup::metadata;
 use midships_backup::retention::Retention;
+use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::step::Problem;
 use midships_engine::task::{Control, Task};
 use midships_engine::world::Stored;
 use midships_model::backup as values;
 
+use super::arguments::{self as flags, Create};
 use super::job::{LOCAL_PATIENCE, Settings, note, succeeded};
+use super::running;
+use super::subject::Subject;
 use super::{delegate, restore, storage};
-use crate::arguments::Access;
-use crate::arguments::backup::{self as flags, Create};
-use crate::backup_subject::Subject;
-use crate::failure::Failure;
-use crate::late_secrets;
-use crate::operate::told;
-use crate::succession::job_name;
+use crate::families::redis;
+use crate::input::arguments::{Access, job_name};
+use crate::output::failure::Failure;
+use crate::output::log::told;
 
 const TASK: Task = Task {
     name: "create_backup",
@@ -77,7 +78,7 @@ pub fn run(arguments: &Create) -> Result<(), Failure> {
             return Err(Problem::new(
                 "restore.enabled",
                 why,
-                "run `helm upgrade` to finish it, or set restore.enabled=false",
+                format!("to finish it, {Reapply}; or set restore.enabled=false"),
             ));
         }
         Request::of_release(&settings, access, control.journal(), trigger)?.run(control)
@@ -107,7 +108,7 @@ fn before_upgrade(
             &settings.release,
             &settings.backup()?.common.destination.claim_name,
         )?,
-        None => storage::missing_secret().filter(|_| late_secrets::are_expected(&settings.file)),
+        None => storage::missing_secret().filter(|_| settings.file.rendering.creates_secrets),
     };
     let old = applied.backup()?.common;
     match (missing, second_job) {
@@ -133,7 +134,7 @@ impl Request {
             flags::Compression::None => Compression::None,
         };
         Ok(Self {
-            subject: Subject::redis(
+            subject: redis::backup::servers(
                 arguments.addresses.servers.clone(),
                 &arguments.place.access,
                 LOCAL_PATIENCE,
@@ -171,7 +172,7 @@ impl Request {
             keep_days,
         } = backup.common.retention;
         Ok(Self {
-            subject: settings.release.subject(access)?,
+            subject: running::servers(&settings.release, access)?,
             destination: Destination {
                 store: settings.store()?,
                 encoding: Encoding::new(compression, &backup.common.encryption.recipients)?,

@@ -5,14 +5,16 @@
 
 use std::time::Duration;
 
-use midships_client_kubernetes::dynamic::{Kind, name_of};
+use k8s_openapi::api::batch::v1::Job;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use midships_client_kubernetes::dynamic::Kind;
 use midships_client_kubernetes::job::manual::Run;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
+use midships_operations_guards::objects::{Object, reference};
 use serde_json::{Value, json};
 
 use super::job::Release;
-use crate::objects::reference;
 
 /// The spec of the second Job, if this is the first.
 pub fn spec() -> Option<Value> {
@@ -21,16 +23,10 @@ pub fn spec() -> Option<Value> {
 
 /// Names the PVC if it does not exist.
 pub fn missing_claim(release: &Release, name: &str) -> Result<Option<String>, Problem> {
-    let claims = release.request(async |client| {
-        client
-            .objects(Kind::CLAIM)
-            .list("")
-            .await
-            .map_err(|error| error.to_string())
-    })?;
+    let claims = release.request(async |client| client.list::<PersistentVolumeClaim>("").await)?;
     Ok(claims
         .iter()
-        .all(|claim| name_of(claim) != name)
+        .all(|claim| claim.name() != name)
         .then(|| format!("PVC {name}")))
 }
 
@@ -39,18 +35,16 @@ pub fn run(control: &Control, release: &Release, spec: &Value) -> Result<String,
     let name = format!("{}-pvc-backup", release.full_name);
     release.request(async |client| {
         let jobs = client.objects(Kind::JOB);
-        let own = jobs
-            .get(&format!("{}-pre-backup", release.full_name))
-            .await
-            .map_err(|error| error.to_string())?;
+        let own = client
+            .get::<Job>(&format!("{}-pre-backup", release.full_name))
+            .await?;
         let metadata =
-            json!({"name": name, "ownerReferences": own.iter().map(reference).collect::<Value>()});
+            json!({"name": name, "ownerReferences": own.iter().map(reference).collect::<Vec<_>>()});
         jobs.apply(
             &json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": spec}),
             false,
         )
         .await
-        .map_err(|error| error.to_string())
     })?;
     let failed = |why: &str| {
         Problem::new(
@@ -62,12 +56,7 @@ pub fn run(control: &Control, release: &Release, spec: &Value) -> Result<String,
     let (mut relayed, mut waits_for) = (0, String::new());
     loop {
         control.pause(Duration::from_secs(1))?;
-        match release.request(async |client| {
-            client
-                .job_run(&name)
-                .await
-                .map_err(|error| error.to_string())
-        })? {
+        match release.request(async |client| client.job_run(&name).await)? {
             Run::Started { log, exit_code } => {
                 for line in log
                     .lines()

@@ -4,8 +4,9 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use super::job::Release;
-use crate::arguments::Access;
-use crate::backup_subject::Subject;
+use super::running;
+use super::subject::Subject;
+use crate::input::arguments::Access;
 
 const CONFIGURATION: &str = "configuration";
 // The keys that gate.sh reads. The chart writes the first, and the hook the second.
@@ -35,7 +36,7 @@ pub fn open(control: &Control, release: &Release, access: &Access) -> Result<(),
     if is_armed(release)? {
         disarm(release)?;
     }
-    match release.subject(access)? {
+    match running::servers(release, access)? {
         Subject::Redis(servers) => midships_backup_redis::gate::open(control, &servers),
         Subject::Metadata(_) => Ok(()),
     }

@@ -16,14 +16,13 @@ use midships_engine::step::Problem;
 use midships_engine::task::{Control, Task};
 use serde_json::{Value, json};
 
+use super::arguments::{Place, Selection};
 use super::job::{Settings, note, succeeded};
 use super::storage;
-use crate::arguments::Output;
-use crate::arguments::backup::{Place, Selection};
-use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::log;
-use crate::operate::told;
+use crate::input::arguments::Output;
+use crate::output::exit::Exit;
+use crate::output::failure::Failure;
+use crate::output::log::{self, told};
 
 /// Where the drill's pod has the configuration of the release's servers.
 const SERVER_CONFIGURATION: &str = "/backup/server/redis.conf";

@@ -18,15 +18,14 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::storage;
-use crate::arguments::Access;
-use crate::backup_subject::Subject;
-use crate::clock::Clock;
-use crate::desired::File;
-use crate::failure::Failure;
-use crate::family::Family;
-pub use crate::log::note;
-use crate::succession::{Succession, Trigger};
-use crate::{families, operate};
+use crate::engine::adapter::Adapter;
+use crate::engine::succession::{Succession, Trigger};
+use crate::engine::world::RealWorld;
+use crate::input::desired::File;
+use crate::kubernetes::connection;
+use crate::output::clock::Clock;
+use crate::output::failure::Failure;
+pub use crate::output::log::note;
 
 /// How long a local command waits for its servers.
 pub const LOCAL_PATIENCE: Duration = Duration::from_secs(4);
@@ -58,7 +57,7 @@ impl Settings {
         Ok(Self::of(File::read(path)?)?)
     }
 
-    fn of(file: File) -> Result<Self, Problem> {
+    pub fn of(file: File) -> Result<Self, Problem> {
         let desired = file
             .untyped()
             .ok_or_else(|| mismatch("unknown structure"))?;
@@ -97,7 +96,7 @@ impl Settings {
     }
 }
 
-fn mismatch(why: impl std::fmt::Display) -> Problem {
+pub fn mismatch(why: impl std::fmt::Display) -> Problem {
     Problem::new(
         "desired.json",
         why,
@@ -112,18 +111,16 @@ impl Release {
     }
 
     /// Sends a request from any thread, with a few retries.
-    pub fn request<T>(
+    pub fn request<T, E: ToString>(
         &self,
-        send: impl AsyncFn(Client) -> Result<T, String>,
+        send: impl AsyncFn(Client) -> Result<T, E>,
     ) -> Result<T, Problem> {
         let attempt = || {
-            operate::runtime()?.block_on(async {
-                send(
-                    Client::connect(Some(&self.namespace))
-                        .await
-                        .map_err(|error| error.to_string())?,
-                )
-                .await
+            connection::runtime()?.block_on(async {
+                let client = Client::connect(Some(&self.namespace))
+                    .await
+                    .map_err(|error| error.to_string())?;
+                send(client).await.map_err(|error| error.to_string())
             })
         };
         let retry = |_| {
@@ -140,9 +137,7 @@ impl Release {
             name: format!("{}-{suffix}", self.full_name),
         };
         Ok(
-            match self.request(async |client| {
-                client.ask(&query).await.map_err(|error| error.to_string())
-            })? {
+            match self.request(async |client| client.ask(&query).await)? {
                 Answer::ConfigMap(Some(map)) => Some(Stored {
                     version: map.version,
                     data: map.data,
@@ -160,12 +155,7 @@ impl Release {
         owners: &[Claim],
     ) -> Result<(), Problem> {
         let name = format!("{}-{suffix}", self.full_name);
-        self.request(async |client| {
-            client
-                .apply_config_map(&name, data, owners)
-                .await
-                .map_err(|error| error.to_string())
-        })
+        self.request(async |client| client.apply_config_map(&name, data, owners).await)
     }
 
     /// The PVCs of the servers.
@@ -173,9 +163,7 @@ impl Release {
         let query = Query::Claims {
             cluster: self.full_name.clone(),
         };
-        match self
-            .request(async |client| client.ask(&query).await.map_err(|error| error.to_string()))?
-        {
+        match self.request(async |client| client.ask(&query).await)? {
             Answer::Claims(claims) => Ok(claims),
             _ => Ok(Vec::new()),
         }
@@ -243,12 +231,7 @@ impl Release {
     /// Identifies this installation: the journal's UID changes only when the release is installed again.
     pub fn installation(&self) -> Result<String, Problem> {
         let name = format!("{}-journal", self.full_name);
-        let uid = self.request(async |client| {
-            client
-                .config_map_uid(&name)
-                .await
-                .map_err(|error| error.to_string())
-        })?;
+        let uid = self.request(async |client| client.config_map_uid(&name).await)?;
         Ok(uid.unwrap_or_default())
     }
 
@@ -258,34 +241,20 @@ impl Release {
             .config_map("after")?
             .and_then(|mut map| map.data.remove("desired.json"));
         text.map(|text| {
-            Settings::of(File::parse(&self.full_name, text.as_bytes(), None).map_err(mismatch)?)
+            Settings::of(File::parse(&self.full_name, text.as_bytes(), |_| None).map_err(mismatch)?)
         })
         .transpose()
     }
 
-    /// The servers that run now.
-    pub fn subject(&self, access: &Access) -> Result<Subject, Problem> {
-        let applied = self.applied()?.ok_or_else(|| {
-            let why = format!(
-                "no release has this full name in namespace {}",
-                self.namespace
-            );
-            Problem::new(
-                &self.full_name,
-                why,
-                "use the value of the label midships/cluster of its pods, such as orders-redis",
-            )
-        })?;
-        let release = families::release(&applied.file).map_err(mismatch)?;
-        crate::admission::wait(&release.addresses());
-        release.backup_subject(access)
-    }
-
     /// Runs a task under the release's lease. A task that yields starts again after the upgrade.
     pub fn run(&self, task: &Task, work: Work) -> Result<(), Failure> {
-        let (clock, runtime) = (Clock::start(), operate::runtime().map_err(Failure::Crash)?);
-        let mut world =
-            operate::world(runtime, clock, (&self.namespace, &self.full_name), NoSteps)?;
+        let clock = Clock::start();
+        let mut world = RealWorld::connect(
+            clock,
+            &self.namespace,
+            |client| kubernetes::Store::new(client, &self.full_name),
+            NoSteps,
+        )?;
         let identity = world.identity().to_owned();
         let trigger = if task.yields {
             Trigger::Schedule
@@ -320,7 +289,7 @@ impl Release {
 /// Tasks use the world only for its lease, its journal and its Events.
 struct NoSteps;
 
-impl Family for NoSteps {
+impl Adapter for NoSteps {
     type Query = Infallible;
     type Answer = Infallible;
     type Command = Infallible;

@@ -10,7 +10,8 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_model::redis_restore::LiveSource;
 
-use crate::{admission, redis_source};
+use crate::families::redis::source;
+use crate::kubernetes::admission;
 
 /// How long the source is watched before its snapshot, so that a busy one is refused without a fork.
 const WATCH: Duration = Duration::from_secs(3);
@@ -35,7 +36,7 @@ impl<'a> LiveCopy<'a> {
         values: &'a LiveSource,
         target: &Servers,
     ) -> Result<Self, Problem> {
-        let client = redis_source::client("liveSource", &values.authentication)?;
+        let client = source::client("liveSource", &values.authentication)?;
         admission::wait(&[address(values)]);
         let servers = Live::discover(control, client, &address(values), target).map_err(|Problem { object, why, .. }| Problem::new(
             "liveSource", format!("{object}: {why}"),

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::gate;
 use super::job::{Release, Settings};
-use crate::backup_subject::Subject;
+use super::subject::Subject;
 
 const SUFFIX: &str = "restored";
 const REQUEST: &str = "request";

@@ -6,11 +6,12 @@ use midships_client_kubernetes::Client;
 use midships_client_kubernetes::job::manual::Run;
 use midships_engine::step::Problem;
 
-use crate::arguments::Output;
-use crate::arguments::backup::{Backup, Place};
-use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::{clusters, log, operate};
+use super::arguments::{Backup, Place};
+use crate::input::arguments::Output;
+use crate::kubernetes::{connection, lookup};
+use crate::output::exit::Exit;
+use crate::output::failure::Failure;
+use crate::output::log;
 
 /// Returns `None` if the command names no release.
 pub fn run(command: &Backup) -> Option<Result<Exit, Failure>> {
@@ -44,10 +45,7 @@ pub fn run(command: &Backup) -> Option<Result<Exit, Failure>> {
     if let Some(Output::Json) = output {
         flags.push("--output=json".to_owned());
     }
-    let runtime = operate::runtime().map_err(Failure::Crash);
-    Some(runtime.and_then(|runtime| {
-        runtime.block_on(in_job(place.namespace.as_deref(), release, verb, flags))
-    }))
+    Some(connection::block_on(in_job(place.namespace.as_deref(), release, verb, flags)).flatten())
 }
 
 fn local_only(place: &Place, advice: &str) -> Option<Result<Exit, Failure>> {
@@ -63,11 +61,11 @@ async fn in_job(
     verb: &str,
     flags: Vec<String>,
 ) -> Result<Exit, Failure> {
-    let (client, found) = clusters::find(namespace, release).await?;
+    let (client, found) = lookup::find(namespace, release).await?;
     let refuse = |why: String, remedy: &str| {
         Failure::from(Problem::new(format!("release {release}"), why, remedy))
     };
-    let full_name = match &clusters::without_asked_for(&found)[..] {
+    let full_name = match &lookup::without_asked_for(&found)[..] {
         [one] => one.clone(),
         [] => {
             return Err(refuse(

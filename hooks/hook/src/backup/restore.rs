@@ -11,12 +11,12 @@ use serde_json::json;
 
 use super::job::{Release, Settings, note, succeeded};
 use super::restore_request::{Checkpoint, Request, directory};
-use super::{gate, live_copy, receipt};
-use crate::arguments::{Access, backup as flags};
-use crate::backup_subject::Subject;
-use crate::clock::Clock;
-use crate::failure::Failure;
-use crate::operate::told;
+use super::subject::Subject;
+use super::{arguments as flags, gate, live_copy, receipt, running};
+use crate::input::arguments::Access;
+use crate::output::clock::Clock;
+use crate::output::failure::Failure;
+use crate::output::log::told;
 
 const REPEAT: &str = "to restore it again, reinstall this release";
 const AT_INSTALL: Task = Task {
@@ -88,7 +88,12 @@ fn at_install(settings: &Settings, access: &Access) -> Result<(), Failure> {
             location: location(&wanted.source),
             ..Checkpoint::default()
         };
-        if receipt::is_valid(control, settings, &release.subject(access)?, &fresh.request)? {
+        if receipt::is_valid(
+            control,
+            settings,
+            &running::servers(release, access)?,
+            &fresh.request,
+        )? {
             let result = "the kept volumes were already restored; nothing to do".to_owned();
             control.save(&Checkpoint {
                 result: Some(result.clone()),
@@ -195,7 +200,7 @@ fn on_demand(settings: &Settings, access: &Access) -> Result<(), Failure> {
         note(&format!("this backup was already restored; {REPEAT}"));
         return Ok(());
     }
-    if let Subject::Metadata(_) = target.subject(access)? {
+    if let Subject::Metadata(_) = running::servers(&target, access)? {
         return Err(Problem::new("target", "not a Redis release", "name a Redis release").into());
     }
     let began = Clock::start().now();

@@ -19,9 +19,11 @@ use serde::{Deserialize, Serialize};
 
 use super::job::{LOCAL_PATIENCE, Release};
 use super::live_copy::{self, LiveCopy};
-use super::{receipt, storage, undo};
-use crate::arguments::{Access, backup as flags};
-use crate::backup_subject::Subject;
+use super::running;
+use super::subject::Subject;
+use super::{arguments as flags, receipt, storage, undo};
+use crate::families::redis;
+use crate::input::arguments::Access;
 
 /// The state of a restore in the target's journal.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -78,7 +80,7 @@ impl<'a> Request<'a> {
             identity,
         } = &arguments.selection;
         Ok(Self {
-            subject: Subject::redis(
+            subject: redis::backup::servers(
                 arguments.addresses.servers.clone(),
                 &place.access,
                 LOCAL_PATIENCE,
@@ -105,13 +107,13 @@ impl<'a> Request<'a> {
         overwrite: Overwrite,
         access: &Access,
     ) -> Result<Self, Problem> {
-        if crate::deployer::is_offline() {
-            crate::late_secrets::wait(|| {
-                storage::missing_secret().or_else(crate::redis_source::missing_secret)
+        if crate::input::desired::is_offline() {
+            crate::input::late_secrets::wait(|| {
+                storage::missing_secret().or_else(redis::source::missing_secret)
             });
         }
         Ok(Self {
-            subject: target.subject(access)?,
+            subject: running::servers(target, access)?,
             store: storage::mounted(&wanted.source)?.child(&directory(target, wanted)),
             backup: &wanted.backup,
             files: &wanted.files,

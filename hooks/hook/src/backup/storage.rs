@@ -11,8 +11,8 @@ use midships_engine::step::Problem;
 use midships_model::backup::Location;
 use midships_model::backup::location::{Addressing, Authentication, Checksum, S3, StoreType};
 
-use crate::arguments::backup::Place;
-use crate::late_secrets;
+use super::arguments::Place;
+use crate::input::late_secrets;
 
 // The mount points in the template shared/backup.
 const VOLUME: &str = "/backup/volume";

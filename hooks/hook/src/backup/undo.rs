@@ -11,7 +11,7 @@ use midships_model::backup::Backup;
 use midships_model::backup::location::StoreType;
 
 use super::job::Release;
-use crate::succession::job_name;
+use crate::input::arguments::job_name;
 
 const START_TIMEOUT: Duration = Duration::from_mins(3);
 
@@ -62,13 +62,12 @@ fn run_job(control: &Control, target: &Release) -> Result<String, Problem> {
         client
             .start_job_beside(&cron_job, &own, "--before-restore")
             .await
-            .map_err(|error| error.to_string())
     })?;
     let job = started.ok_or_else(|| {
         Problem::new(
             format!("CronJob {cron_job}"),
             "does not exist",
-            "run `helm upgrade` on the target",
+            "upgrade the target release to a current chart",
         )
     })?;
     let failed = |why: &str| {
@@ -81,12 +80,7 @@ fn run_job(control: &Control, target: &Release) -> Result<String, Problem> {
     let began = Instant::now();
     loop {
         control.pause(Duration::from_secs(1))?;
-        match target.request(async |client| {
-            client
-                .job_run(&job)
-                .await
-                .map_err(|error| error.to_string())
-        })? {
+        match target.request(async |client| client.job_run(&job).await)? {
             Run::Started {
                 log,
                 exit_code: Some(code),

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use midships_client_kubernetes::Pod;
 use midships_client_rabbitmq::Node;
+use midships_engine::remedy::Remedy::Rollback;
 
 use crate::Names;
 use crate::agent::{Report, Role, Server};
@@ -15,9 +16,9 @@ const DRAINED: &str = "is in maintenance mode; run `rabbitmq-upgrade revive` in 
 pub(crate) fn silence(report: &Report, pod: Option<&Pod>, view: Option<&Node>) -> String {
     let status = &report.status;
     match view {
-        _ if report.is_locked_out => "it rejects the internal user `midships`; keep `internal` in \
-            auth_backends, or run `helm rollback`"
-            .to_owned(),
+        _ if report.is_locked_out => format!(
+            "it rejects the internal user `midships`; keep `internal` in auth_backends, or {Rollback}"
+        ),
         _ if pod.is_some_and(|pod| pod.terminating) => "it is terminating".to_owned(),
         _ if !report.is_started || report.record.role != Role::Member => status.clone(),
         Some(node) if node.running && node.being_drained => format!("it {DRAINED}"),

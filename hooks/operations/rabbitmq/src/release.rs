@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use midships_engine::remedy::Remedy::{Rollback, Upgrade};
 use midships_engine::runner::Surveys;
 use midships_engine::step::{Limits, Operation, Phase, Planning, Problem};
 
@@ -194,9 +195,9 @@ impl Operation for RabbitmqOperation {
             otherwise: Problem {
                 object: format!("StatefulSet {}", self.desired.names.stateful_set),
                 why: why.clone(),
-                remedy: "check the logs of the pod's `agent` and `rabbitmq` containers, \
-                         then run `helm upgrade` with corrected values or `helm rollback`"
-                    .to_owned(),
+                remedy: format!(
+                    "check the logs of the pod's `agent` and `rabbitmq` containers, then {Upgrade} with corrected values or {Rollback}"
+                ),
             },
             why,
         }

@@ -105,7 +105,7 @@ impl ChangeReplicas {
             {
                 waiting(
                     "the master or all remaining servers are down",
-                    departure::REMEDY,
+                    &departure::remedy(),
                 )
             }
             Some(set) => Planning::Steps(vec![RedisStep::WatchedMasterStays { set }]),
@@ -178,7 +178,7 @@ impl Operation for ChangeReplicas {
             Err(down) => {
                 return waiting(
                     &format!("servers are not responding: {}", told(&down)),
-                    departure::REMEDY,
+                    &departure::remedy(),
                 );
             }
         };
@@ -196,7 +196,7 @@ impl Operation for ChangeReplicas {
                         "shard {} would have no running master without the replicas to remove",
                         part.number
                     ),
-                    departure::REMEDY,
+                    &departure::remedy(),
                 );
             };
             shard.servers.extend(part.servers.iter().cloned());

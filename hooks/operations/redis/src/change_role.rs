@@ -3,6 +3,7 @@
 //! The pre-upgrade Job only validates. Roles change after Helm has applied the release, when a recreated pod starts in the new role too.
 
 use midships_client_kubernetes::growth;
+use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Planning, Problem, Verdict};
 use midships_model::redis::takeover::SourceWrites;
 
@@ -158,7 +159,7 @@ fn check_last_copy(job: &Job, site: &Site, seen: &Observation) -> Option<Problem
                     "this rollback would set it again while pod {} is not replicating",
                     server.pod
                 ),
-                "use helm upgrade instead",
+                format!("{Upgrade} instead"),
             )
         });
     }

@@ -1,6 +1,7 @@
 //! `check_access`: refuses changes that a rolling restart cannot make, because old and new pods could not connect to each other.
 
 use midships_client_kubernetes::Pod;
+use midships_engine::remedy::Remedy::SkipHooks;
 use midships_engine::step::{Planning, Problem};
 
 use crate::desired::{Desired, Server, Shown};
@@ -147,8 +148,8 @@ fn problem(job: &Job, field: &str, why: &str, remedy: &str) -> Problem {
         object: field.to_owned(),
         why: why.to_owned(),
         remedy: format!(
-            "{remedy}. To make the change with downtime, run the same upgrade with \
-             --no-hooks, then `kubectl delete pod -n {namespace} -l \
+            "{remedy}. To make the change with downtime, {SkipHooks}, \
+             then `kubectl delete pod -n {namespace} -l \
              midships/cluster={full_name}`; data that is not on a persistent volume is lost"
         ),
     }

@@ -5,6 +5,7 @@
 //! that knows nodes of another cluster is refused.
 
 use midships_client_redis::{Request, Slots};
+use midships_engine::remedy::Remedy::{Rollback, Upgrade};
 use midships_engine::step::{Limits, Operation, Phase, Planning, Problem};
 
 use crate::desired::Desired;
@@ -179,7 +180,9 @@ fn unanswering(why: &str) -> Planning<RedisStep> {
         otherwise: Problem {
             object: "servers".to_owned(),
             why: format!("not responding: {why}"),
-            remedy: "check these pods with `kubectl describe pod`, then run helm upgrade with working values, or helm rollback".to_owned(),
+            remedy: format!(
+                "check these pods with `kubectl describe pod`, then {Upgrade} with working values, or {Rollback}"
+            ),
         },
     }
 }

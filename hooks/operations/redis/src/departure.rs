@@ -2,6 +2,7 @@
 
 use midships_client_kubernetes::DataVolume;
 use midships_client_redis::{Migration, Node};
+use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::Unanswered;
 
 use crate::desired::{Server, Shard};
@@ -9,8 +10,12 @@ use crate::view::{Landscape, View, ask_nodes, ask_pods, ask_stateful_sets};
 use crate::vocabulary::Query;
 
 /// The way out of a scale-in that needs a server which is down.
-pub(crate) const REMEDY: &str = "a scale-in needs the servers that hold data. First run helm upgrade with working values and the current \
-    number of shards and replicas, then scale in";
+pub(crate) fn remedy() -> String {
+    format!(
+        "a scale-in needs the servers that hold data. First {Upgrade} with working values and the current number of shards and \
+        replicas, then scale in"
+    )
+}
 
 /// The servers that take part in a scale-in. All of them responded.
 pub(crate) struct Departure {

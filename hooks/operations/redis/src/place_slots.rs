@@ -122,7 +122,7 @@ impl PlaceSlots {
             .map_err(|down| {
                 waiting(
                     &format!("servers are not responding: {}", told(&down)),
-                    departure::REMEDY,
+                    &departure::remedy(),
                 )
             })?;
         if departure.leaving.is_empty() {
@@ -157,7 +157,7 @@ impl PlaceSlots {
             return Err(if leaving.is_empty() {
                 silent(&why)
             } else {
-                waiting(&why, departure::REMEDY)
+                waiting(&why, &departure::remedy())
             });
         }
         let after = placed(&before, &staying);

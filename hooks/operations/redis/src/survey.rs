@@ -1,5 +1,6 @@
 //! What the surveys of several operations conclude.
 
+use midships_engine::remedy::Remedy::{Rollback, Upgrade};
 use midships_engine::step::{Limits, Phase, Planning, Problem};
 
 use crate::desired::Desired;
@@ -46,8 +47,9 @@ pub(crate) fn waiting(why: &str, remedy: &str) -> Planning<RedisStep> {
 pub(crate) fn absent(why: &str) -> Planning<RedisStep> {
     waiting(
         why,
-        "check the listed objects with `kubectl describe`, then run helm upgrade with working values, or helm \
-     rollback",
+        &format!(
+            "check the listed objects with `kubectl describe`, then {Upgrade} with working values, or {Rollback}"
+        ),
     )
 }
 

@@ -1,5 +1,6 @@
 //! The verdicts with which steps wait.
 
+use midships_engine::remedy::Remedy::{Rollback, Upgrade};
 use midships_engine::step::{Problem, Verdict};
 use midships_operations_workloads::verdict::wait_with;
 
@@ -18,9 +19,13 @@ pub(crate) fn patient(why: String, seen: &Observation) -> Verdict<Command> {
     if now - since > STANDSTILL {
         return Verdict::Fail(Problem {
             object: "the cluster".to_owned(),
-            why: format!("slot migration has stalled for {} s: {why}", STANDSTILL / 1_000),
-            remedy: "check the listed objects with `kubectl describe`, then run helm upgrade with working values, or helm \
-             rollback".to_owned(),
+            why: format!(
+                "slot migration has stalled for {} s: {why}",
+                STANDSTILL / 1_000
+            ),
+            remedy: format!(
+                "check the listed objects with `kubectl describe`, then {Upgrade} with working values, or {Rollback}"
+            ),
         });
     }
     let mut memory = seen.memory.clone();

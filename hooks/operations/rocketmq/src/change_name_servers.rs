@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_client_kubernetes::{self as kubernetes, DataVolume};
 use midships_client_rocketmq::Request;
 use midships_engine::journal::hexadecimal;
+use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
 use sha2::{Digest, Sha256};
 
@@ -718,8 +719,9 @@ impl ChangeNameServers {
                 found.map_or("nothing", |list| list.trim()),
                 self.desired.list()
             ),
-            remedy: "run `helm upgrade` again with the intended values, and do not edit this ConfigMap by hand"
-                .to_owned(),
+            remedy: format!(
+                "{Upgrade} again with the intended values, and do not edit this ConfigMap by hand"
+            ),
         }))
     }
 

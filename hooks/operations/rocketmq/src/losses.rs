@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use midships_client_rocketmq::Request;
+use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Problem, Unanswered};
 use serde::{Deserialize, Serialize};
 
@@ -152,9 +153,10 @@ pub(crate) fn unread(master: &Broker, view: View<'_>) -> Result<Option<Problem>,
             "scale-in would delete {total} unread messages that no consumer group has read ({})",
             named.join(", ")
         ),
-        remedy: "consume them first, or run `helm upgrade` with `brokers.discardUnreadMessages: \
+        remedy: format!(
+            "consume them first, or {Upgrade} with `brokers.discardUnreadMessages: \
                  true` to delete them"
-            .to_owned(),
+        ),
     }))
 }
 

@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_client_kubernetes::StatefulSet;
 use midships_client_rocketmq::Request;
+use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Limits, Operation, Planning, Problem, Seen, Unanswered};
 use midships_model::rocketmq::{ORDER_CONFIGURATION, OrderedTopics};
 
@@ -231,9 +232,10 @@ impl RemoveBrokers {
             return Ok(waiting(Problem {
                 object: format!("group {group}"),
                 why: why.to_owned(),
-                remedy: "run `helm upgrade` with working values that keep all brokers, then \
+                remedy: format!(
+                    "{Upgrade} with working values that keep all brokers, then \
                          scale in with a second upgrade"
-                    .to_owned(),
+                ),
             }));
         }
         if !self.leaving_elected(view).is_empty() {
@@ -289,9 +291,10 @@ impl RemoveBrokers {
                 object: view.describe_pod(&self.desired.full_name, &master.pod),
                 why: "the broker is down, so it cannot be drained, and it may hold unread messages"
                     .to_owned(),
-                remedy: "run `helm upgrade` with working values that keep this group and remove \
+                remedy: format!(
+                    "{Upgrade} with working values that keep this group and remove \
                          it afterwards, or set `brokers.discardUnreadMessages: true`"
-                    .to_owned(),
+                ),
             });
         }
         let asked: Vec<&Broker> = masters.iter().chain(staying.iter().copied()).collect();
@@ -479,9 +482,10 @@ impl RemoveBrokers {
         }
         match only_there(master, staying, view)? {
             Some(problem) if staying.len() < self.desired.masters().count() => Ok(Some(Problem {
-                remedy: "a remaining group is down: run `helm upgrade` with working values that \
+                remedy: format!(
+                    "a remaining group is down: {Upgrade} with working values that \
                          keep this group, and remove it afterwards"
-                    .to_owned(),
+                ),
                 ..problem
             })),
             Some(problem) => Ok(Some(problem)),

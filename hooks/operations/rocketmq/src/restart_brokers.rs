@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use midships_client_kubernetes::{DataVolume, StatefulSet};
 use midships_client_rocketmq::Request;
+use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
 use midships_operations_workloads::restart::is_outdated as set_is_newer;
 
@@ -137,9 +138,10 @@ impl RestartBrokers {
                      `brokers.allowRestart` is false",
                     changing.len()
                 ),
-                remedy: "run `helm upgrade` with `brokers.allowRestart: true` to allow a rolling restart, or revert these \
+                remedy: format!(
+                    "{Upgrade} with `brokers.allowRestart: true` to allow a rolling restart, or revert these \
                  changes"
-                    .to_owned(),
+                ),
             });
         }
         let is_empty = |broker: &Broker| {

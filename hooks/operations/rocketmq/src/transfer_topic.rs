@@ -14,6 +14,7 @@ use midships_client_rocketmq::{
     ClusterInfo, ConsumerConnections, ProductVersion, Request, SubscriptionGroup,
     TopicConfiguration,
 };
+use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Limits, Operation, Planning, Problem, Seen, Unanswered};
 use midships_model::rocketmq::ORDER_CONFIGURATION;
 use midships_model::rocketmq_topic_transfer::{
@@ -754,8 +755,9 @@ impl TransferTopic {
                     why: format!(
                         "the journal has no transfer in progress, but name server {server} holds this release's transfer lock"
                     ),
-                    remedy: "run `helm upgrade` with `action: Transfer` to resume from the lock, then with `action: TakeBack`"
-                        .to_owned(),
+                    remedy: format!(
+                        "{Upgrade} with `action: Transfer` to resume from the lock, then with `action: TakeBack`"
+                    ),
                 });
             }
         }

@@ -1,6 +1,7 @@
 //! Which change of the product's version an upgrade may make.
 
 use midships_client_rocketmq::ProductVersion;
+use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::Problem;
 
 /// The version that an image's tag begins with, such as `5.4.0` or `5.4.0-jdk17@sha256:…`.
@@ -61,7 +62,9 @@ pub(crate) fn check(
                 "it runs RocketMQ {running} and `{field}` is {wanted}: a downgrade is not supported, because the older \
                  version may not read the stored data"
             ),
-            "run `helm upgrade` with the running version or a later one; to downgrade, install a new release and migrate to it",
+            &format!(
+                "{Upgrade} with the running version or a later one; to downgrade, install a new release and migrate to it"
+            ),
         );
     }
     let early = ProductVersion::of_release(4, 9, 0).is_some_and(|first| running < first);

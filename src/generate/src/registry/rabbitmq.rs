@@ -24,7 +24,6 @@ pub(super) const ENTRY: Entry = Entry {
     sources: sources!(
         "servers":
         "templates/connection.yaml",
-        "templates/_unchanged.tpl",
         "templates/extra-services.yaml";
         "rabbitmq":
         "about.md",

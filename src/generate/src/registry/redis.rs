@@ -32,7 +32,6 @@ pub(super) const ENTRY: Entry = Entry {
     sources: sources!(
         "servers":
         "templates/connection.yaml",
-        "templates/_unchanged.tpl",
         "templates/extra-services.yaml";
         "redis":
         "macros",

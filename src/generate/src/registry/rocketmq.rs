@@ -29,7 +29,6 @@ pub(super) const ENTRY: Entry = Entry {
     sources: sources!(
         "servers":
         "templates/connection.yaml",
-        "templates/_unchanged.tpl",
         "templates/extra-services.yaml";
         "rocketmq":
         "macros",

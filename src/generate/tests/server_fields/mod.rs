@@ -91,7 +91,7 @@ fn every_role_reaches_pods_and_online_fields_restart_nothing() {
                     );
                 }
             }
-            let connection = stored(&after, "connection.json");
+            let connection = stored(&after, "rendering.json")["connection"].take();
             let [host, port] =
                 ["host", "port"].map(|key| connection["data"][key].as_str().unwrap());
             let ports = service(host.split('.').next().unwrap())["spec"]["ports"]

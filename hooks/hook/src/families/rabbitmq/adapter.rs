@@ -16,7 +16,7 @@ use midships_operations_rabbitmq::{Activity, Answer, Command, Inspection, Query,
 
 use super::background::Background;
 use super::nodes::Nodes;
-use crate::family::Family;
+use crate::engine::adapter::Adapter;
 
 /// How long the result of a slow read is reused, so that one observation can combine several of them.
 const SLOW_READ_LIFETIME: Duration = Duration::from_secs(15);
@@ -25,7 +25,7 @@ type Request<T> = Background<Result<T, Unanswered>>;
 
 /// The RabbitMQ side of a run.
 #[derive(Debug)]
-pub struct Adapter {
+pub struct Rabbitmq {
     nodes: Arc<Nodes>,
     slow_reads: RefCell<BTreeMap<(u32, Read), Request<Answer>>>,
     slow_write: RefCell<Option<Request<()>>>,
@@ -42,7 +42,7 @@ fn about(nodes: &Nodes, ordinal: u32, why: String) -> Unanswered {
     }
 }
 
-impl Adapter {
+impl Rabbitmq {
     pub fn new(nodes: Nodes) -> Self {
         Self {
             nodes: Arc::new(nodes),
@@ -127,7 +127,7 @@ impl Adapter {
     }
 }
 
-impl Family for Adapter {
+impl Adapter for Rabbitmq {
     type Query = Query;
     type Answer = Answer;
     type Command = Command;

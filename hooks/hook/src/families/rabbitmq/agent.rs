@@ -31,10 +31,10 @@ use tokio::signal::unix::{SignalKind, signal};
 use super::credentials::{self, ADMIN_PASSWORD, COOKIE, HOOK_PASSWORD, cookie_digest};
 use super::nodes::{self, READ_TIMEOUT};
 use super::volume::{self, Volume};
-use crate::clock::Clock;
-use crate::exit::Exit;
-use crate::log;
-use crate::operate::runtime;
+use crate::kubernetes::connection::runtime;
+use crate::output::clock::Clock;
+use crate::output::exit::Exit;
+use crate::output::log;
 
 const TICK: Duration = Duration::from_secs(1);
 /// How often a healthy member looks at its own server.

@@ -9,8 +9,8 @@ use midships_model::rabbitmq::{self, MANAGEMENT_PORT};
 use midships_operations_rabbitmq::Desired;
 
 use super::credentials::{self, HOOK_PASSWORD};
-use crate::arguments::Access;
-use crate::backup_subject::Subject;
+use crate::backup::subject::Subject;
+use crate::input::arguments::Access;
 
 /// One request imports many definitions, and each quorum queue among them holds an election.
 pub(super) const TIMEOUT: Duration = Duration::from_mins(5);

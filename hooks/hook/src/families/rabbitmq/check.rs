@@ -1,8 +1,5 @@
 //! `rabbitmq-check`: the `helm test` check. It queries every node and sends a message through each.
 
-use std::path::PathBuf;
-
-use clap::Args;
 use midships_client_rabbitmq::definitions::Id;
 use midships_client_rabbitmq::{Client, Error, INTERNAL_USER};
 use midships_model::rabbitmq::MANAGEMENT_PORT;
@@ -11,24 +8,14 @@ use serde_json::json;
 
 use super::credentials::{self, HOOK_PASSWORD};
 use super::nodes::{self, READ_TIMEOUT};
-use crate::arguments::Access;
-use crate::desired::File;
-use crate::exit::Exit;
-use crate::log;
-use crate::operate::runtime;
-
-/// The arguments of `rabbitmq-check`.
-#[derive(Args, Debug)]
-pub struct Arguments {
-    /// Path to desired.json, from the hook's ConfigMap
-    #[arg(long, value_name = "FILE")]
-    desired: PathBuf,
-    #[command(flatten)]
-    access: Access,
-}
+use crate::input::arguments::Source;
+use crate::input::desired::File;
+use crate::kubernetes::connection::runtime;
+use crate::output::exit::Exit;
+use crate::output::log;
 
 /// Runs the check.
-pub fn run(arguments: &Arguments) -> Exit {
+pub fn run(arguments: &Source) -> Exit {
     match check(arguments) {
         Ok(()) => Exit::Done,
         Err(error) => {
@@ -38,7 +25,7 @@ pub fn run(arguments: &Arguments) -> Exit {
     }
 }
 
-fn check(arguments: &Arguments) -> Result<(), Box<dyn std::error::Error>> {
+fn check(arguments: &Source) -> Result<(), Box<dyn std::error::Error>> {
     let Desired { names, values, .. } = Desired::new(
         &File::read(&arguments.desired)?.typed()?,
         None,
@@ -53,7 +40,7 @@ fn check(arguments: &Arguments) -> Result<(), Box<dyn std::error::Error>> {
     let addresses: Vec<_> = (0..check.replicas)
         .map(|ordinal| check.address(ordinal))
         .collect();
-    crate::admission::wait(&addresses);
+    crate::kubernetes::admission::wait(&addresses);
     let runtime = runtime()?;
     let problems = runtime.block_on(futures::future::join_all(
         (0..check.replicas).map(|ordinal| check.problem(ordinal)),

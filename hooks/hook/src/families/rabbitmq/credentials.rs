@@ -13,7 +13,7 @@ use midships_model::rabbitmq::security::SecretSource;
 use midships_operations_rabbitmq::topology::IMPORTED;
 use secrecy::{ExposeSecret, SecretString};
 
-use crate::arguments::Access;
+use crate::input::arguments::Access;
 
 /// Where the chart mounts one file per credential.
 pub const DIRECTORY: &str = "/etc/midships-credentials";
@@ -218,7 +218,8 @@ impl Source {
 pub fn check_new(file: &Desired, directory: &Path) -> Result<(), Problem> {
     let exists = |source: &Source| {
         let whole = Path::new(WHOLE_SECRETS).join(&source.file);
-        source.is_mounted(directory) || (whole.exists() && !crate::late_secrets::is_empty(&whole))
+        source.is_mounted(directory)
+            || (whole.exists() && !crate::input::late_secrets::is_empty(&whole))
     };
     Source::all(file)
         .into_iter()
@@ -285,7 +286,7 @@ mod tests {
 
     #[test]
     fn a_bad_secret_is_refused_by_field_without_quoting_it() {
-        let mut document = crate::desired::tests::document();
+        let mut document = crate::input::desired::tests::document();
         document["values"] = json!(midships_model::rabbitmq::Values::default());
         document["values"]["topology"]["users"] = json!([{"name": "app", "secretName": "mine"}]);
         let file: Desired = serde_json::from_value(document).unwrap();

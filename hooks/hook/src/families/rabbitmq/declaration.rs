@@ -10,8 +10,8 @@ use secrecy::ExposeSecret;
 use serde_json::{Value, json};
 
 use super::credentials::{Credentials, DESTINATION_URI, SOURCE_URI, URI, WHOLE};
-use crate::clock::Clock;
-use crate::log;
+use crate::output::clock::Clock;
+use crate::output::log;
 
 /// The URIs of a runtime parameter, by key. A shovel's end without a Secret is its own virtual host.
 fn uris(credentials: &Credentials, id: &Id) -> Vec<(&'static str, Value)> {

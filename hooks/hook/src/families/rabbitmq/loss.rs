@@ -3,9 +3,9 @@
 use midships_client_kubernetes::{Client, Error, Store};
 use midships_client_rabbitmq::definitions::Id;
 
-use crate::clock::Clock;
-use crate::log;
-use crate::operate::identity;
+use crate::kubernetes::connection::identity;
+use crate::output::clock::Clock;
+use crate::output::log;
 
 /// The names in one Event, in bytes.
 const LINE_BYTES: usize = 800;

@@ -1,23 +1,20 @@
 //! `rabbitmq-migrate`: runs a release's migration under its lease.
 
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use clap::Args;
 use midships_backup_brokers::migration::{self, Mounts};
 use midships_engine::task::Task;
 use midships_model::rabbitmq::migration::Migration;
 use midships_model::rabbitmq::{Desired, Values};
 
 use super::backup::{self, TIMEOUT};
-use crate::admission;
-use crate::arguments::{Access, Phase};
 use crate::backup::job::Settings;
-use crate::clock::Clock;
-use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::log::note;
-use crate::operate::{told, with_client};
+use crate::input::arguments::{Access, Phase, Source};
+use crate::kubernetes::admission;
+use crate::output::clock::Clock;
+use crate::output::exit::Exit;
+use crate::output::failure::Failure;
+use crate::output::log::{note, told};
 
 /// The name suffix of the Job and of its report.
 const SUFFIX: &str = "migrate";
@@ -30,24 +27,14 @@ const TASK: Task = Task {
     log: note,
 };
 
-/// The arguments of `rabbitmq-migrate`.
-#[derive(Args, Debug)]
-pub struct Arguments {
-    /// Path to desired.json, from the hook's ConfigMap
-    #[arg(long, value_name = "FILE")]
-    desired: PathBuf,
-    #[command(flatten)]
-    access: Access,
-}
-
-pub fn run(arguments: &Arguments) -> Exit {
+pub fn run(arguments: &Source) -> Exit {
     migrate(arguments).map_or_else(
         |failure| failure.conclude(Clock::start(), None),
         |()| Exit::Done,
     )
 }
 
-fn migrate(arguments: &Arguments) -> Result<(), Failure> {
+fn migrate(arguments: &Source) -> Result<(), Failure> {
     let settings = Settings::read(&arguments.desired)?;
     let (release, file) = (&settings.release, settings.file.typed::<Values>()?);
     let wanted = &file.values.migration;
@@ -84,16 +71,6 @@ pub fn clean_up(file: &Desired, access: &Access, phase: Phase) -> Result<(), Fai
         return Ok(());
     }
     let is_after = phase == Phase::After;
-    if is_after {
-        // Helm keeps the Job of a hook that is no longer rendered.
-        let name = format!("{}-{SUFFIX}", file.full_name);
-        with_client(&file.namespace, async |client| {
-            if let Err(error) = client.delete_job(&name).await {
-                note(&format!("WARNING: cannot delete Job {name}: {error}"));
-            }
-            Ok(())
-        })?;
-    }
     match migration::clean_up(&backup::release(file, access, CLEANUP_TIMEOUT)?, is_after) {
         Ok(count) if count > 0 => note(&format!(
             "deleted {count} shovels of an unfinished migration"

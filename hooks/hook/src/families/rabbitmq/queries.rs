@@ -8,10 +8,12 @@ use midships_questions_rabbitmq::queues::Filter;
 use midships_questions_rabbitmq::{Queues, Scope, Status};
 use midships_questions_releases::families::rabbitmq::{TIMEOUT, connect};
 
-use crate::arguments::Output;
-use crate::exit::Exit;
-use crate::questions::{print, runtime};
-use crate::{log, releases};
+use crate::input::arguments::Output;
+use crate::kubernetes::connection::run_command;
+use crate::kubernetes::lookup;
+use crate::output::exit::Exit;
+use crate::output::log;
+use crate::output::response::print;
 
 /// A RabbitMQ query.
 #[derive(Debug, Subcommand)]
@@ -57,7 +59,7 @@ impl Query {
     pub fn run(&self) -> Exit {
         let (Self::Status(target) | Self::Queues { target, .. }) = self;
         if let Some(release) = &target.release {
-            return releases::query(
+            return lookup::query(
                 target.namespace.as_deref(),
                 release,
                 async |family, access| {
@@ -80,12 +82,11 @@ impl Query {
                 return Exit::Usage;
             }
         };
-        match runtime() {
-            Ok(runtime) => {
-                runtime.block_on(self.ask(&client, &Scope::from_addresses(&target.nodes)))
-            }
-            Err(exit) => exit,
-        }
+        run_command(async {
+            Ok(self
+                .ask(&client, &Scope::from_addresses(&target.nodes))
+                .await)
+        })
     }
 
     async fn ask(&self, client: &Client, scope: &Scope) -> Exit {

@@ -12,7 +12,7 @@ use rustls::pki_types::UnixTime;
 use rustls::server::WebPkiClientVerifier;
 use rustls::sign::CertifiedKey;
 
-use crate::certificates::{Presented, certificates, private_key, unusable};
+use crate::input::certificates::{Presented, certificates, private_key, unusable};
 
 /// Checks the certificate and its private key, and the CA if there is one or the settings need one.
 pub fn check(directory: &Path, tls: &Tls) -> Result<(), Problem> {

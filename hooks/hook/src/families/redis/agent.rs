@@ -1,9 +1,7 @@
 //! `redis-agent`: carries out the decisions that protect a standby's data, and reports whether it replicates.
 
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use clap::Args;
 use futures::future::join_all;
 use midships_client_kubernetes::{self as kubernetes, Store};
 use midships_client_redis::{Answer, Client, Information, Request, sync_lock};
@@ -12,37 +10,28 @@ use midships_operations_redis::Desired;
 use midships_operations_redis::standby::agent::{State, config_map, is_standby, primary_to_query};
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::arguments::Access;
-use crate::clock::Clock;
-use crate::failure::Failure;
-use crate::log;
-use crate::operate::{identity, runtime};
-use crate::redis::client;
-use crate::redis_source;
+use super::credentials::client;
+use super::source;
+use crate::input::arguments::Access;
+use crate::kubernetes::connection::{block_on, identity};
+use crate::output::clock::Clock;
+use crate::output::exit::Exit;
+use crate::output::failure::Failure;
+use crate::output::log;
 
 /// A server is unlocked for at most this long after its link is up.
 const TICK: Duration = Duration::from_millis(500);
 /// How long a problem lasts before it is reported.
 const GRACE: Duration = Duration::from_secs(5);
 
-/// The arguments of `redis-agent`.
-#[derive(Args, Debug)]
-pub struct Arguments {
-    /// Path to desired.json, from the hook's ConfigMap
-    #[arg(long, value_name = "FILE")]
-    pub desired: PathBuf,
-    #[command(flatten)]
-    pub access: Access,
-}
-
 /// Runs until the pod terminates.
-pub fn run(desired: &Desired, access: &Access) -> Result<(), Failure> {
+pub fn run(desired: &Desired, access: &Access) -> Result<Exit, Failure> {
     let addresses: Vec<_> = desired
         .servers()
         .map(|server| server.address.clone())
         .collect();
     let (name, clock) = (config_map(&desired.full_name), Clock::start());
-    runtime().map_err(Failure::Crash)?.block_on(async {
+    block_on(async {
         let mut termination =
             signal(SignalKind::terminate()).map_err(|error| Failure::Crash(error.to_string()))?;
         let api = kubernetes::Client::connect(Some(&desired.namespace)).await?;
@@ -59,7 +48,7 @@ pub fn run(desired: &Desired, access: &Access) -> Result<(), Failure> {
             // The kubelet updates the password and the CA in place.
             let clients = Clients {
                 own: client(access)?,
-                source: redis_source::of_takeover(desired),
+                source: source::of_takeover(desired),
             };
             let problem = guard(
                 &clients,
@@ -83,6 +72,7 @@ pub fn run(desired: &Desired, access: &Access) -> Result<(), Failure> {
                 }
             }
             if tokio::time::timeout(TICK, termination.recv()).await.is_ok() {
+                lock_all(&clients, &addresses).await;
                 // Helm deletes the ConfigMap and the Role just after the Deployment.
                 tokio::time::sleep(4 * TICK).await;
                 let is_removed = matches!(
@@ -96,10 +86,10 @@ pub fn run(desired: &Desired, access: &Access) -> Result<(), Failure> {
                 if is_removed {
                     unlock_linked(&clients, &addresses).await;
                 }
-                return Ok(());
+                return Ok(Exit::Done);
             }
         }
-    })
+    })?
 }
 
 async fn publish(
@@ -201,6 +191,24 @@ async fn guard(
         .map(|(address, server)| clients.set_lock(address, server, decision.locks(server)));
     let failure = join_all(changes).await.into_iter().find_map(Result::err);
     decision.problem.or(failure.map(|error| error.to_string()))
+}
+
+/// A server that the agent has unlocked and that has not connected yet must not sync with whatever answers later.
+async fn lock_all(clients: &Clients, addresses: &[String]) {
+    let lock = async |address: &String| {
+        let server = status(&clients.own, address)
+            .await
+            .ok()
+            .filter(is_standby)?;
+        clients.set_lock(address, &server, true).await.err()
+    };
+    for error in join_all(addresses.iter().map(lock))
+        .await
+        .into_iter()
+        .flatten()
+    {
+        log::complain(&error.to_string());
+    }
 }
 
 /// After a promotion, or a rollback to a chart without an agent, servers have to reconnect by themselves. Disconnected standbys stay protected.

@@ -8,12 +8,13 @@ use midships_model::redis::replication::Role;
 use midships_operations_redis::Desired;
 use midships_operations_redis::desired::{Server, Shard};
 
-use crate::arguments::Access;
-use crate::clock::Clock;
-use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::log;
-use crate::operate::{identity, runtime};
+use super::credentials;
+use crate::input::arguments::Access;
+use crate::kubernetes::connection::{identity, runtime};
+use crate::output::clock::Clock;
+use crate::output::exit::Exit;
+use crate::output::failure::Failure;
+use crate::output::log;
 
 /// Covers network policies that have yet to admit the pod, and Sentinels that are still discovering each other.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -23,7 +24,7 @@ type Checked<T> = Result<T, Box<dyn std::error::Error>>;
 /// Prints one line for each shard and Sentinel.
 pub fn run(desired: &Desired, access: &Access) -> Result<Exit, Failure> {
     let check = Check {
-        client: crate::redis::client(access)?,
+        client: credentials::client(access)?,
         desired,
     };
     let (runtime, started) = (runtime().map_err(Failure::Crash)?, Instant::now());

@@ -8,9 +8,9 @@ use midships_engine::step::Problem;
 use midships_model::rocketmq;
 use midships_operations_rocketmq::Desired;
 
-use crate::arguments::Access;
-use crate::backup_subject::Subject;
-use crate::{certificates, signing};
+use super::{credentials, tls};
+use crate::backup::subject::Subject;
+use crate::input::arguments::Access;
 
 /// Longer than in a step, because calls are not retried.
 const TIMEOUTS: Timeouts = Timeouts {
@@ -19,7 +19,7 @@ const TIMEOUTS: Timeouts = Timeouts {
 };
 
 pub(super) fn subject(file: &rocketmq::Desired, access: &Access) -> Result<Subject, Problem> {
-    let credentials = signing::read(access.credentials.as_deref())?;
+    let credentials = credentials::read(access.credentials.as_deref())?;
     // Before an upgrade, the mounts follow the new values and `file` has the running ones.
     let tls = &file.values.tls;
     let mount = access
@@ -28,7 +28,7 @@ pub(super) fn subject(file: &rocketmq::Desired, access: &Access) -> Result<Subje
         .filter(|_| !tls.secret_name.is_empty());
     let client = Client::new(TIMEOUTS)
         .signing_with(credentials.clone())
-        .encrypting_with(certificates::encryption(mount, tls.enforced)?);
+        .encrypting_with(tls::encryption(mount, tls.enforced)?);
     Ok(Subject::Metadata(Box::new(Rocketmq {
         client,
         credentials,

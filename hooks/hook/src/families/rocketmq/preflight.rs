@@ -8,8 +8,10 @@ use midships_operations_rocketmq::Desired;
 use midships_operations_rocketmq::declare_topics::reserved_name;
 use midships_operations_rocketmq::recovery::broker_names;
 
-use crate::arguments::Access;
-use crate::{certificates, log, operate};
+use super::tls;
+use crate::input::arguments::Access;
+use crate::kubernetes::connection;
+use crate::output::log;
 
 /// Refuses reserved topic names, and broker names that shared name servers already list.
 pub(super) fn check_names(file: &rocketmq::Desired, access: &Access) -> Result<(), Problem> {
@@ -21,13 +23,13 @@ pub(super) fn check_names(file: &rocketmq::Desired, access: &Access) -> Result<(
         return Ok(());
     }
     // A parent chart may create the TLS Secret, or the name servers, in the same install.
-    let encryption = certificates::encryption(access.tls.as_deref(), file.values.tls.enforced);
+    let encryption = tls::encryption(access.tls.as_deref(), file.values.tls.enforced);
     let client = Client::new(Timeouts::default()).encrypting_with(encryption.ok().flatten());
     let servers = &desired.name_servers;
     let calls = servers
         .iter()
         .map(|server| client.call(server, &Request::ClusterInfo));
-    let runtime = operate::runtime().map_err(|why| Problem {
+    let runtime = connection::runtime().map_err(|why| Problem {
         object: "hook".to_owned(),
         why,
         remedy: "retry the install".to_owned(),

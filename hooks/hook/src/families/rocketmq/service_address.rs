@@ -8,8 +8,9 @@ use clap::Args;
 use midships_client_kubernetes::Client;
 use serde_json::Value;
 
-use crate::exit::Exit;
-use crate::{log, operate};
+use crate::kubernetes::connection;
+use crate::output::exit::Exit;
+use crate::output::log;
 
 /// Polls before the container fails. The kubelet restarts it, and a waiting hook Job can report the reason meanwhile.
 const POLLS: u32 = 25;
@@ -26,7 +27,7 @@ pub struct ServiceAddress {
 impl ServiceAddress {
     /// Waits for the address and writes it.
     pub fn run(&self) -> Exit {
-        let written = operate::runtime().and_then(|runtime| {
+        let written = connection::runtime().and_then(|runtime| {
             runtime
                 .block_on(self.write())
                 .map_err(|error| error.to_string())

@@ -414,7 +414,7 @@ fn a_shard_with_data_is_not_removed_while_it_is_down() {
         .simulation
         .stop("shop-redis-cluster-shard-2-0");
     let said = helm.deploy(masters_only(2), false, PATIENT).unwrap_err();
-    assert!(said.contains(departure::REMEDY), "{said}");
+    assert!(said.contains(&departure::remedy()), "{said}");
     assert_eq!(helm.ground().simulation.applied.shards, 3);
 }
 
@@ -495,7 +495,7 @@ fn play(mode: Mode, seed: u64) {
     if let Err(said) = helm.deploy(good, random.bool(), PATIENT) {
         // The one refusal allowed: a scale-in of members that have data. It must name a way out that works.
         assert!(
-            said.contains(departure::REMEDY) || said.contains("keep the previous shards.count"),
+            said.contains(&departure::remedy()) || said.contains("keep the previous shards.count"),
             "{said}"
         );
         let platform = helm.ground().simulation.clone();

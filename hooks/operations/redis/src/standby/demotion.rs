@@ -1,5 +1,6 @@
 //! Makes a release a standby: stops writes, waits until the other site has them all, and then replicates from it.
 
+use midships_engine::remedy::Remedy::Rollback;
 use midships_engine::step::{Memory, Problem, Verdict};
 use midships_operations_workloads::verdict::{act, wait, wait_with};
 
@@ -111,7 +112,7 @@ fn wait_fenced(why: String, offset: i64, seen: &Observation) -> Result<Verdict<C
         return Err(problem(
             HOST,
             why,
-            "run helm rollback, or fix the cause and retry",
+            &format!("{Rollback}, or fix the cause and retry"),
         ));
     }
     let memory = Memory::from([(SINCE.to_owned(), since), (FINAL_OFFSET.to_owned(), offset)]);

@@ -1,6 +1,7 @@
 //! Evaluates the steps that form a cluster: assigning slots, `CLUSTER MEET`, attaching replicas and `CLUSTER FORGET`.
 
 use midships_client_redis::{Node, NodeId, Request, Role, Slots};
+use midships_engine::remedy::Remedy::Rollback;
 use midships_engine::step::{Limits, Memory, Problem, Progress, Verdict};
 use midships_operations_workloads::verdict::{act, wait};
 
@@ -284,8 +285,7 @@ fn kept(server: &Server, slots: &Slots, keys: u64) -> Option<Problem> {
     Some(Problem {
         object: format!("pod {}", server.pod),
         why,
-        remedy: "run helm rollback, which repairs and rebalances the slots, then scale in again"
-            .to_owned(),
+        remedy: format!("{Rollback}, which repairs and rebalances the slots, then scale in again"),
     })
 }
 

@@ -1,6 +1,7 @@
 //! Deletes and annotates StatefulSets and PVCs. The reason for each deletion is verified again immediately before it.
 
 use midships_client_kubernetes::inventory::{Change, Inventory};
+use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Moment, Problem, Verdict};
 use midships_operations_workloads::verdict::wait;
 use serde::{Deserialize, Serialize};
@@ -94,9 +95,9 @@ fn change(
         Some(set) if !is_safe => Err(Problem {
             object: format!("StatefulSet {}", set.name),
             why: "it started serving just before it would have been deleted".to_owned(),
-            remedy:
-                "run `helm upgrade` with values that keep it, then remove it in a second upgrade"
-                    .to_owned(),
+            remedy: format!(
+                "{Upgrade} with values that keep it, then remove it in a second upgrade"
+            ),
         }),
         found => Ok(found.map(Change::DeleteSet)),
     }

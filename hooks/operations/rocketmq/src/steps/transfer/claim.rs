@@ -2,6 +2,7 @@
 //! what was found is known when a journal is emptied.
 
 use midships_client_rocketmq::Request;
+use midships_engine::remedy::Remedy::UndoTransfer;
 use midships_engine::step::{Problem, Unanswered};
 use serde::{Deserialize, Serialize};
 
@@ -57,7 +58,7 @@ impl Claim {
                 self.owner()
             ),
             remedy: format!(
-                "wait for that transfer to finish, or roll it back (helm uninstall). If that release no longer exists, \
+                "wait for that transfer to finish, or roll it back ({UndoTransfer}). If that release no longer exists, \
                  check the topic's route and delete the lock (mqadmin deleteKvConfig -s {CLAIMS} -k {topic})"
             ),
         }

@@ -11,9 +11,8 @@
 {{- $name := include "rabbitmq.fullName" . }}
 << no_pods() >>
 << add_pod("server") >>
-{{- $isUnchanged := include "<< chart >>.isUnchanged" (merge (dict "digests" $templates) .) }}
 << removals() >>
-<% for phase, events in [("before", "pre-install,{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback"), ("after", "post-install,post-upgrade,post-rollback")] %>
+<% for phase, events in [("before", "pre-install,pre-upgrade,pre-rollback"), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# The objects of the pre-upgrade Job must be hooks too, because it runs before Helm applies the release. #>
 <% set needs = events if phase == "before" else "" %>
 {{- define "rabbitmq.<< phase >>Job" -}}

@@ -59,6 +59,12 @@ probe_standby() {
     echo "$standby_of" >"$standby_marker" || true
   fi
   standby_info="$(ask info)" || return 1
+  # An agent that was killed may have left this server unlocked. One that runs unlocks it again within a second.
+  if [ -e /config/server/agent ] && echo "$standby_info" | grep -q '^master_link_status:down'; then
+    sync_lock_lines | while read -r setting value; do
+      ask config set "$setting" "$value" >/dev/null || true
+    done
+  fi
   if ! echo "$standby_info" | grep -q -E '^(master_link_status:up|master_repl_offset:[1-9]|db[0-9]+:keys=)'; then
     echo 'this standby has not synced with its primary yet' >&2
     return 1

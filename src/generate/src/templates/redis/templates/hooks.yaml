@@ -1,5 +1,5 @@
 <% from "shared/macros" import hook_job %>
-<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules %>
+<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, prepares_install, pruning_rules %>
 <% from "shared/hooks" import bound, common_rules, object, on_demand, pinning_rules, removals %>
 <# Every pod that a release can have, with a prefix. The values alone do not name the pods that a scale-in removes. #>
 <% macro pods(prefix, shards=none) %>
@@ -46,10 +46,10 @@
 {{- define "<< chart >>.afterJob" -}}
 << job("after") >>
 {{- end }}
-{{- $isUnchanged := include "<< chart >>.isUnchanged" (merge (dict "digests" $templates) .) }}
+<< prepares_install() >>
 << removals() >>
 <# Before an install there is nothing to check but the user's Secret. #>
-<% set before = '{{ if eq $.Values.authentication.source "Secret" }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback' %>
+<% set before = '{{ if or $preparesInstall (eq $.Values.authentication.source "Secret") }}pre-install,{{ end }}pre-upgrade,pre-rollback' %>
 <% for phase, events in [("before", before), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# Only the Job is a hook in both phases. #>
 <% set needs = events if phase == "before" else "" %>
@@ -107,9 +107,6 @@ rules:
   {{- if eq "HostPath" $.Values.persistence.storage.mode<% if isSentinel %> $.Values.sentinels.storage.mode<% endif %> }}
 << pinning_rules(sets(), pods("")) >>
   {{- end }}
-<% if isCluster %>
-<< pruning_rules(phase, sets()) >>
-<% endif %>
 <% if phase == "after" and (isCluster or isSentinel) %>
 << claim_rules("persistence", pods("data-", "(int $.Values.shards.count)")) >>
 <% if isSentinel %>
@@ -117,6 +114,9 @@ rules:
 <% endif %>
 <% endif %>
 << guard_rules(phase, pods("", "(int $.Values.shards.count)")) >>
+<% if isCluster %>
+<< pruning_rules(phase, sets(), "servers", "configuration") >>
+<% endif %>
 << bound(phase, needs) >>
 ---
 apiVersion: batch/v1

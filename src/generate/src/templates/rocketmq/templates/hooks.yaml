@@ -1,5 +1,5 @@
 <% from "shared/macros" import hook_job %>
-<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, pruning_rules %>
+<% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, prepares_install, pruning_rules %>
 <% from "shared/hooks" import bound, common_rules, object, on_demand, pinning_rules, removals %>
 <# Every broker that a release may have, not only those of its values, which no longer name what leaves; with text around. #>
 <% macro brokers(before, after, is_elected="$.Values.controllers.enabled") %>
@@ -43,14 +43,14 @@
 {{- if and .Values.brokers.enabled .Values.controllers.enabled }}
 << add_pod("controller", has_digest=false) >>
 {{- end }}
-{{- $isUnchanged := include "rocketmq.isUnchanged" (merge (dict "digests" $templates) .) }}
+<< prepares_install() >>
 {{- $checksInstall := or .Values.accessControl.secretName (and .Values.brokers.enabled (or .Values.topics .Values.consumerGroups (ne .Values.nameServers.source "Own"))) }}
 {{- define "<< chart >>.afterJob" -}}
 << job("after") >>
 {{- end }}
 << removals() >>
 <# Before an install only the user's Secret and topic, group and broker names are checked. A pull Secret from a parent chart does not exist yet. #>
-<% set before = '{{ if and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets)) }}pre-install,{{ end }}{{ if not $isUnchanged }}pre-upgrade,{{ end }}pre-rollback' %>
+<% set before = '{{ if or $preparesInstall (and $checksInstall (or $.Chart.IsRoot (not $.Values.imagePullSecrets))) }}pre-install,{{ end }}pre-upgrade,pre-rollback' %>
 <% for phase, events in [("before", before), ("after", "post-install,post-upgrade,post-rollback")] %>
 <# Only the Job is a hook in both phases. #>
 <% set needs = events if phase == "before" else "" %>
@@ -149,7 +149,6 @@ rules:
   {{- end }}
 <# Brokers that never served can be replaced by those of the other mode. #>
 <% set members = brokers("", "", "true") ~ "\n" ~ brokers("", "", "false") %>
-<< pruning_rules(phase, members ~ "\n" ~ removed_sets() if phase == "before" else brokers("", "")) >>
   # A broker can be drained only through its Service.
   - apiGroups: [""]
     resources: [services]
@@ -158,8 +157,9 @@ rules:
     resources: [services]
     resourceNames:
 << members >>
-    verbs: [patch<% if phase == "after" %>, delete<% endif %>]
+    verbs: [patch<% if phase == "after" %>, delete<% else %>{{ if $.midships.openShift }}, delete{{ end }}<% endif %>]
 << guard_rules(phase, brokers("", "-0") ~ "\n" ~ counted("", "name-server", mostNameServers), '$.Values.tls.secretName (eq (toString $.Values.outside.advertise) "LoadBalancer")') >>
+<< pruning_rules(phase, members ~ "\n" ~ removed_sets() if phase == "before" else brokers("", ""), "broker", "brokers") >>
 << bound(phase, needs) >>
 ---
 apiVersion: batch/v1

@@ -1,11 +1,15 @@
 {{/* The input of the connection Secret. The hook Jobs write that Secret, because a template cannot read the password. */}}
 <% from "shared/macros" import metadata %>
+<% from "shared/hooks" import object %>
 {{- define "<< chart >>.connection" -}}
 {{- $name := include "<< chart >>.fullName" . }}
 {{- $domain := print .Release.Namespace ".svc"<% if chart != "redis" %> "." .Values.clusterDomain<% endif %> }}
 {{- $isTls := .Values.tls.enforced }}
 secret: {{ $name }}-connection
 labels: {{ toJson .Values.commonLabels }}
+{{- if .midships.isLive }}
+earlyOwner: {{ $name }}-connection-owner
+{{- end }}
 <% if chart == "rocketmq" %>
 {{- $list := include "rocketmq.nameServerList" . }}
 {{- $first := splitList ";" $list | first | splitList ":" }}
@@ -55,7 +59,7 @@ data:
 <% endif %>
 {{- end }}
 {{- if .Values.connectionSecret.enabled }}
-{{- if or .midships.hasOldValues (hasPrefix "0.1." (toString .Values.hook.image.tag)) }}
+{{- if .midships.hasFirstHook }}
 {{- fail "connectionSecret.enabled: the hook image of version 0.1 cannot write this Secret. Upgrade with --reset-then-reuse-values, and remove hook.image.tag if you set it." }}
 {{- end }}
 # Owns the Secret of the same name, so that Kubernetes deletes both together.
@@ -64,4 +68,12 @@ kind: ConfigMap
 << metadata('{{ include "' ~ chart ~ '.fullName" $ }}-connection') >>
 data:
   {{- (include "<< chart >>.connection" . | fromYaml).data | toYaml | nindent 2 }}
+{{- if .midships.isLive }}
+{{- $name := include "<< chart >>.fullName" . }}
+---
+# The pre-install Job creates this ConfigMap as the Secret's first owner, so that undoing a failed install deletes the Secret.
+apiVersion: v1
+kind: ConfigMap
+<< object("connection-owner", "post-delete", 5, policy="before-hook-creation,hook-succeeded") >>
+{{- end }}
 {{- end }}

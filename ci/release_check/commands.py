@@ -1,0 +1,128 @@
+"""Describes the command lines of the three binaries: their flags, and the exit codes and JSON keys of sample invocations."""
+
+import json
+import os
+import re
+import shlex
+import socket
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from .releases import RELEASES, ROOT
+
+# For each command or invocation, the facts that its users may rely on.
+Facts = dict[str, list[str]]
+BINARIES = ("midships", "midships-hook", "midships-console")
+REQUIRES = "requires "
+OPTION = re.compile(r"^ {2,6}(?:(-\w), )?(--[\w-]+)( <[^>]+>)?(.*(?:\n(?: {8,}.*)?)*)", re.M)
+FILES = {
+    "valid.yaml": "shards: {count: 4}",
+    "invalid.yaml": "shards: {cuont: 1, count: 1}",
+    "empty.yaml": "{}",
+    "bitnami.yaml": "architecture: standalone\nmaster: {persistence: {size: 2Gi}, noSuchKey: 1}",
+    "format-2.json": '{"format": 2}',
+    "policy.yaml": "noSuchEntry: 1",
+}
+# SERVER is a Redis server on loopback, and BACKUPS has the backups of an older release. Nothing listens on port 1.
+REDIS_QUERIES = ["topology", "slots", "keys", "value name", "big-keys", "slow-log", "clients", "delete name", "expire name --seconds 100 --write"]
+INVOCATIONS = [
+    *(f"{binary} {arguments}" for binary in BINARIES for arguments in ("--help", "--version", "--no-such-flag", "completions bash")),
+    *(f"midships check {name}.yaml --chart redis-cluster --format json" for name in ("valid", "invalid", "missing")),
+    *(f"midships change empty.yaml {name}.yaml --chart redis-cluster --json" for name in ("valid", "invalid", "missing")),
+    *(f"midships import {name}.yaml --from bitnami-redis --format json" for name in ("bitnami", "missing")),
+    "midships generate --check --chart redis --out absent",
+    "midships offering missing.yaml",
+    "midships post-render --policy policy.yaml",
+    "midships-console describe",
+    *(f"midships-hook {command} --phase after --desired {name}.json" for command in ("run", "plan") for name in ("format-2", "missing")),
+    *(f"midships-hook {command}" for command in ("releases", "operations", "topology a", "status --release a", "watch a", "unlock a")),
+    *(f"midships-hook backup {command} --store BACKUPS/rabbitmq --output json" for command in ("list", "verify")),
+    *(f"midships-hook redis {query} --servers SERVER --output json" for query in REDIS_QUERIES),
+    *(f"midships-hook rocketmq {query} --name-servers 127.0.0.1:1 --output json" for query in ("cluster", "topics", "groups", "progress")),
+]
+
+
+def options(text: str) -> Iterator[str]:
+    """The facts in the help of one command."""
+    usage = next(line for line in text.splitlines() if line.startswith("Usage: "))
+    yield from (REQUIRES + flag for flag in re.findall(r"--[\w-]+", re.sub(r"\[[^]]*\]|<[^>]*>", "", usage)))
+    for short, name, value, details in OPTION.findall(text):
+        yield f"{name} {'takes a value' if value else 'is a switch'}"
+        if short:
+            yield f"{name} is also {short}"
+        # A default with a space is prose.
+        yield from (f"{name} defaults to {default}" for default in re.findall(r"\[default: (\S+)\]", details))
+        listed = "".join(re.findall(r"\[possible values: ([^]]+)\]", details)).split(", ") + re.findall(r"^ +- ([\w-]+)(?::|$)", details, re.M)
+        yield from (f"{name} accepts {choice}" for choice in listed if choice)
+
+
+def keys(document: object, path: str = "") -> Iterator[str]:
+    """The path of each key in a JSON document. In OpenAPI, those are the routes, the status codes and the fields."""
+    if isinstance(document, list):
+        for item in document:
+            yield from keys(item, f"{path}[]")
+    elif isinstance(document, dict):
+        for key, value in document.items():
+            is_field = path.endswith(".properties")
+            if is_field or key not in ("description", "summary", "title", "examples"):
+                yield f"key {path}.{key}"
+                yield from keys(value, f"{path}.{key}")
+
+
+@contextmanager
+def redis_server(directory: Path) -> Iterator[str]:
+    """The address of a temporary server with one key and one slow log entry."""
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        port = str(free.getsockname()[1])
+    command = ["redis-server", "--bind", "127.0.0.1", "--port", port, "--save", "", "--slowlog-log-slower-than", "0"]
+    with subprocess.Popen(command, cwd=directory, stdout=subprocess.DEVNULL) as server:
+        try:
+            while server.poll() is None and subprocess.run(["redis-cli", "-p", port, "set", "name", "a"], capture_output=True, check=False).returncode:
+                time.sleep(0.1)
+            yield f"127.0.0.1:{port}"
+        finally:
+            server.terminate()
+
+
+def describe(binaries: Path) -> Facts:
+    """The facts of the binaries in a directory."""
+    facts: Facts = {}
+    with tempfile.TemporaryDirectory() as name, redis_server(Path(name)) as server:
+        for file, text in FILES.items():
+            Path(name, file).write_text(text)
+
+        def run(line: str) -> subprocess.CompletedProcess[str]:
+            binary, *words = shlex.split(line.replace("SERVER", server).replace("BACKUPS", str(RELEASES[1].fixtures / "backups")))
+            environment = {**os.environ, "KUBECONFIG": "missing", "NO_COLOR": "1"}
+            return subprocess.run([binaries / binary, *words], cwd=name, env=environment, input="", capture_output=True, text=True, check=False)
+
+        for binary in BINARIES:
+            # Unlike the help, the completions list the hidden commands, which the charts run.
+            names: dict[str, str] = {}
+            for parent, command, own in re.findall(r'^ +"?(\w*),([\w$-]+)"?\)\n +cmd="(\w+)"', run(f"{binary} completions bash").stdout, re.M):
+                names[own] = f"{names[parent]} {command}" if parent else binary
+            for line in sorted(line for line in names.values() if " help" not in line):
+                facts[line] = sorted(set(options(run(f"{line} --help").stdout)))
+        for line in INVOCATIONS:
+            result = run(line)
+            # `import` prints the values, and its report on standard error.
+            document = [json.JSONDecoder().raw_decode(text)[0] for text in (result.stdout, result.stderr) if text.startswith(("{", "["))]
+            facts[f"$ {line}"] = [f"exit code {result.returncode}", *sorted(set(keys(document)))]
+    # The exit codes of operations need a cluster, so they are taken from the Jobs' source.
+    source = (binaries if (binaries / "hooks").exists() else ROOT) / "hooks/hook/src"
+    facts["midships-hook outcomes"] = re.findall(r"Self::(\w+ => \d+),", next(source.rglob("exit.rs")).read_text())
+    return facts
+
+
+def breaks(released: Facts, current: Facts) -> Iterator[str]:
+    """One message for each fact that no longer holds, and for each flag that has become required."""
+    for line, old in released.items():
+        if (new := current.get(line)) is None:
+            yield f"`{line}` is gone"
+            continue
+        yield from (f"`{line}`: no longer true: {fact}" for fact in old if fact not in new and not fact.startswith(REQUIRES))
+        yield from (f"`{line}` now {fact}" for fact in new if fact not in old and fact.startswith(REQUIRES))

@@ -1,0 +1,138 @@
+//! Response codes, decoding errors and the JSON helpers that all response types share.
+
+use serde_json::Map;
+use snafu::{ResultExt, Snafu};
+
+use crate::fastjson::{self, Value};
+use crate::properties;
+use crate::version::ProductVersion;
+
+/// Response code: done.
+pub const DONE: i32 = 0;
+/// Response code: an error inside the server, which may have stopped half-way.
+pub const ERROR: i32 = 1;
+/// Response code: the server has no such request. Brokers before 4.9.1 and name servers before 5.0.0 stay silent.
+pub const UNSUPPORTED: i32 = 3;
+/// Response code: the server asks who one is, or does not let one do this (`NO_PERMISSION`).
+pub const NO_PERMISSION: i32 = 16;
+/// Response code: no broker has the topic.
+pub const NO_TOPIC: i32 = 17;
+/// Response code: no message arrived in time.
+pub const NO_MESSAGE: i32 = 19;
+/// Response code: nothing found under this name.
+pub const NOT_FOUND: i32 = 22;
+/// Response code: nobody of the group is connected.
+pub const NOT_ONLINE: i32 = 206;
+/// Response code: the controller is not the one that leads.
+pub const NOT_LEADER: i32 = 2007;
+/// Response code of a server of 5.3 or later that is stopping and did not take the request.
+pub const GOING_AWAY: i32 = 1500;
+
+/// Why a frame holds no answer to a request.
+#[derive(Debug, Clone, Eq, PartialEq, Snafu)]
+#[snafu(visibility(pub(crate)))]
+pub enum DecodeError {
+    /// The server said no.
+    #[snafu(display("the server (version {version}) rejected the request with code {code} ({}): {}", meaning(*code), first_line(remark)))]
+    Declined {
+        /// The server's version.
+        version: ProductVersion,
+        /// The response code.
+        code: i32,
+        /// What the server remarked.
+        remark: String,
+    },
+    /// The server is stopping and did not take the request.
+    #[snafu(display(
+        "the server (version {version}) is shutting down; retry, or use another server"
+    ))]
+    GoingAway {
+        /// The server's version.
+        version: ProductVersion,
+    },
+    /// The frame is a request.
+    #[snafu(display("the frame is a request; expected a response (flag bit 0 set)"))]
+    NotAnAnswer,
+    /// The body is not what the product's JSON library writes.
+    #[snafu(display("the body is not JSON: {source}"))]
+    Json {
+        /// What is wrong with it.
+        source: fastjson::Error,
+    },
+    /// The body is not a list of properties.
+    #[snafu(display("the body is not a list of properties: {source}"))]
+    Properties {
+        /// What is wrong with it.
+        source: properties::Error,
+    },
+    /// A header field is missing or is no number.
+    #[snafu(display("the header field `{field}` is missing or not a non-negative integer"))]
+    Header {
+        /// Its name.
+        field: &'static str,
+    },
+    /// The body is not a list of messages.
+    #[snafu(display("the body is not a RocketMQ 4 or 5 message list"))]
+    Messages,
+    /// A field of the body is missing or has the wrong form.
+    #[snafu(display("field `{field}` of the body is missing or invalid; expected {expected}"))]
+    Field {
+        /// Its path.
+        field: String,
+        /// What it must be.
+        expected: &'static str,
+    },
+}
+
+/// A response code in words (`ResponseCode` of the product).
+fn meaning(code: i32) -> &'static str {
+    match code {
+        ERROR => "internal server error",
+        2 => "busy",
+        UNSUPPORTED => "request not supported by this version",
+        10 => "flush to disk timed out",
+        11 => "replica not available",
+        12 => "flush to replica timed out",
+        13 => "invalid message",
+        14 => "service not available",
+        15 => "version not supported",
+        16 => "no permission; check the access keys and the broker's list of protected properties",
+        NO_TOPIC => "no such topic",
+        NO_MESSAGE => "no message arrived in time",
+        21 => "offset out of range",
+        NOT_FOUND => "not found",
+        24 => "no such subscription",
+        26 => "no such subscription group",
+        NOT_ONLINE => "no consumer of the group is online",
+        NOT_LEADER => "this controller is not the leader",
+        2009 => "the broker is unknown to the controller, or is still alive",
+        2011 => "the broker is already the master",
+        2012 => "the broker is not in the in-sync set",
+        _ => "unknown code",
+    }
+}
+
+/// The first line of a remark, at most 300 characters: remarks may hold whole stack traces.
+fn first_line(remark: &str) -> String {
+    match remark.lines().next() {
+        None | Some("") => "no remark".to_owned(),
+        Some(line) => line.chars().take(300).collect(),
+    }
+}
+
+/// Reads a body as the product's JSON library writes it.
+pub(crate) fn json(body: &[u8]) -> Result<Value, DecodeError> {
+    fastjson::parse(body).context(JsonSnafu)
+}
+
+pub(crate) fn with_other<'a>(
+    mut known: Vec<(&'a str, Value)>,
+    other: &'a Map<String, serde_json::Value>,
+) -> Value {
+    known.extend(
+        other
+            .iter()
+            .map(|(name, value)| (name.as_str(), Value::from(value))),
+    );
+    Value::object(known)
+}

@@ -1,0 +1,142 @@
+//! The parts of a remedy that depend on the tool that deploys the release.
+
+use std::fmt;
+use std::sync::{PoisonError, RwLock};
+
+/// The tool that deploys a release.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Deployer {
+    /// The Helm client.
+    Helm,
+    /// Argo CD, or another tool that renders the chart without a cluster.
+    ArgoCd,
+    /// Flux's helm-controller.
+    Flux,
+}
+
+/// The release that remedies are written for.
+#[derive(Clone, Debug)]
+pub struct Deployment {
+    deployer: Deployer,
+    /// The arguments of `helm rollback` that select the applied revision.
+    applied: Option<String>,
+}
+
+/// A process serves one release, so steps need not carry this through their stored form.
+static CURRENT: RwLock<Deployment> = RwLock::new(Deployment::by(Deployer::Helm));
+
+impl Deployment {
+    /// A release whose name is not known.
+    #[must_use]
+    pub const fn by(deployer: Deployer) -> Self {
+        Self {
+            deployer,
+            applied: None,
+        }
+    }
+
+    /// Names the release and the revision whose manifests are in the cluster.
+    #[must_use]
+    pub fn of(mut self, release: &str, namespace: &str, revision: Option<u64>) -> Self {
+        let revision = revision.map_or_else(|| "REVISION".to_owned(), |number| number.to_string());
+        self.applied = Some(format!("{release} {revision} -n {namespace}"));
+        self
+    }
+
+    /// Makes every [`Remedy`] of this process display for this release.
+    pub fn make_current(self) {
+        *CURRENT.write().unwrap_or_else(PoisonError::into_inner) = self;
+    }
+
+    /// The instruction for a remedy, in the imperative.
+    #[must_use]
+    pub fn render(&self, remedy: Remedy) -> String {
+        let applied = self.applied.as_deref().unwrap_or("RELEASE REVISION");
+        match (remedy, self.deployer) {
+            (Remedy::Upgrade, Deployer::Helm) => "run `helm upgrade`",
+            (Remedy::Upgrade, _) => "sync",
+            (Remedy::Rollback, Deployer::Helm) => "run `helm rollback`",
+            (Remedy::Rollback, _) => "revert the commit",
+            // An upgrade that reuses values takes those of the last successful revision, which would undo a change that timed out.
+            (Remedy::Reapply, Deployer::Helm) => {
+                return format!("apply the current revision again with `helm rollback {applied}`");
+            }
+            (Remedy::Reapply, Deployer::ArgoCd) => "sync again",
+            (Remedy::Reapply, Deployer::Flux) => "run `flux reconcile helmrelease --force`",
+            (Remedy::SkipHooks, Deployer::Helm) => "run the same command with --no-hooks",
+            (Remedy::SkipHooks, Deployer::ArgoCd) => "sync with `--strategy apply`",
+            (Remedy::SkipHooks, Deployer::Flux) => "sync with `upgrade.disableHooks`",
+            (Remedy::UndoTransfer, Deployer::Helm) => "helm uninstall",
+            (Remedy::UndoTransfer, _) => "action: TakeBack",
+        }
+        .to_owned()
+    }
+}
+
+impl Deployer {
+    /// The tool of the current [`Deployment`].
+    #[must_use]
+    pub fn current() -> Self {
+        CURRENT
+            .read()
+            .unwrap_or_else(PoisonError::into_inner)
+            .deployer
+    }
+}
+
+/// What the user does with the deployment tool. It displays as an instruction for the current [`Deployment`].
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Remedy {
+    /// Deploy new values.
+    Upgrade,
+    /// Return to an earlier revision.
+    Rollback,
+    /// Run the hooks again with the applied values.
+    Reapply,
+    /// Repeat a deployment without its hooks.
+    SkipHooks,
+    /// Undo a topic transfer.
+    UndoTransfer,
+}
+
+impl fmt::Display for Remedy {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(
+            &CURRENT
+                .read()
+                .unwrap_or_else(PoisonError::into_inner)
+                .render(*self),
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Remedy::{Reapply, Rollback, SkipHooks, UndoTransfer, Upgrade};
+    use super::*;
+
+    #[test]
+    fn gitops_tools_get_no_helm_command() {
+        for deployer in [Deployer::ArgoCd, Deployer::Flux] {
+            for remedy in [Upgrade, Rollback, Reapply, SkipHooks, UndoTransfer] {
+                let text = Deployment::by(deployer)
+                    .of("orders", "shop", Some(2))
+                    .render(remedy);
+                assert!(
+                    !text.contains("helm ") && !text.contains("--no-hooks"),
+                    "{text}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn a_repair_names_the_applied_revision_and_reuses_no_values() {
+        let text = Deployment::by(Deployer::Helm)
+            .of("orders", "shop", Some(2))
+            .render(Reapply);
+        assert!(text.ends_with("`helm rollback orders 2 -n shop`"), "{text}");
+    }
+}

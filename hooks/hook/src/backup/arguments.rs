@@ -1,0 +1,177 @@
+//! The command line of `midships-hook backup`.
+
+use std::path::PathBuf;
+
+use clap::{ArgGroup, Args, Subcommand, ValueEnum};
+
+use crate::input::arguments::{Access, Output};
+
+const LOCAL: &str = "Without Kubernetes";
+/// A release's values replace the local options.
+const IN_CLUSTER: [&str; 2] = ["release", "desired"];
+
+/// The backup subcommands.
+#[derive(Debug, Subcommand)]
+pub enum Backup {
+    /// Take a backup now.
+    Create(Create),
+    /// List the complete backups, newest first.
+    List {
+        #[command(flatten)]
+        place: Place,
+        /// Output format
+        #[arg(long, short, value_enum, default_value = "text")]
+        output: Output,
+    },
+    /// Read a whole backup and check its checksums and content.
+    Verify {
+        #[command(flatten)]
+        selection: Selection,
+        /// Output format
+        #[arg(long, short, value_enum, default_value = "text")]
+        output: Output,
+    },
+    /// Restore a Redis backup into a temporary server and compare key counts.
+    Drill {
+        #[command(flatten)]
+        selection: Selection,
+        /// Server to start [default: redis-server or valkey-server]
+        #[arg(long, value_name = "PROGRAM", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+        server_program: Option<PathBuf>,
+    },
+    /// Restore into any Redis servers (needs --store). For a release, install the redis-restore chart.
+    Restore(Restore),
+    /// Save a backup as plain files, verified and decrypted (needs --store).
+    Download {
+        #[command(flatten)]
+        selection: Selection,
+        /// Directory for the files
+        #[arg(long, value_name = "DIRECTORY")]
+        to: PathBuf,
+    },
+}
+
+/// Where the backups are.
+#[derive(Args, Debug)]
+#[command(group = ArgGroup::new("origin").required(true).args(["release", "desired", "store"]))]
+pub struct Place {
+    /// Helm release with backups enabled; the command runs in a Job
+    #[arg(value_name = "RELEASE")]
+    pub release: Option<String>,
+    /// Namespace of the release [default: from the current kubeconfig context]
+    #[arg(long, short, value_name = "NAMESPACE", conflicts_with_all = ["desired", "store"])]
+    pub namespace: Option<String>,
+    /// Path to desired.json (used by the Jobs)
+    #[arg(long, value_name = "FILE")]
+    pub desired: Option<PathBuf>,
+    #[command(flatten)]
+    pub access: Access,
+    /// Location of one release's backups: a directory, or `s3://BUCKET/PREFIX/NAMESPACE/FULLNAME`
+    #[arg(long, value_name = "LOCATION", help_heading = LOCAL)]
+    pub store: Option<String>,
+    /// URL of the S3 API [default: Amazon S3]. The keys come from `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`
+    #[arg(long, value_name = "URL", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub endpoint: Option<String>,
+    /// Region of the bucket
+    #[arg(long, default_value = "us-east-1", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub region: String,
+    /// Put the bucket in the host name instead of the path
+    #[arg(long, help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub virtual_host: bool,
+    /// Additional CA certificate for the S3 endpoint
+    #[arg(long, value_name = "FILE", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub store_ca: Option<PathBuf>,
+}
+
+/// One backup.
+#[derive(Args, Debug)]
+pub struct Selection {
+    #[command(flatten)]
+    pub place: Place,
+    /// Backup ID
+    #[arg(long, value_name = "ID", default_value = "latest")]
+    pub backup: String,
+    /// File with the age private key
+    #[arg(long, value_name = "FILE", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub identity: Option<PathBuf>,
+}
+
+/// Servers that are not part of a release.
+#[derive(Args, Debug)]
+pub struct Addresses {
+    /// The master and its replicas, or any node of a cluster
+    #[arg(long, value_name = "HOST:PORT,...", value_delimiter = ',', value_parser = crate::input::arguments::address)]
+    #[arg(help_heading = LOCAL, conflicts_with_all = IN_CLUSTER, required_unless_present_any = IN_CLUSTER)]
+    pub servers: Vec<String>,
+}
+
+/// The arguments of `backup create`.
+#[derive(Args, Debug)]
+pub struct Create {
+    #[command(flatten)]
+    pub place: Place,
+    /// Run as the pre-upgrade hook
+    #[arg(long, hide = true)]
+    pub before_upgrade: bool,
+    /// Run for a restore that holds the lease
+    #[arg(long, hide = true)]
+    pub before_restore: bool,
+    /// Send SHA-256 checksums, as Object Lock requires [default: only to Amazon S3]
+    #[arg(long, value_name = "BOOL", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub checksums: Option<bool>,
+    #[command(flatten)]
+    pub addresses: Addresses,
+    /// Compression format
+    #[arg(long, value_enum, default_value = "zstd", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub compression: Compression,
+    /// Encrypt for this age public key; repeatable
+    #[arg(long, value_name = "KEY", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub recipient: Vec<String>,
+    /// Pause writes for at most this long to capture all shards at the same instant
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u32).range(..=30_000))]
+    #[arg(help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub write_pause_milliseconds: u32,
+    /// Afterwards, keep only this many of the backups taken with --store [default: all]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub keep_last: Option<u32>,
+}
+
+/// The arguments of `backup restore`.
+#[derive(Args, Debug)]
+pub struct Restore {
+    #[command(flatten)]
+    pub selection: Selection,
+    #[command(flatten)]
+    pub addresses: Addresses,
+    /// Restore this RDB file, relative to --store, instead of a backup; repeatable
+    #[arg(long, value_name = "PATH", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER, conflicts_with = "backup")]
+    pub file: Vec<String>,
+    /// What happens to existing data
+    #[arg(long, value_enum, default_value = "never", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub overwrite: Overwrite,
+    /// Restore even if the data does not seem to fit
+    #[arg(long, help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
+    pub skip_memory_check: bool,
+}
+
+/// The choices of `--compression`.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub enum Compression {
+    Zstd,
+    Gzip,
+    None,
+}
+
+/// The choices of `--overwrite`.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub enum Overwrite {
+    /// Refuse a target that has keys
+    Never,
+    /// Replace the keys and functions that are in the backup
+    #[value(alias = "MatchingKeys")]
+    MatchingKeys,
+    /// Delete all keys and functions first
+    #[value(alias = "Everything")]
+    Everything,
+}

@@ -1,0 +1,42 @@
+//! `backup`: creates, lists, verifies and restores backups.
+//!
+//! A command gets its settings in one of three ways. With a release name, it runs in a Job created from the release's CronJob. In
+//! such a Job, it reads `--desired`. With `--store`, it runs locally and needs no Kubernetes.
+
+pub mod arguments;
+mod create;
+mod delegate;
+mod gate;
+mod inspect;
+pub mod job;
+mod live_copy;
+mod receipt;
+mod remote;
+mod restore;
+mod restore_request;
+mod running;
+mod storage;
+pub mod subject;
+mod undo;
+pub mod upgrade;
+
+use self::arguments::Backup;
+use crate::output::clock::Clock;
+use crate::output::exit::Exit;
+
+/// Runs a subcommand.
+pub fn run(command: &Backup) -> Exit {
+    let done = |()| Exit::Done;
+    let result = remote::run(command).unwrap_or_else(|| match command {
+        Backup::Create(arguments) => create::run(arguments).map(done),
+        Backup::Restore(arguments) => restore::run(arguments).map(done),
+        Backup::List { place, output } => inspect::list(place, *output),
+        Backup::Verify { selection, output } => inspect::verify(selection, *output),
+        Backup::Drill {
+            selection,
+            server_program,
+        } => inspect::drill(selection, server_program.as_deref()).map(done),
+        Backup::Download { selection, to } => inspect::download(selection, to).map(done),
+    });
+    result.unwrap_or_else(|failure| failure.conclude(Clock::start(), None))
+}

@@ -1,0 +1,27 @@
+//! Finds the servers that a release runs now, from the values that Helm applied last.
+
+use midships_engine::step::Problem;
+
+use super::job::{Release, mismatch};
+use super::subject::Subject;
+use crate::families;
+use crate::input::arguments::Access;
+use crate::kubernetes::admission;
+
+/// The servers of a release, once they admit this pod.
+pub fn servers(release: &Release, access: &Access) -> Result<Subject, Problem> {
+    let applied = release.applied()?.ok_or_else(|| {
+        let why = format!(
+            "no release has this full name in namespace {}",
+            release.namespace
+        );
+        Problem::new(
+            &release.full_name,
+            why,
+            "use the value of the label midships/cluster of its pods, such as orders-redis",
+        )
+    })?;
+    let release = families::release(&applied.file).map_err(mismatch)?;
+    admission::wait(&release.addresses());
+    release.backup_subject(access)
+}

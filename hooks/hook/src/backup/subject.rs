@@ -1,0 +1,12 @@
+//! What a family gives to `backup create` and `backup restore`.
+
+use midships_backup::metadata::Metadata;
+use midships_backup_redis::Servers;
+
+/// The servers that are backed up or restored.
+pub enum Subject {
+    /// All keys and functions.
+    Redis(Servers),
+    /// Definitions, without messages.
+    Metadata(Box<dyn Metadata>),
+}

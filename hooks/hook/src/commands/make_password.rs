@@ -1,0 +1,76 @@
+//! `make-password`: creates a Secret with a random password, unless it exists.
+
+use clap::Args;
+use midships_client_kubernetes::Client;
+use midships_engine::journal::hexadecimal;
+use midships_model::redis::authentication::PASSWORD_KEY;
+use ring::rand::{SecureRandom, SystemRandom};
+use secrecy::SecretString;
+
+use crate::kubernetes::connection::run_command;
+use crate::output::exit::Exit;
+use crate::output::log;
+
+/// Where a password is made.
+#[derive(Args, Debug)]
+pub struct MakePassword {
+    /// The name of the Secret
+    #[arg(value_name = "SECRET")]
+    pub secret: String,
+    /// Namespace of the Secret
+    #[arg(long, value_name = "NAME")]
+    pub namespace: String,
+    /// Full name of the release
+    #[arg(long, value_name = "NAME")]
+    pub cluster: String,
+}
+
+/// How many random bytes a password has; it is written in hexadecimal.
+const BYTES: usize = 32;
+
+/// Creates the Secret, unless it exists.
+pub fn make(
+    MakePassword {
+        secret,
+        namespace,
+        cluster,
+    }: &MakePassword,
+) -> Exit {
+    run_command(async {
+        let client = Client::connect(Some(namespace)).await?;
+        log::say(&if client
+            .create_secret(secret, PASSWORD_KEY, &random()?, cluster)
+            .await?
+        {
+            format!("Secret {secret}: created with a random password in key `{PASSWORD_KEY}`")
+        } else {
+            format!("Secret {secret}: already exists, left unchanged")
+        });
+        Ok(Exit::Done)
+    })
+}
+
+/// A password from the system's own source.
+fn random() -> Result<SecretString, String> {
+    let mut bytes = [0; BYTES];
+    SystemRandom::new().fill(&mut bytes).map_err(|_| {
+        "cannot generate a password: the system random number generator failed".to_owned()
+    })?;
+    Ok(hexadecimal(&bytes).into())
+}
+
+#[cfg(test)]
+mod tests {
+    use secrecy::ExposeSecret;
+
+    use super::*;
+
+    #[test]
+    fn two_passwords_differ_and_mean_nothing_to_a_shell_or_a_file() {
+        let passwords = [random().unwrap(), random().unwrap()];
+        let [one, other] = passwords.each_ref().map(ExposeSecret::expose_secret);
+        assert_ne!(one, other);
+        assert_eq!(one.len(), 2 * BYTES);
+        assert!(one.chars().all(|letter| letter.is_ascii_hexdigit()));
+    }
+}

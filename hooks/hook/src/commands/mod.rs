@@ -1,0 +1,171 @@
+//! The command line, and the commands that belong to no family.
+
+mod count_nodes;
+mod make_password;
+mod place;
+mod plan;
+mod releases;
+mod report_failure;
+mod status;
+mod unlock;
+mod watch;
+
+use std::path::PathBuf;
+
+use clap::{Command, CommandFactory, FromArgMatches, Parser, Subcommand};
+use midships_engine::remedy::{Deployer, Deployment};
+
+use crate::input::arguments::{Phase, Source};
+use crate::input::desired::is_offline;
+use crate::output::exit::Exit;
+use crate::output::log;
+use crate::{backup, families, run};
+
+/// Run, preview and inspect operations on midships releases of Redis, Valkey, RocketMQ and RabbitMQ.
+///
+/// In a pod it authenticates with the service account token. Elsewhere it uses $KUBECONFIG or
+/// ~/.kube/config.
+#[derive(Debug, Parser)]
+#[command(name = "midships-hook", version, arg_required_else_help = true)]
+#[command(
+    after_help = "Exit codes: 0 Done, 1 a check failed or a query returned partial results, 10 Refused, 11 Stuck, 12 Unwound, 13 Superseded, 64 usage error, 70 internal error. Any other code is a temporary failure that is safe to retry."
+)]
+struct Arguments {
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// Reconcile a release with its values (used by the hook Jobs).
+    Run {
+        /// Hook phase to run
+        #[arg(long, value_enum)]
+        phase: Phase,
+        #[command(flatten)]
+        source: Source,
+    },
+    /// Print the steps that `run` would take (dry run).
+    Plan {
+        /// Hook phase to plan [default: before and after]
+        #[arg(long, value_enum)]
+        phase: Option<Phase>,
+        #[command(flatten)]
+        source: Source,
+    },
+    /// List midships releases and their health.
+    Releases(releases::Releases),
+    /// List the running and past operations of each release.
+    Operations(releases::Releases),
+    /// Show a release's topology: roles, replication links, lag and slots.
+    Topology(releases::TopologyOf),
+    /// Show a release's journal and lease holder.
+    Status(status::Status),
+    /// Follow the progress of a release's operations until they finish.
+    Watch(watch::Watch),
+    /// Mark a pending-install, pending-upgrade or pending-rollback release as failed, to unblock `helm upgrade`.
+    Unlock(unlock::Unlock),
+    /// Create, list, verify and restore backups.
+    #[command(subcommand)]
+    Backup(Box<backup::arguments::Backup>),
+    /// Print a shell completion script.
+    Completions {
+        /// Shell to generate the script for
+        shell: clap_complete::Shell,
+    },
+    /// Create a Secret with a random password if it does not exist.
+    #[command(hide = true)]
+    MakePassword(make_password::MakePassword),
+    /// Check that there are enough nodes for hard anti-affinity. Runs in one pod per required node.
+    #[command(hide = true)]
+    CountNodes(count_nodes::CountNodes),
+    /// Repeat the reason of a failed hook Job, so that Argo CD shows it in the Application's status.
+    #[command(hide = true)]
+    ReportFailure {
+        /// Namespace of the Jobs
+        #[arg(long)]
+        namespace: String,
+        /// Names of the hook Jobs
+        #[arg(required = true)]
+        jobs: Vec<String>,
+    },
+    /// Copy this program into a directory, for pod scripts that need a TLS client.
+    #[command(hide = true)]
+    Place {
+        /// Destination directory
+        directory: PathBuf,
+    },
+}
+
+/// The complete command line: the shared subcommands, then those of each family.
+fn command_line() -> Command {
+    families::add_commands(Arguments::command())
+}
+
+/// Parses the command line and runs its command.
+pub fn dispatch() -> Result<Exit, clap::Error> {
+    let matches = command_line().try_get_matches()?;
+    if is_offline() {
+        Deployment::by(Deployer::ArgoCd).make_current();
+    }
+    if let Some(exit) = families::dispatch(&matches) {
+        return exit;
+    }
+    Ok(match Arguments::from_arg_matches(&matches)?.action {
+        Action::Run { phase, source } => run::run(phase, &source),
+        Action::Plan { phase, source } => plan::plan(phase, &source),
+        Action::Releases(arguments) => releases::list(&arguments),
+        Action::Operations(arguments) => releases::operations(&arguments),
+        Action::Topology(arguments) => releases::topology(&arguments),
+        Action::Status(arguments) => status::status(&arguments),
+        Action::Watch(arguments) => watch::watch(&arguments),
+        Action::Unlock(arguments) => unlock::unlock(&arguments),
+        Action::Backup(command) => backup::run(&command),
+        Action::Completions { shell } => completions(shell),
+        Action::MakePassword(arguments) => make_password::make(&arguments),
+        Action::CountNodes(arguments) => count_nodes::count(&arguments),
+        Action::ReportFailure { namespace, jobs } => report_failure::report(&namespace, &jobs),
+        Action::Place { directory } => place::place(&directory),
+    })
+}
+
+fn completions(shell: clap_complete::Shell) -> Exit {
+    // Buffered, because the generator panics on a closed pipe.
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut command_line(), "midships-hook", &mut script);
+    log::say(String::from_utf8_lossy(&script).trim_end());
+    Exit::Done
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn families_add_subcommands_without_conflicts() {
+        assert_eq!(command_line().get_about(), Arguments::command().get_about());
+        command_line().debug_assert();
+    }
+
+    #[test]
+    fn the_hook_containers_arguments_are_understood() {
+        let parse = |phase| {
+            Arguments::try_parse_from([
+                "midships-hook",
+                "run",
+                "--phase",
+                phase,
+                "--desired",
+                "/etc/midships/desired.json",
+            ])
+        };
+        let Action::Run { phase, source } = parse("before").unwrap().action else {
+            panic!("not run");
+        };
+        assert_eq!(
+            (phase, source.desired),
+            (Phase::Before, PathBuf::from("/etc/midships/desired.json"))
+        );
+        assert!(parse("during").is_err());
+    }
+}

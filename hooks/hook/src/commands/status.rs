@@ -1,0 +1,104 @@
+//! `status`: prints a release's journal and lease holder.
+
+use clap::Args;
+use midships_client_kubernetes::{Store, degradation};
+use midships_engine::journal;
+use midships_engine::world::LeaseRecord;
+
+use crate::kubernetes::connection::run_command;
+use crate::kubernetes::lookup::{self, GUARD_JOURNAL, absent, read};
+use crate::output::exit::Exit;
+use crate::output::log;
+
+/// Whose journal is printed.
+#[derive(Args, Debug)]
+pub struct Status {
+    /// Helm release name
+    #[arg(long, value_name = "NAME")]
+    pub release: String,
+    /// Namespace of the release [default: from the current kubeconfig context]
+    #[arg(long, short, value_name = "NAMESPACE")]
+    pub namespace: Option<String>,
+}
+
+/// Prints the journal of each cluster of a release.
+pub fn status(arguments: &Status) -> Exit {
+    run_command(async {
+        let Some(text) = describe(arguments).await? else {
+            log::complain(&absent(&arguments.release));
+            return Ok(Exit::Refused);
+        };
+        log::say(&text);
+        Ok(Exit::Done)
+    })
+}
+
+async fn describe(arguments: &Status) -> Result<Option<String>, Box<dyn std::error::Error>> {
+    let (client, found) = lookup::find(arguments.namespace.as_deref(), &arguments.release).await?;
+    let mut parts = Vec::new();
+    for full_name in &found {
+        let (stored, lease) = read(&client, full_name).await?;
+        parts.push(format!(
+            "cluster {full_name}, namespace {}\n{}\n{}",
+            client.namespace(),
+            held(&lease),
+            journal::describe(&stored).trim_end()
+        ));
+        let guards = Store::new(client.clone(), full_name)
+            .section(GUARD_JOURNAL)
+            .read_journal()
+            .await
+            .ok();
+        let guards = guards.filter(|stored| !stored.data.is_empty());
+        parts.extend(
+            guards.map(|stored| format!("guards:\n{}", journal::describe(&stored).trim_end())),
+        );
+        let maps = client.config_maps_of_cluster(full_name).await?;
+        parts.extend(
+            maps.iter()
+                .filter_map(|map| Some(format!("DEGRADED: {}", map.data.get(degradation::KEY)?))),
+        );
+        let losses = maps
+            .iter()
+            .flat_map(|map| &map.data)
+            .filter(|(key, _)| key.starts_with(degradation::LOSS_PREFIX));
+        parts.extend(losses.map(|(_, text)| format!("DATA LOSS: {text}")));
+    }
+    Ok((!parts.is_empty()).then(|| parts.join("\n\n")))
+}
+
+/// Who holds a lease, in words.
+fn held(lease: &LeaseRecord) -> String {
+    let LeaseRecord {
+        holder,
+        epoch,
+        renewal,
+        ..
+    } = lease;
+    match holder {
+        Some(holder) => format!("lease: held by {holder}, epoch {epoch}, last renewed {renewal}"),
+        None => format!("lease: free, epoch {epoch}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lease_is_told_with_its_holder() {
+        let mut lease = LeaseRecord {
+            version: "1".to_owned(),
+            holder: None,
+            epoch: 3,
+            duration: 15_000,
+            renewal: "2026-01-31T12:00:00Z".to_owned(),
+        };
+        assert_eq!(held(&lease), "lease: free, epoch 3");
+        lease.holder = Some("a-pod".to_owned());
+        assert_eq!(
+            held(&lease),
+            "lease: held by a-pod, epoch 3, last renewed 2026-01-31T12:00:00Z"
+        );
+    }
+}

@@ -1,0 +1,348 @@
+//! `unlock`: marks a pending release as failed after its Helm client was killed.
+//!
+//! Helm refuses every upgrade of a pending release. A Job that the client had started continues without it, so this command looks for
+//! Jobs, takes the lease, which fences out any remaining runner, and looks again.
+
+use std::time::Duration;
+
+use clap::Args;
+use midships_client_kubernetes::{Client, Error, Revision, Store, TIMEOUT};
+use midships_engine::step::{Moment, Problem};
+use midships_engine::world::{LeaseRecord, StoreFault};
+
+use crate::kubernetes::connection::{identity, run_command};
+use crate::kubernetes::lookup::{self, unread};
+use crate::output::clock::Clock;
+use crate::output::exit::Exit;
+use crate::output::log;
+
+/// Which release is unlocked.
+#[derive(Args, Debug)]
+pub struct Unlock {
+    /// Helm release name
+    #[arg(value_name = "RELEASE")]
+    pub release: String,
+    /// Namespace of the release [default: from the current kubeconfig context]
+    #[arg(long, short, value_name = "NAMESPACE")]
+    pub namespace: Option<String>,
+}
+
+/// How long to pause between two looks at a lease that somebody holds.
+const LOOK: Duration = Duration::from_secs(1);
+
+/// For how long this command takes a lease, in milliseconds; it does not renew it.
+const DURATION_MILLISECONDS: u64 = 15_000;
+
+/// How an attempt to unlock ends early.
+enum End {
+    /// It must not be done.
+    Refused(Problem),
+    /// There was no answer; the same command may be run again.
+    Crash(String),
+}
+
+impl From<Error> for End {
+    fn from(error: Error) -> Self {
+        match &error {
+            Error::Refused { code: 401 | 403, object, message, .. } => Self::Refused(Problem {
+                object: object.clone(),
+                why: message.clone(),
+                remedy: "use a kubeconfig with RBAC permission to get, list and update Secrets and ConfigMaps and to get Jobs in this namespace"
+                    .to_owned(),
+            }),
+            _ => Self::Crash(error.to_string()),
+        }
+    }
+}
+
+/// Marks a release failed that a killed helm client left pending.
+pub fn unlock(arguments: &Unlock) -> Exit {
+    run_command(async {
+        match unlocked(arguments).await {
+            Ok(text) => {
+                log::say(&text);
+                Ok(Exit::Done)
+            }
+            Err(End::Refused(problem)) => {
+                log::complain(&format!("Refused: {}", log::told(&problem)));
+                Ok(Exit::Refused)
+            }
+            Err(End::Crash(why)) => Err(why.into()),
+        }
+    })
+}
+
+async fn unlocked(arguments: &Unlock) -> Result<String, End> {
+    let release = &arguments.release;
+    let clock = Clock::start();
+    let client = Client::connect(arguments.namespace.as_deref()).await?;
+    let Some(revision) = client.newest_revision(release).await? else {
+        return Err(refused(
+            format!("release {release}"),
+            format!(
+                "no Helm release Secret found in namespace {}",
+                client.namespace()
+            ),
+            "check the release name and --namespace with `helm list --all-namespaces --pending`",
+        ));
+    };
+    if !revision.pending() {
+        return Ok(format!(
+            "release {release} revision {} is {}: nothing to unlock",
+            revision.number, revision.status
+        ));
+    }
+    let found = lookup::without_asked_for(&lookup::of_release(&client, release).await?);
+    let mut held = Vec::new();
+    let taken = take_all(&client, &found, &revision, clock, &mut held).await;
+    let marked = match taken {
+        Ok(since) => mark(&client, &found, &revision, clock, since).await,
+        Err(end) => Err(end),
+    };
+    // What was taken is given back whatever came of it; a lease that stays runs out by itself.
+    for (mut store, identity) in held {
+        if let Err(fault) = store.release_lease(&identity).await {
+            log::complain(&format!(
+                "cannot release the lease; it will expire: {}",
+                unread("lease", &fault)
+            ));
+        }
+    }
+    marked?;
+    Ok(format!(
+        "release {release} revision {} was {} and is now marked failed; run `helm upgrade` or `helm rollback`",
+        revision.number, revision.status
+    ))
+}
+
+/// Takes the leases of all clusters of a release; says since when they are held.
+async fn take_all(
+    client: &Client,
+    found: &[String],
+    revision: &Revision,
+    clock: Clock,
+    held: &mut Vec<(Store, String)>,
+) -> Result<Moment, End> {
+    if found.is_empty() && revision.status != "pending-install" {
+        return Err(refused(
+            format!("release {}", revision.release),
+            "no journal found, so this is not a release of a midships chart with hook Jobs"
+                .to_owned(),
+            "use `helm rollback`, which Helm 3 and 4 allow on a pending release",
+        ));
+    }
+    refuse_while_a_job_runs(client, found).await?;
+    let identity = format!("unlock by {}", identity(clock));
+    // Their time counts from before the first one was taken.
+    let mut since = None;
+    for full_name in found {
+        let mut store = Store::new(client.clone(), full_name);
+        let taken = take(&mut store, full_name, &identity, clock).await?;
+        since = since.or(Some(taken));
+        held.push((store, identity.clone()));
+    }
+    Ok(since.unwrap_or_else(|| clock.now()))
+}
+
+/// Marks the revision failed while the leases are surely held.
+async fn mark(
+    client: &Client,
+    found: &[String],
+    revision: &Revision,
+    clock: Clock,
+    since: Moment,
+) -> Result<(), End> {
+    // A Job may have started between the first look and the taking of the lease. It cannot act
+    // now, but it would be surprised by a second helm client.
+    refuse_while_a_job_runs(client, found).await?;
+    if !found.is_empty()
+        && clock.now().saturating_sub(since) + longest_request() > DURATION_MILLISECONDS
+    {
+        return Err(End::Crash("the API server is too slow: the lease could expire before the release is updated; retry".to_owned()));
+    }
+    let description = format!(
+        "midships-hook unlock: Helm left the release {}; revision {} marked failed",
+        revision.status, revision.number
+    );
+    match client.mark_failed(revision, &description).await {
+        Ok(()) => Ok(()),
+        Err(Error::Refused {
+            code: 409, object, ..
+        }) => Err(refused(
+            object,
+            "Helm has just updated it, so a Helm command is still running".to_owned(),
+            "wait for that command to finish",
+        )),
+        Err(error) => Err(error.into()),
+    }
+}
+
+async fn refuse_while_a_job_runs(client: &Client, found: &[String]) -> Result<(), End> {
+    for full_name in found {
+        for phase in ["before", "after"] {
+            let name = format!("{full_name}-{phase}");
+            if client.job_unfinished(&name).await? {
+                return Err(refused(
+                    format!("Job {name}"),
+                    "still running".to_owned(),
+                    &format!(
+                        "follow it with `kubectl logs --follow job/{name} --namespace {}` and retry when it finishes",
+                        client.namespace()
+                    ),
+                ));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Takes the lease of one cluster, after watching whether its holder still renews it; says since when it is held.
+async fn take(
+    store: &mut Store,
+    full_name: &str,
+    identity: &str,
+    clock: Clock,
+) -> Result<Moment, End> {
+    let object = format!("ConfigMap {full_name}-operations");
+    let mut seen: Option<(LeaseRecord, Moment)> = None;
+    loop {
+        let record = store
+            .read_lease()
+            .await
+            .map_err(|fault| store_end(&object, &fault))?;
+        match judge(seen.as_ref(), &record, clock.now()) {
+            Judgement::Free => {
+                let wanted = LeaseRecord {
+                    holder: Some(identity.to_owned()),
+                    epoch: record.epoch + 1,
+                    duration: DURATION_MILLISECONDS,
+                    ..record
+                };
+                let since = clock.now();
+                store
+                    .write_lease(&wanted)
+                    .await
+                    .map_err(|fault| store_end(&object, &fault))?;
+                return Ok(since);
+            }
+            Judgement::Watch => {
+                if seen.is_none() {
+                    let holder = record.holder.clone().unwrap_or_default();
+                    log::say(&format!(
+                        "{object}: held by {holder}; waiting to see whether the lease expires"
+                    ));
+                    seen = Some((record, clock.now()));
+                }
+                tokio::time::sleep(LOOK).await;
+            }
+            Judgement::Alive => {
+                let holder = record.holder.unwrap_or_default();
+                return Err(refused(
+                    object,
+                    format!("the lease is held by {holder}, which is still running"),
+                    "wait for it to finish, then retry",
+                ));
+            }
+        }
+    }
+}
+
+/// What a look at a lease says about its holder.
+#[derive(Debug, Eq, PartialEq)]
+enum Judgement {
+    /// Nobody holds it, or its holder has been silent for longer than any of its commands can take.
+    Free,
+    /// Somebody holds it; look again.
+    Watch,
+    /// Somebody wrote it between two looks.
+    Alive,
+}
+
+fn judge(seen: Option<&(LeaseRecord, Moment)>, record: &LeaseRecord, now: Moment) -> Judgement {
+    if record.holder.is_none() {
+        return Judgement::Free;
+    }
+    let Some((first, since)) = seen else {
+        return Judgement::Watch;
+    };
+    if (&first.holder, first.epoch, &first.renewal)
+        != (&record.holder, record.epoch, &record.renewal)
+    {
+        return Judgement::Alive;
+    }
+    let silence = record.duration.max(DURATION_MILLISECONDS) + longest_request();
+    if now.saturating_sub(*since) > silence {
+        Judgement::Free
+    } else {
+        Judgement::Watch
+    }
+}
+
+/// The longest that a request of this program, and so a command of a holder, may take, in milliseconds.
+fn longest_request() -> u64 {
+    u64::try_from(TIMEOUT.as_millis()).unwrap_or(u64::MAX)
+}
+
+fn store_end(object: &str, fault: &StoreFault) -> End {
+    match fault {
+        StoreFault::Conflict => refused(
+            object.to_owned(),
+            "another run has just taken the lease".to_owned(),
+            "wait for it to finish, then retry",
+        ),
+        StoreFault::Forbidden { why } => refused(
+            object.to_owned(),
+            why.clone(),
+            "use a kubeconfig with RBAC permission to get and update ConfigMaps in this namespace",
+        ),
+        StoreFault::Missing { object } => refused(
+            object.clone(),
+            "not found, so a running operation cannot be ruled out".to_owned(),
+            "use `helm rollback`, which Helm 3 and 4 allow on a pending release",
+        ),
+        StoreFault::Unanswered { .. } | StoreFault::Interrupted(_) => {
+            End::Crash(unread(object, fault))
+        }
+    }
+}
+
+fn refused(object: String, why: String, remedy: &str) -> End {
+    End::Refused(Problem::new(object, why, remedy))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lease(holder: Option<&str>, renewal: &str) -> LeaseRecord {
+        LeaseRecord {
+            version: "1".to_owned(),
+            holder: holder.map(str::to_owned),
+            epoch: 2,
+            duration: 15_000,
+            renewal: renewal.to_owned(),
+        }
+    }
+
+    #[test]
+    fn a_lease_is_taken_only_from_a_holder_that_stays_silent() {
+        assert_eq!(judge(None, &lease(None, "a"), 0), Judgement::Free);
+        let held = lease(Some("pod"), "a");
+        assert_eq!(judge(None, &held, 0), Judgement::Watch);
+        let seen = (held.clone(), 1_000);
+        assert_eq!(judge(Some(&seen), &held, 20_000), Judgement::Watch);
+        assert_eq!(judge(Some(&seen), &held, 20_001), Judgement::Free);
+        assert_eq!(
+            judge(Some(&seen), &lease(Some("pod"), "b"), 2_000),
+            Judgement::Alive
+        );
+        assert_eq!(
+            judge(Some(&seen), &lease(Some("other"), "a"), 30_000),
+            Judgement::Alive
+        );
+        assert_eq!(
+            judge(Some(&seen), &lease(None, "b"), 2_000),
+            Judgement::Free
+        );
+    }
+}

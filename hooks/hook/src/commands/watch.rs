@@ -1,0 +1,190 @@
+//! `watch`: follows the progress of a release's operations until they finish.
+
+use std::collections::BTreeMap;
+use std::io::IsTerminal;
+use std::time::Duration;
+
+use clap::Args;
+use indicatif::{ProgressBar, ProgressStyle};
+use midships_engine::journal::{Ending, Finished, Journal, Note, Open};
+use midships_engine::step::{Moment, Problem, Progress};
+use tokio::time::{Instant, sleep};
+
+use crate::kubernetes::connection::run_command;
+use crate::kubernetes::lookup::{self, absent, read};
+use crate::output::exit::Exit;
+use crate::output::log;
+
+/// Whose operations are followed.
+#[derive(Args, Debug)]
+pub struct Watch {
+    /// Helm release name
+    #[arg(value_name = "RELEASE")]
+    pub release: String,
+    /// Namespace of the release [default: from the current kubeconfig context]
+    #[arg(long, short, value_name = "NAMESPACE")]
+    pub namespace: Option<String>,
+    /// Exit after no operation has run for this many seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 30)]
+    pub wait_seconds: u64,
+}
+
+/// How often the journal is looked at.
+const PAUSE: Duration = Duration::from_secs(1);
+/// How often a number alone is worth another line of a log, in milliseconds.
+const SPACING_MILLISECONDS: Moment = 10_000;
+
+/// Follows the operations of a release.
+pub fn watch(arguments: &Watch) -> Exit {
+    run_command(follow(arguments))
+}
+
+async fn follow(arguments: &Watch) -> Result<Exit, Box<dyn std::error::Error>> {
+    let (client, found) = lookup::find(arguments.namespace.as_deref(), &arguments.release).await?;
+    if found.is_empty() {
+        log::complain(&absent(&arguments.release));
+        return Ok(Exit::Refused);
+    }
+    let patience = Duration::from_secs(arguments.wait_seconds);
+    let mut screen = Screen::new();
+    let mut plans: BTreeMap<String, Followed> = BTreeMap::new();
+    let mut rests_since = Instant::now();
+    let mut exit = Exit::Done;
+    while rests_since.elapsed() < patience {
+        for full_name in &found {
+            let (stored, lease) = read(&client, full_name).await?;
+            if lease.holder.is_some() {
+                rests_since = Instant::now();
+            }
+            let journal = Journal::verify(&stored)?;
+            let plan = plans.entry(full_name.clone()).or_default();
+            for finished in plan.news(&journal) {
+                screen.say(finished.line().trim());
+                exit = end_of(finished.ending);
+            }
+            if let Some(open) = journal.open() {
+                screen.show(open, journal.note());
+            }
+            plan.problem = journal
+                .open()
+                .map(|open| (open.plan.operation.clone(), open.failure().cloned()));
+        }
+        sleep(PAUSE).await;
+    }
+    screen.clear();
+    for (operation, problem) in plans.into_values().filter_map(|plan| plan.problem) {
+        let why = problem
+            .map(|problem| format!(": {}", log::told(&problem)))
+            .unwrap_or_default();
+        log::complain(&format!(
+            "{operation} is unfinished and no Job is running it{why}"
+        ));
+        exit = Exit::Stuck;
+    }
+    Ok(exit)
+}
+
+fn end_of(ending: Ending) -> Exit {
+    match ending {
+        Ending::Done => Exit::Done,
+        Ending::Unwound => Exit::Unwound,
+        Ending::Superseded => Exit::Superseded,
+    }
+}
+
+/// What was seen of a cluster's plans.
+#[derive(Debug, Default)]
+struct Followed {
+    /// When the last plan was closed that was told of, or was closed before anybody watched.
+    told: Option<Moment>,
+    /// The operation that is open, and why it failed if it did.
+    problem: Option<(String, Option<Problem>)>,
+}
+
+impl Followed {
+    /// The plans that were closed since the last look; none at the first.
+    fn news<'a>(&mut self, journal: &'a Journal) -> impl Iterator<Item = &'a Finished> {
+        let last = journal.history().last().map_or(0, |last| last.ended);
+        let told = self.told.replace(last).unwrap_or(last);
+        let history = journal.history().iter();
+        history.filter(move |finished| finished.ended > told)
+    }
+}
+
+/// A bar on a terminal, lines elsewhere.
+struct Screen {
+    bar: Option<ProgressBar>,
+    /// What was written last, and when.
+    last: (String, Moment),
+}
+
+impl Screen {
+    fn new() -> Self {
+        let bar = std::io::stderr().is_terminal().then(|| {
+            let bar = ProgressBar::new(0);
+            // The template is a constant; without it the bar looks plainer.
+            if let Ok(style) = ProgressStyle::with_template("{bar:30} {pos}/{len} {msg} {eta}") {
+                bar.set_style(style);
+            }
+            bar
+        });
+        Self {
+            bar,
+            last: Default::default(),
+        }
+    }
+
+    fn say(&self, text: &str) {
+        match &self.bar {
+            Some(bar) => bar.suspend(|| log::say(text)),
+            None => log::say(text),
+        }
+    }
+
+    fn show(&mut self, open: &Open, note: Option<Note>) {
+        let (text, progress, moment) = told(open, note);
+        let is_new = text != self.last.0;
+        if let Some(bar) = &self.bar {
+            if is_new {
+                // What is left is estimated anew for each thing that is counted.
+                bar.reset();
+                bar.set_message(format!("{}: {text}", progress.unit));
+            }
+            bar.set_length(progress.total);
+            bar.set_position(progress.done);
+        } else if is_new || moment >= self.last.1 + SPACING_MILLISECONDS {
+            let Progress { done, total, unit } = progress;
+            log::line(moment, &format!("{text}: {done} of {total} {unit}"));
+        } else {
+            return;
+        }
+        self.last = (text, moment);
+    }
+
+    fn clear(&self) {
+        if let Some(bar) = &self.bar {
+            bar.finish_and_clear();
+        }
+    }
+}
+
+/// What is done now, how far it is, and when that was written: what the runner counts, or else the steps.
+fn told(open: &Open, note: Option<Note>) -> (String, Progress, Moment) {
+    let total = open.plan.steps.len();
+    let steps = Progress {
+        done: (0..total)
+            .filter(|step| open.state_of(*step) == "holds")
+            .count() as u64,
+        total: total as u64,
+        unit: "steps".to_owned(),
+    };
+    let operation = &open.plan.operation;
+    match note {
+        Some(note) => {
+            let doing = if note.undoing { "undoing " } else { "" };
+            let text = format!("{operation}: {doing}{}: {}", note.step, note.why);
+            (text, note.progress.unwrap_or(steps), note.moment)
+        }
+        None => (operation.clone(), steps, open.plan.made),
+    }
+}

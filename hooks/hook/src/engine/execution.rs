@@ -1,0 +1,172 @@
+//! Runs the operations of one phase and turns their outcome into the Job's result.
+
+use midships_engine::journal::Journal;
+use midships_engine::repair::{self, Healing};
+use midships_engine::report::Outcome;
+use midships_engine::runner;
+use midships_engine::step::{Planning, Step};
+use midships_engine::world::{Interrupted, Priority, World};
+
+use super::adapter::{Adapter, Operations, Work};
+use super::log_filter;
+use super::succession::Succession;
+use super::world::RealWorld;
+use crate::input::arguments::Phase;
+use crate::output::clock::Clock;
+use crate::output::failure::Failure;
+use crate::output::log;
+
+/// One run of a hook Job.
+pub struct Execution<'a> {
+    /// The clock of this process.
+    pub clock: Clock,
+    /// The phase to run.
+    pub phase: Phase,
+    /// The full name of the release, unless it is an operation chart.
+    pub cluster: Option<&'a str>,
+    /// This Job's place among the release's Jobs.
+    pub succession: Option<&'a Succession>,
+    /// Whether the self-healing schedule started the Job.
+    pub is_scheduled: bool,
+    /// Whether the journal or the lease is missing before an upgrade.
+    pub lacks_store: bool,
+    /// Whether to stop waiting for a server that cannot start.
+    pub ends_on_stall: bool,
+}
+
+impl Execution<'_> {
+    /// Reconciles the release, or only repairs it in a scheduled run.
+    pub fn carry_out<F, S>(&self, world: RealWorld<F>, work: &Work<S>) -> Result<(), Failure>
+    where
+        S: Step,
+        F: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    {
+        self.supervise(world, |world, identity| {
+            if self.is_scheduled {
+                self.heal(world, &work.repairs, identity)
+            } else {
+                self.reconcile(world, work, identity)
+            }
+        })
+    }
+
+    /// Runs `operations` as this Job, and turns their outcome into its result.
+    pub fn supervise<F: Adapter>(
+        &self,
+        mut world: RealWorld<F>,
+        operations: impl FnOnce(&mut RealWorld<F>, &str) -> Result<Outcome, Interrupted>,
+    ) -> Result<(), Failure> {
+        if let Some(cluster) = self.cluster {
+            world.join(cluster, self.succession.cloned(), self.ends_on_stall);
+        }
+        let identity = world.identity().to_owned();
+        match operations(&mut world, &identity) {
+            Ok(Outcome::Done { .. }) => Ok(()),
+            // A failed Job would raise alerts, and yielding to Helm is routine for the schedule.
+            Ok(Outcome::Superseded) if self.is_scheduled => Ok(()),
+            Ok(outcome) if self.phase == Phase::Delete && is_past_return(&mut world) => {
+                self.log(&format!(
+                    "WARNING: the operation is past the point of no return and could not be finished. \
+                     The uninstall continues; finish it manually: {outcome}"
+                ));
+                Ok(())
+            }
+            Ok(outcome) => Err(Failure::Ended(outcome, world.findings().to_vec())),
+            Err(Interrupted { why }) => {
+                world.leave();
+                if let Some(problem) = world.stalled() {
+                    return Err(Failure::Ended(
+                        Outcome::Stuck(problem.clone()),
+                        world.findings().to_vec(),
+                    ));
+                }
+                Err(Failure::Crash(format!(
+                    "interrupted: {why}; the next run resumes from the journal"
+                )))
+            }
+        }
+    }
+
+    fn reconcile<F, S>(
+        &self,
+        world: &mut RealWorld<F>,
+        work: &Work<S>,
+        identity: &str,
+    ) -> Result<Outcome, Interrupted>
+    where
+        S: Step,
+        F: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    {
+        if self.lacks_store
+            && let Some(outcome) = validate_only(world, &work.operations)?
+        {
+            self.log("the journal or lease ConfigMap is missing; Helm recreates it when it applies the release");
+            return Ok(outcome);
+        }
+        let operations: Vec<_> = work.operations.iter().map(AsRef::as_ref).collect();
+        let outcome = runner::run_all(world, &operations, work.surveys, identity)?;
+        if log_filter::is_brief() && matches!(outcome, Outcome::Done { .. }) {
+            self.log(&outcome.to_string());
+        }
+        Ok(outcome)
+    }
+
+    fn heal<F, S>(
+        &self,
+        world: &mut RealWorld<F>,
+        repairs: &Operations<S>,
+        identity: &str,
+    ) -> Result<Outcome, Interrupted>
+    where
+        S: Step,
+        F: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    {
+        let lease = world.read_lease();
+        if lease.is_ok_and(|lease| world.priority(&lease) == Priority::Yield) {
+            self.log("self-healing skipped: an install, upgrade or rollback is in progress");
+            return Ok(Outcome::Superseded);
+        }
+        let repairs: Vec<_> = repairs.iter().map(AsRef::as_ref).collect();
+        match repair::heal(world, &repairs, identity)? {
+            Healing::Ran(outcome) => return Ok(outcome),
+            Healing::Healthy => self.log("self-healing: nothing to repair"),
+            Healing::Skipped(why) => self.log(&format!("self-healing skipped: {why}")),
+        }
+        Ok(Outcome::Done { changed: false })
+    }
+
+    fn log(&self, text: &str) {
+        log::line(self.clock.now(), text);
+    }
+}
+
+/// Runs the checks of the operations without journal and lease. Returns `None` if one has steps to run, which needs both.
+fn validate_only<W, S>(
+    world: &mut W,
+    operations: &Operations<S>,
+) -> Result<Option<Outcome>, Interrupted>
+where
+    S: Step,
+    W: World<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+{
+    for operation in operations {
+        match runner::plan_only(world, operation.as_ref())?.planning {
+            Planning::Refused(problem)
+            | Planning::Wait {
+                otherwise: problem, ..
+            } => return Ok(Some(Outcome::Refused(problem))),
+            Planning::Steps(steps) if !steps.is_empty() => return Ok(None),
+            Planning::Steps(_) | Planning::Nothing { .. } | Planning::Absent { .. } => {}
+        }
+    }
+    Ok(Some(Outcome::Done { changed: false }))
+}
+
+/// Whether a plan is open that can only go forward. Nobody is kept from deleting a release for it.
+fn is_past_return<F: Adapter>(world: &mut RealWorld<F>) -> bool {
+    let Ok(stored) = world.read_journal() else {
+        return false;
+    };
+    Journal::verify(&stored)
+        .is_ok_and(|journal| journal.open().is_some_and(|open| !open.reversible()))
+}

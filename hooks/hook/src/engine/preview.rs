@@ -1,0 +1,76 @@
+//! Prints the plans of a release's operations.
+
+use midships_engine::runner;
+use midships_engine::step::{Operation, Planning, Step};
+use midships_engine::world::{Interrupted, World};
+
+use super::adapter::Adapter;
+use super::world::RealWorld;
+use crate::kubernetes::admission;
+use crate::output::exit::Exit;
+use crate::output::log::{self, told};
+
+/// Prints what the operations would do.
+pub fn print<F, S>(
+    world: &mut RealWorld<F>,
+    operations: impl Iterator<Item = Box<dyn Operation<Step = S>>>,
+) -> Exit
+where
+    F: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    S: Step,
+{
+    print_plans(world, operations).unwrap_or_else(|interrupted| {
+        log::complain(&format!("interrupted: {}", interrupted.why));
+        Exit::Crash
+    })
+}
+
+/// Plans each operation from one observation. Confirming it, as a run does, would add a second per operation.
+fn print_plans<F, S>(
+    world: &mut RealWorld<F>,
+    operations: impl Iterator<Item = Box<dyn Operation<Step = S>>>,
+) -> Result<Exit, Interrupted>
+where
+    F: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command>,
+    S: Step,
+{
+    if let Some(open) = runner::describe_open_plan(world)? {
+        log::say(&format!(
+            "a run would first finish or roll back this unfinished plan:\n{open}"
+        ));
+    }
+    let (mut exit, patience) = (Exit::Done, admission::limit().unwrap_or_default());
+    for operation in operations {
+        let mut planning = runner::plan_once(world, operation.as_ref())?;
+        // Planning can discover servers, such as a transfer's brokers, that do not admit this pod yet.
+        while matches!(planning, Planning::Wait { .. }) && world.elapsed() < patience {
+            world.pause(operation.limits().poll_milliseconds)?;
+            planning = runner::plan_once(world, operation.as_ref())?;
+        }
+        let (name, phase) = (operation.name(), operation.phase());
+        log::say(&format!("{name} ({phase}): {}", described(&planning)));
+        if matches!(planning, Planning::Refused(_)) {
+            exit = Exit::Refused;
+        }
+    }
+    Ok(exit)
+}
+
+fn described<S: Step>(planning: &Planning<S>) -> String {
+    match planning {
+        Planning::Nothing { why } | Planning::Absent { why } => format!("nothing to do: {why}"),
+        Planning::Wait { why, .. } => format!("would wait before planning: {why}"),
+        Planning::Refused(problem) => format!("would be refused: {}", told(problem)),
+        Planning::Steps(steps) => {
+            let lines = steps.iter().enumerate().map(|(index, step)| {
+                let undoable = if step.undoable() {
+                    ""
+                } else {
+                    " (cannot be undone)"
+                };
+                format!("\n  {}. {}{undoable}", index + 1, step.name())
+            });
+            format!("{} steps{}", steps.len(), lines.collect::<String>())
+        }
+    }
+}

@@ -1,0 +1,203 @@
+//! Turns the engine's reports into log lines and Events, and adds Kubernetes' reasons to waits.
+
+use std::collections::BTreeSet;
+
+use midships_client_kubernetes::diagnosis::Finding;
+use midships_client_kubernetes::{Reason, Store};
+use midships_engine::report::{Outcome, Report};
+use midships_engine::step::{Moment, Problem};
+
+use super::log_filter::{self, LogFilter};
+use super::stall::Stall;
+use crate::input::desired::is_offline;
+use crate::output::log;
+
+/// What to say when only Argo CD can end the sync.
+pub const SYNC_ADVICE: &str = "Argo CD applies no new commit during a sync, and can wait for unhealthy pods indefinitely. End it with \
+                               `argocd app terminate-op APP`, or set controller.sync.timeout.seconds in argocd-cmd-params-cm";
+
+/// Milliseconds between two diagnoses. Also the delay before the first, which lets new pods be scheduled.
+const DIAGNOSIS_INTERVAL: u64 = 8_000;
+
+/// The log and the Events of one run.
+#[derive(Debug)]
+pub struct Reporter {
+    identity: String,
+    /// The cluster whose pods are diagnosed. A topic transfer has none.
+    cluster: Option<String>,
+    filter: LogFilter,
+    /// Whether a start was announced, so that the end gets an Event too.
+    announced: bool,
+    next_diagnosis: Option<Moment>,
+    findings: Vec<Finding>,
+    /// The objects and reasons that already have an Event.
+    published: BTreeSet<(String, String)>,
+    stall: Option<Stall>,
+    stalled: Option<Problem>,
+}
+
+impl Reporter {
+    /// A reporter for the run with this identity.
+    pub fn new(identity: String, cluster: Option<String>) -> Self {
+        Self {
+            identity,
+            cluster,
+            filter: LogFilter::new(log_filter::is_brief()),
+            announced: false,
+            next_diagnosis: None,
+            findings: Vec::new(),
+            published: BTreeSet::new(),
+            stall: None,
+            stalled: None,
+        }
+    }
+
+    /// Starts to track servers that cannot start.
+    pub fn watch_stalls(&mut self) {
+        self.stall = Some(Stall::default());
+    }
+
+    /// The server that has been unable to start for too long.
+    pub fn stalled(&self) -> Option<&Problem> {
+        self.stalled.as_ref()
+    }
+
+    /// The result of the last diagnosis.
+    pub fn findings(&self) -> &[Finding] {
+        &self.findings
+    }
+
+    /// Logs a report and creates its Event, if it has one.
+    pub async fn report(&mut self, store: &Store, report: &Report, now: Moment) {
+        let is_wait = log_filter::wait_of(report).is_some();
+        let is_failure =
+            matches!(report, Report::Ended { outcome, .. } if outcome.problem().is_some());
+        if is_failure
+            || (is_wait && now >= *self.next_diagnosis.get_or_insert(now + DIAGNOSIS_INTERVAL))
+        {
+            self.diagnose(store, now).await;
+        } else if matches!(
+            report,
+            Report::StepDone { .. } | Report::PlanMade { .. } | Report::Ended { .. }
+        ) {
+            self.next_diagnosis = None;
+            self.findings.clear();
+        }
+        let mut parts = vec![report.to_string()];
+        if is_wait || is_failure {
+            parts.extend(
+                self.findings
+                    .iter()
+                    .map(|found| format!("[{}: {}]", found.object, found.reason)),
+            );
+        }
+        let text = parts.join(" ");
+        if self.filter.admits(report, now) {
+            log::line(now, &text);
+        }
+        if let Some(reason) = reason(report, self.announced) {
+            self.announced |= reason == Reason::OperationStarted;
+            self.event(store, reason, &text, now).await;
+        }
+    }
+
+    /// Refreshes the findings, and logs and publishes the new ones.
+    async fn diagnose(&mut self, store: &Store, now: Moment) {
+        let Some(cluster) = &self.cluster else {
+            return;
+        };
+        self.next_diagnosis = Some(now + DIAGNOSIS_INTERVAL);
+        self.findings = store.client().diagnose(cluster).await;
+        if let Some(stall) = &mut self.stall {
+            self.stalled = stall
+                .observe(store.client(), cluster, &self.findings, now)
+                .await;
+        }
+        if let Some(problem) = &self.stalled {
+            self.event(
+                store,
+                Reason::OperationStuck,
+                &Outcome::Stuck(problem.clone()).to_string(),
+                now,
+            )
+            .await;
+        }
+        if is_offline() && self.published.is_empty() && !self.findings.is_empty() {
+            log::line(now, SYNC_ADVICE);
+        }
+        let mut news = Vec::new();
+        for finding in &self.findings {
+            if self
+                .published
+                .insert((finding.object.clone(), finding.reason.clone()))
+            {
+                let text = format!("{finding} (FIX: {})", finding.remedy());
+                log::line(now, &format!("BLOCKED: {text}"));
+                news.push(text);
+            }
+        }
+        if !news.is_empty() {
+            self.event(store, Reason::OperationWaiting, &news.join("; "), now)
+                .await;
+        }
+    }
+
+    /// Creates an Event. A failure is only logged.
+    pub async fn event(&self, store: &Store, reason: Reason, text: &str, now: Moment) {
+        if let Err(error) = store.create_event(reason, text, &self.identity).await {
+            log::line(now, &format!("warning: cannot create an Event: {error}"));
+        }
+    }
+}
+
+/// The Event that a report is worth, if any: starts, outcomes and refusals. A run that found
+/// nothing to do is worth none.
+fn reason(report: &Report, announced: bool) -> Option<Reason> {
+    match report {
+        Report::PlanMade { .. } | Report::Resumed { .. } => Some(Reason::OperationStarted),
+        Report::Ended { outcome, .. } => match outcome {
+            Outcome::Done { changed } => (*changed || announced).then_some(Reason::OperationDone),
+            Outcome::Refused(_) => Some(Reason::OperationRefused),
+            Outcome::Stuck(_) => Some(Reason::OperationStuck),
+            Outcome::Unwound(_) => Some(Reason::OperationUnwound),
+            Outcome::Superseded => Some(Reason::OperationSuperseded),
+        },
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn starts_outcomes_and_refusals_are_worth_an_event() {
+        let ended = |outcome| Report::Ended {
+            operation: "o".to_owned(),
+            outcome,
+            seconds: 1,
+        };
+        assert_eq!(
+            reason(&ended(Outcome::Done { changed: false }), false),
+            None
+        );
+        assert_eq!(
+            reason(&ended(Outcome::Done { changed: false }), true),
+            Some(Reason::OperationDone)
+        );
+        assert_eq!(
+            reason(&ended(Outcome::Done { changed: true }), false),
+            Some(Reason::OperationDone)
+        );
+        assert_eq!(
+            reason(&ended(Outcome::Superseded), false),
+            Some(Reason::OperationSuperseded)
+        );
+        assert_eq!(reason(&Report::LeaseTaken { epoch: 1 }, false), None);
+        let made = Report::PlanMade {
+            operation: "o".to_owned(),
+            steps: Vec::new(),
+        };
+        assert_eq!(reason(&made, false), Some(Reason::OperationStarted));
+    }
+}

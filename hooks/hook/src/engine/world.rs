@@ -1,0 +1,363 @@
+//! The engine's `World` in a real run: the Kubernetes API, a family's adapter and the termination signals.
+
+use std::future::Future;
+use std::pin::pin;
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+use futures::{StreamExt, stream};
+use midships_client_kubernetes::diagnosis::Finding;
+use midships_client_kubernetes::{Client, Store, TIMEOUT};
+use midships_engine::report::Report;
+use midships_engine::step::{Moment, Problem, Unanswered};
+use midships_engine::world::{
+    CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, Stored, World,
+};
+use tokio::runtime::Runtime;
+use tokio::signal::unix::{Signal, SignalKind, signal};
+
+use super::adapter::Adapter;
+use super::reporter::Reporter;
+use super::succession::Succession;
+use crate::kubernetes::connection::{identity, runtime};
+use crate::output::clock::Clock;
+use crate::output::failure::Failure;
+use crate::output::log;
+
+/// How many questions are open at the same time.
+const QUESTIONS_AT_ONCE: usize = 32;
+
+/// The world as a Job of a release meets it.
+#[derive(Debug)]
+pub struct RealWorld<F> {
+    runtime: Runtime,
+    clock: Clock,
+    store: Store,
+    family: F,
+    identity: String,
+    signals: Vec<(&'static str, Signal)>,
+    /// Why everything is refused from now on.
+    stopped: Option<Interrupted>,
+    reporter: Reporter,
+    /// This Job's place among the Jobs of its release; none outside such a Job.
+    succession: Option<Succession>,
+    /// Whether Helm applies the revision when this run ends. A failed operation clears it.
+    pub announces_apply: bool,
+    /// Whether this world is only looked at: nothing is told, no Event written and nothing waited for.
+    glance: bool,
+    /// What a look would have waited for.
+    awaited: Option<String>,
+}
+
+impl<F: Adapter> RealWorld<F> {
+    /// Connects to Kubernetes for one run. `store` selects the journal and the lease. Call it outside any async runtime.
+    pub fn connect(
+        clock: Clock,
+        namespace: &str,
+        store: impl FnOnce(Client) -> Store,
+        family: F,
+    ) -> Result<Self, Failure> {
+        let (runtime, identity) = (runtime().map_err(Failure::Crash)?, identity(clock));
+        let store = store(runtime.block_on(Client::connect(Some(namespace)))?);
+        let listen = |kind| {
+            let _entered = runtime.enter();
+            signal(kind)
+                .map_err(|error| Failure::Crash(format!("unable to listen for signals: {error}")))
+        };
+        let signals = vec![
+            ("SIGTERM", listen(SignalKind::terminate())?),
+            ("SIGINT", listen(SignalKind::interrupt())?),
+        ];
+        Ok(Self {
+            runtime,
+            clock,
+            store,
+            family,
+            reporter: Reporter::new(identity.clone(), None),
+            identity,
+            signals,
+            stopped: None,
+            succession: None,
+            announces_apply: true,
+            glance: false,
+            awaited: None,
+        })
+    }
+
+    /// Makes this a run on a cluster: its pods are diagnosed, and its Jobs are ranked.
+    pub fn join(&mut self, cluster: &str, succession: Option<Succession>, ends_on_stall: bool) {
+        self.reporter = Reporter::new(self.identity.clone(), Some(cluster.to_owned()));
+        self.succession = succession;
+        if ends_on_stall {
+            self.reporter.watch_stalls();
+        }
+    }
+
+    /// The server that the run has stopped waiting for.
+    pub fn stalled(&self) -> Option<&Problem> {
+        self.reporter.stalled()
+    }
+
+    /// Ranks this Job among the others, without diagnosing pods.
+    pub fn rank(&mut self, succession: Succession) {
+        self.succession = Some(succession);
+    }
+
+    /// Why pods did not start, as of the last wait or failure.
+    pub fn findings(&self) -> &[Finding] {
+        self.reporter.findings()
+    }
+
+    /// The name of this run, which no other has.
+    pub fn identity(&self) -> &str {
+        &self.identity
+    }
+
+    /// Suppresses reports and Events, and interrupts planning that would wait.
+    pub fn glance(&mut self) {
+        self.glance = true;
+    }
+
+    /// The time since the run started.
+    pub fn elapsed(&self) -> Duration {
+        self.clock.elapsed()
+    }
+
+    /// Gives the lease back after an interruption by a signal, so that the next run need not wait
+    /// for it to run out. Nothing of this run is under way then: every call was awaited.
+    pub fn leave(&mut self) {
+        if self.stopped.is_none() {
+            return;
+        }
+        let released = self
+            .runtime
+            .block_on(self.store.release_lease(&self.identity));
+        let text = match released {
+            Ok(true) => "lease released".to_owned(),
+            Ok(false) => return,
+            Err(fault) => format!("cannot release the lease; it will expire: {fault:?}"),
+        };
+        log::line(self.clock.now(), &text);
+    }
+
+    /// Whether a signal has come, without waiting for one.
+    fn check(&mut self) -> Result<(), Interrupted> {
+        if let Some(stopped) = &self.stopped {
+            return Err(stopped.clone());
+        }
+        let signals = &mut self.signals;
+        // The runtime has to turn once before a signal that has arrived is seen.
+        let name = self.runtime.block_on(async {
+            tokio::task::yield_now().await;
+            arrived(signals)
+        });
+        match name {
+            Some(name) => Err(self.stop(name)),
+            None => Ok(()),
+        }
+    }
+
+    fn stop(&mut self, signal: &str) -> Interrupted {
+        let interrupted = Interrupted {
+            why: format!("{signal} received"),
+        };
+        self.stopped = Some(interrupted.clone());
+        interrupted
+    }
+
+    /// Carries something that may be given up when a signal comes.
+    fn carry<T>(&mut self, work: impl AsyncFnOnce(&Store, &F) -> T) -> Result<T, Interrupted> {
+        self.check()?;
+        let (store, family, signals) = (&self.store, &self.family, &mut self.signals);
+        let carried = self.runtime.block_on(async {
+            let mut work = pin!(work(store, family));
+            let mut any = pin!(any_signal(signals));
+            tokio::select! {
+                biased;
+                result = &mut work => Ok(result),
+                name = &mut any => Err(name),
+            }
+        });
+        carried.map_err(|name| self.stop(name))
+    }
+
+    /// Carries something on the store to its end, whatever comes.
+    fn settle<T>(
+        &mut self,
+        work: impl AsyncFnOnce(&mut Store) -> Result<T, StoreFault>,
+    ) -> Result<T, StoreFault> {
+        self.check().map_err(StoreFault::Interrupted)?;
+        self.runtime.block_on(work(&mut self.store))
+    }
+}
+
+/// The name of a signal that has arrived already.
+fn arrived(signals: &mut [(&'static str, Signal)]) -> Option<&'static str> {
+    let mut context = Context::from_waker(Waker::noop());
+    signals
+        .iter_mut()
+        .find_map(|(name, signal)| match signal.poll_recv(&mut context) {
+            Poll::Ready(_) => Some(*name),
+            Poll::Pending => None,
+        })
+}
+
+/// The name of the next signal.
+async fn any_signal(signals: &mut [(&'static str, Signal)]) -> &'static str {
+    std::future::poll_fn(|context| {
+        for (name, signal) in &mut *signals {
+            if signal.poll_recv(context).is_ready() {
+                return Poll::Ready(*name);
+            }
+        }
+        Poll::Pending
+    })
+    .await
+}
+
+/// Asks all questions, some at the same time; answers in the same order.
+async fn ask_all<'a, Q: 'a, A, W: Future<Output = A>>(
+    queries: &'a [Q],
+    ask: impl Fn(&'a Q) -> W,
+) -> Vec<A> {
+    stream::iter(queries.iter().map(ask))
+        .buffered(QUESTIONS_AT_ONCE)
+        .collect()
+        .await
+}
+
+/// Whether a command that is sent now has taken effect by the time that its permit ends.
+fn in_time(now: Moment, until: Moment) -> bool {
+    let longest = u64::try_from(TIMEOUT.as_millis()).unwrap_or(u64::MAX);
+    now.checked_add(longest).is_some_and(|end| end <= until)
+}
+
+impl<F: Adapter> World for RealWorld<F> {
+    type Query = F::Query;
+    type Answer = F::Answer;
+    type Command = F::Command;
+
+    fn now(&mut self) -> Moment {
+        self.clock.now()
+    }
+
+    fn pause(&mut self, milliseconds: u64) -> Result<(), Interrupted> {
+        if let Some(problem) = self.reporter.stalled() {
+            self.stopped = Some(Interrupted {
+                why: problem.why.clone(),
+            });
+        }
+        if let Some(why) = self.awaited.take() {
+            return Err(Interrupted { why });
+        }
+        self.carry(async |_, _| tokio::time::sleep(Duration::from_millis(milliseconds)).await)
+    }
+
+    fn ask(
+        &mut self,
+        queries: &[Self::Query],
+    ) -> Result<Vec<Result<Self::Answer, Unanswered>>, Interrupted> {
+        self.carry(async |store, family| {
+            ask_all(queries, |query| family.ask(store.client(), query)).await
+        })
+    }
+
+    fn perform(&mut self, command: &Self::Command, permit: &Permit) -> Result<(), CommandFault> {
+        self.check().map_err(CommandFault::Interrupted)?;
+        if !in_time(self.clock.now(), permit.until()) {
+            return Err(CommandFault::Declined(Unanswered {
+                object: "lease".to_owned(),
+                why: "would expire before the command completes".to_owned(),
+            }));
+        }
+        // To its end, even if a signal comes: the lease is given back only when nothing is under way.
+        self.runtime
+            .block_on(self.family.perform(self.store.client(), command))
+    }
+
+    fn read_journal(&mut self) -> Result<Stored, StoreFault> {
+        self.settle(async |store| store.read_journal().await)
+    }
+
+    fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault> {
+        self.settle(async |store| store.write_journal(journal).await)
+    }
+
+    fn read_lease(&mut self) -> Result<LeaseRecord, StoreFault> {
+        self.settle(async |store| store.read_lease().await)
+    }
+
+    fn write_lease(&mut self, lease: &LeaseRecord) -> Result<LeaseRecord, StoreFault> {
+        if let Some(succession) = &self.succession {
+            succession.mark(&mut self.store, lease.epoch, self.announces_apply);
+        }
+        self.settle(async |store| store.write_lease(lease).await)
+    }
+
+    fn priority(&mut self, lease: &LeaseRecord) -> Priority {
+        self.succession.as_ref().map_or(Priority::Queue, |job| {
+            self.runtime
+                .block_on(job.priority(&self.store, lease, self.clock.now()))
+        })
+    }
+
+    fn has_successor(&mut self) -> bool {
+        let job = self.succession.as_ref();
+        job.is_some_and(|job| {
+            self.runtime
+                .block_on(job.has_successor(self.store.client()))
+        })
+    }
+
+    fn report(&mut self, report: &Report) {
+        if self.glance {
+            if let Report::SurveyWaiting { why, .. } = report {
+                self.awaited = Some(why.clone());
+            }
+            return;
+        }
+        let now = self.clock.now();
+        self.announces_apply &=
+            !matches!(report, Report::Ended { outcome, .. } if outcome.problem().is_some());
+        if self.stopped.is_some() {
+            // After a signal there is no time for Events.
+            log::line(now, &report.to_string());
+        } else {
+            self.runtime
+                .block_on(self.reporter.report(&self.store, report, now));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    #[test]
+    fn a_command_must_have_its_whole_time_before_the_permit_ends() {
+        assert!(in_time(10_000, 14_000));
+        assert!(!in_time(10_001, 14_000));
+        assert!(!in_time(Moment::MAX, Moment::MAX));
+    }
+
+    #[test]
+    fn questions_are_asked_at_the_same_time_up_to_a_bound_and_answered_in_order() {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
+            .unwrap();
+        let (open, most) = (Cell::new(0), Cell::new(0));
+        let queries: Vec<usize> = (0..100).collect();
+        let answers = runtime.block_on(ask_all(&queries, async |query| {
+            open.set(open.get() + 1);
+            most.set(most.get().max(open.get()));
+            tokio::task::yield_now().await;
+            open.set(open.get() - 1);
+            *query
+        }));
+        assert_eq!(answers, queries);
+        assert_eq!(most.get(), QUESTIONS_AT_ONCE);
+    }
+}

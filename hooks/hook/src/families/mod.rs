@@ -1,0 +1,91 @@
+//! The family registry. A new family is one module here and one entry in [`FAMILIES`].
+
+mod rabbitmq;
+pub mod redis;
+pub mod registration;
+mod rocketmq;
+
+use clap::{ArgMatches, Command};
+use midships_model::desired::Desired;
+use serde_json::Value;
+
+use crate::families::registration::{Chart, Registration, Release};
+use crate::input::desired::{self, File};
+use crate::input::secrets::SecretReference;
+use crate::output::exit::Exit;
+
+const FAMILIES: &[Registration] = &[rocketmq::FAMILY, redis::FAMILY, rabbitmq::FAMILY];
+
+fn charts() -> impl Iterator<Item = &'static Chart> {
+    FAMILIES.iter().flat_map(|family| family.charts)
+}
+
+/// The chart with this name.
+pub fn chart(name: &str) -> Option<&'static Chart> {
+    charts().find(|chart| chart.name == name)
+}
+
+/// Validates a desired state with the model of its chart.
+pub fn release(file: &File) -> Result<Box<dyn Release>, desired::Error> {
+    let chart = chart(file.chart())
+        .ok_or_else(|| file.unknown_chart(charts().map(|chart| chart.name).collect()))?;
+    (chart.read)(file)
+}
+
+/// The desired state of a cluster chart with untyped values. `None` for an operation chart.
+pub fn cluster(file: &File) -> Option<Desired<Value>> {
+    chart(file.chart()).filter(|chart| chart.is_cluster)?;
+    file.untyped()
+}
+
+/// The user's credentials Secret in a chart's values, if they name one.
+pub fn secret(chart: &str, values: &Value) -> Option<SecretReference> {
+    let family = FAMILIES
+        .iter()
+        .find(|family| family.charts.iter().any(|own| own.name == chart))?;
+    (family.secret)(values)
+}
+
+/// Adds the subcommands of each family.
+pub fn add_commands(program: Command) -> Command {
+    FAMILIES
+        .iter()
+        .fold(program, |program, family| (family.commands.add)(program))
+}
+
+/// Runs the parsed subcommand if it belongs to a family.
+pub fn dispatch(matches: &ArgMatches) -> Option<Result<Exit, clap::Error>> {
+    let name = matches.subcommand_name()?;
+    let family = FAMILIES.iter().find(|family| (family.commands.has)(name))?;
+    Some((family.commands.run)(matches))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::input::desired::tests::{document, file, transfer_document};
+
+    #[test]
+    fn an_unknown_chart_is_refused_with_the_supported_ones() {
+        let mut document = document();
+        document["chart"] = json!("kafka");
+        let message = release(&file(&document)).err().unwrap().to_string();
+        assert!(message.contains("chart is \"kafka\""), "{message}");
+        for chart in charts() {
+            assert_eq!(message.matches(&format!("`{}`", chart.name)).count(), 1);
+        }
+    }
+
+    #[test]
+    fn an_operation_chart_is_validated_and_has_no_cluster() {
+        assert!(cluster(&file(&document())).is_some());
+        let mut transfer = transfer_document();
+        assert!(release(&file(&transfer)).is_ok());
+        assert!(cluster(&file(&transfer)).is_none());
+        transfer["values"]["target"]["release"] = json!("");
+        let message = release(&file(&transfer)).err().unwrap().to_string();
+        assert!(message.contains("target.release"), "{message}");
+    }
+}

@@ -1,0 +1,66 @@
+//! Registers the RabbitMQ chart and its subcommands.
+
+mod adapter;
+mod agent;
+mod background;
+mod backup;
+mod check;
+mod credentials;
+mod declaration;
+mod loss;
+mod migration;
+mod nodes;
+mod queries;
+mod release;
+mod tls;
+mod volume;
+
+use clap::Subcommand;
+use midships_model::rabbitmq;
+
+use self::release::RabbitmqRelease;
+use super::registration::{Chart, Commands, FamilyCommand, Registration};
+use crate::input::arguments::Source;
+use crate::output::exit::Exit;
+
+/// The registry entry.
+pub const FAMILY: Registration = Registration {
+    charts: &[Chart::cluster::<rabbitmq::Values>(|file| {
+        Ok(Box::new(RabbitmqRelease {
+            file: file.typed()?,
+            revision: file.revision,
+            creates_secrets: file.rendering.creates_secrets,
+        }))
+    })],
+    // A release has many Secrets, which `credentials` checks.
+    secret: |_| None,
+    commands: Commands::of::<RabbitmqCommand>(),
+};
+
+/// The RabbitMQ subcommands.
+#[derive(Debug, Subcommand)]
+pub enum RabbitmqCommand {
+    /// Query the status and queues of any RabbitMQ cluster (read-only).
+    #[command(subcommand)]
+    Rabbitmq(queries::Query),
+    /// Run the sidecar that decides when a RabbitMQ node may start and receive clients.
+    #[command(name = "rabbitmq-agent")]
+    Agent,
+    /// Check that all RabbitMQ nodes form one healthy cluster and deliver a message (`helm test`).
+    #[command(name = "rabbitmq-check")]
+    Check(Source),
+    /// Copy definitions and move messages from another RabbitMQ cluster (the Job of `migration.enabled`).
+    #[command(name = "rabbitmq-migrate")]
+    Migrate(Source),
+}
+
+impl FamilyCommand for RabbitmqCommand {
+    fn run(self) -> Exit {
+        match self {
+            Self::Rabbitmq(query) => query.run(),
+            Self::Agent => agent::run(),
+            Self::Check(arguments) => check::run(&arguments),
+            Self::Migrate(arguments) => migration::run(&arguments),
+        }
+    }
+}

@@ -1,0 +1,138 @@
+//! What `run`, `plan` and `backup` need to know about a RabbitMQ release.
+
+use midships_engine::runner::Surveys;
+use midships_engine::step::{Operation, Problem};
+use midships_model::rabbitmq;
+use midships_operations_guards::Workload;
+use midships_operations_rabbitmq::Desired;
+use midships_operations_rabbitmq::release::{self, RabbitmqOperation};
+use midships_operations_rabbitmq::steps::RabbitmqStep;
+
+use super::adapter::Rabbitmq;
+use super::credentials::{self, Credentials};
+use super::nodes::Nodes;
+use super::{backup, migration, tls};
+use crate::backup::subject::Subject;
+use crate::engine::adapter::Work;
+use crate::engine::session::Session;
+use crate::families::registration::{Context, Release};
+use crate::input::arguments::{Access, Phase};
+use crate::input::late_secrets;
+use crate::kubernetes::connection::block_on;
+use crate::output::failure::Failure;
+
+pub struct RabbitmqRelease {
+    pub file: rabbitmq::Desired,
+    pub revision: Option<u64>,
+    /// Whether the apply may create Secrets that the values name.
+    pub creates_secrets: bool,
+}
+
+impl RabbitmqRelease {
+    fn nodes(&self, credentials: Credentials) -> Result<Nodes, Failure> {
+        let names = Desired::new(&self.file, None, String::new()).names;
+        Nodes::new(self.file.full_name.clone(), names, credentials)
+            .map_err(|error| Failure::Crash(error.to_string()))
+    }
+
+    fn check_tls(&self, access: &Access, may_be_missing: bool) -> Result<(), Problem> {
+        let directory = access
+            .tls
+            .as_deref()
+            .filter(|directory| !may_be_missing || !late_secrets::is_empty(directory));
+        directory.map_or(Ok(()), |directory| {
+            tls::check(directory, &self.file.values.tls)
+        })
+    }
+}
+
+impl Release for RabbitmqRelease {
+    fn addresses(&self) -> Vec<String> {
+        let names = Desired::new(&self.file, None, String::new()).names;
+        (0..self.file.values.replicas)
+            .map(|ordinal| names.address(ordinal, rabbitmq::AGENT_PORT))
+            .collect()
+    }
+
+    fn workloads(&self) -> Vec<Workload> {
+        let names = Desired::new(&self.file, None, String::new()).names;
+        vec![Workload::new(
+            "server",
+            names.stateful_set,
+            self.file.values.replicas as usize,
+        )]
+    }
+
+    fn missing_secret(&self, access: &Access) -> Option<String> {
+        credentials::unmounted(&self.file, credentials::directory(access))
+            .or_else(|| late_secrets::missing(access))
+    }
+
+    // The Jobs have their own user.
+    fn needs_secrets(&self) -> bool {
+        false
+    }
+
+    fn check_new(&self, access: &Access) -> Result<(), Problem> {
+        credentials::check_new(&self.file, credentials::directory(access))?;
+        self.check_tls(access, true)
+    }
+
+    fn warnings(&self, access: &Access) -> Result<Vec<String>, Failure> {
+        let nodes = self.nodes(Credentials::read(
+            &self.file,
+            credentials::directory(access),
+            true,
+        )?)?;
+        block_on(nodes.warnings())
+    }
+
+    fn clean_up(&self, access: &Access, phase: Phase) -> Result<(), Failure> {
+        migration::clean_up(&self.file, access, phase)
+    }
+
+    fn backup_subject(&self, access: &Access) -> Result<Subject, Problem> {
+        backup::subject(&self.file, access)
+    }
+
+    fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
+        let file = &self.file;
+        let is_before = context.phase == Some(Phase::Before);
+        if self.creates_secrets
+            && context.is_run
+            && !is_before
+            && context
+                .access
+                .tls
+                .as_deref()
+                .is_some_and(late_secrets::is_empty)
+        {
+            self.check_tls(context.access, false)?;
+        }
+        let is_early = is_before && self.creates_secrets;
+        let credentials =
+            Credentials::read(file, credentials::directory(context.access), is_early)?;
+        // The hook itself does not use TLS, so an expired certificate must not block repairs.
+        if is_before {
+            self.check_tls(context.access, is_early)?;
+        }
+        let desired = Desired::new(file, self.revision, credentials.cookie_digest.clone());
+        let adapter = Rabbitmq::new(self.nodes(credentials)?);
+        context.session((&file.namespace, &file.full_name), adapter, move |phase| {
+            let phase = phase.around_an_upgrade();
+            Work {
+                operations: phase
+                    .into_iter()
+                    .flat_map(|phase| release::operations(&desired, phase))
+                    .map(boxed)
+                    .collect(),
+                repairs: release::repairs(&desired).into_iter().map(boxed).collect(),
+                surveys: phase.map_or(Surveys::InTurn, release::surveys),
+            }
+        })
+    }
+}
+
+fn boxed(operation: RabbitmqOperation) -> Box<dyn Operation<Step = RabbitmqStep>> {
+    Box::new(operation)
+}

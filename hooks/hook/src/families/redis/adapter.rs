@@ -1,0 +1,276 @@
+//! Connects the engine to Kubernetes and the Redis servers.
+
+use std::sync::atomic::Ordering;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use indicatif::HumanBytes;
+use midships_client_kubernetes::{self as kubernetes, TIMEOUT};
+use midships_client_redis as client;
+use midships_client_redis::migration::{Moved, Tally, Task, carry};
+use midships_engine::step::{Problem, Unanswered};
+use midships_engine::world::CommandFault;
+use midships_model::redis::settings::field;
+use midships_operations_redis::{Answer, Command, Desired, Query};
+
+use super::source;
+use crate::engine::adapter::{self, Adapter, CallFault as _};
+use crate::output::log;
+
+/// How long slots are moved in one go. What is begun then is finished as far as the limit of a command allows, and else by the next
+/// go.
+const GO: Duration = Duration::from_secs(2);
+/// Until connected, which with an answer ends within the limit of a command.
+const CONNECT: Duration = Duration::from_secs(1);
+
+/// How often it is told how slots move.
+const TOLD_EVERY: Duration = Duration::from_secs(10);
+
+/// What has moved since this program began to, for people.
+#[derive(Debug)]
+struct Progress {
+    begun: Instant,
+    told: Instant,
+    slots: u64,
+    keys: u64,
+    bytes: u64,
+}
+
+impl Progress {
+    /// Adds what one go of some tasks has moved; returns what to tell, from time to time.
+    fn add(&mut self, tasks: &[Task], moved: &Moved) -> Option<String> {
+        self.slots += u64::from(moved.slots.len());
+        self.keys += moved.keys;
+        self.bytes += moved.bytes;
+        if self.slots == 0 || self.told.elapsed() < TOLD_EVERY {
+            return None;
+        }
+        self.told = Instant::now();
+        let bytes = HumanBytes(self.bytes);
+        let Self { slots, keys, .. } = self;
+        let all: u64 = tasks.iter().map(|task| u64::from(task.slots.len())).sum();
+        let left = all.saturating_sub(moved.slots.len().into());
+        let seconds = self.begun.elapsed().as_secs().max(1);
+        let (rate, more) = (*keys / seconds, left * seconds / *slots);
+        Some(format!(
+            "migrated {slots} slots with {keys} keys ({bytes}) in {seconds} s, {rate} keys/s; {left} slots left, about \
+             {more} s"
+        ))
+    }
+}
+
+/// The way to servers.
+#[derive(Debug)]
+pub struct Redis {
+    client: client::Client,
+    source: Option<Source>,
+    progress: Mutex<Option<Progress>>,
+}
+
+/// The source of a takeover.
+#[derive(Debug)]
+struct Source {
+    /// An error counts only when the source is queried, because its Secret may be deleted after the cutover.
+    client: Result<client::Client, Problem>,
+    /// What follows the pod name in the addresses of the release's own servers and Sentinels.
+    own_suffixes: Vec<String>,
+}
+
+impl Redis {
+    /// Every call ends within the limit of a command.
+    pub fn new(
+        credentials: Option<client::Credentials>,
+        encryption: Option<client::Encryption>,
+    ) -> Self {
+        Self {
+            client: client::Client {
+                timeouts: client::Timeouts {
+                    connect: CONNECT,
+                    answer: TIMEOUT.saturating_sub(CONNECT),
+                },
+                credentials,
+                encryption,
+                most_bytes: None,
+                database: 0,
+            },
+            source: None,
+            progress: Mutex::default(),
+        }
+    }
+
+    /// Uses the credentials of the takeover's source, if there is one, for servers outside the release.
+    pub fn with_source(mut self, desired: &Desired) -> Self {
+        let sentinels = desired
+            .watch()
+            .into_iter()
+            .flat_map(|watch| &watch.sentinels);
+        let own = desired.servers().chain(sentinels);
+        let timeouts = self.client.timeouts;
+        self.source = source::of_takeover(desired).map(|client| Source {
+            client: client.map(|client| client::Client { timeouts, ..client }),
+            own_suffixes: own
+                .map(|server| server.address.replacen(&server.pod, "", 1))
+                .collect(),
+        });
+        self
+    }
+
+    fn client_for(&self, address: &str) -> Result<&client::Client, Unanswered> {
+        match &self.source {
+            Some(Source {
+                client,
+                own_suffixes,
+            }) if !own_suffixes.iter().any(|own| address.ends_with(own)) => {
+                client.as_ref().map_err(|problem| Unanswered {
+                    object: address.to_owned(),
+                    why: format!("cannot be queried: {}", problem.why),
+                })
+            }
+            _ => Ok(&self.client),
+        }
+    }
+
+    /// Tells how slots move.
+    fn tell(&self, begun: Instant, tasks: &[Task], moved: &Moved) {
+        let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+        let progress = progress.get_or_insert(Progress {
+            begun,
+            told: begun,
+            slots: 0,
+            keys: 0,
+            bytes: 0,
+        });
+        if let Some(text) = progress.add(tasks, moved) {
+            log::say(&text);
+        }
+    }
+
+    /// Starts atomic slot migrations, and follows them for a short time.
+    async fn import(&self, tasks: &[Task]) -> Result<(), CommandFault> {
+        match tokio::time::timeout(TIMEOUT, client::slot_imports::run(&self.client, tasks, GO))
+            .await
+        {
+            Ok(Err(error)) => Err(CommandFault::Unanswered(Unanswered {
+                object: "slots".to_owned(),
+                why: error.to_string(),
+            })),
+            // Imports continue on the servers, where the next observation finds them.
+            Ok(Ok(())) | Err(_) => Ok(()),
+        }
+    }
+
+    /// Moves slots.
+    async fn carry(&self, tasks: &[Task]) -> Result<(), CommandFault> {
+        let (tally, begun) = (Tally::default(), Instant::now());
+        let carried = carry(&self.client, tasks, GO, &tally);
+        // Some slots may have been moved when others were not.
+        let fault = |why| {
+            CommandFault::Unanswered(Unanswered {
+                object: "slots".to_owned(),
+                why,
+            })
+        };
+        // What was sent to a server goes on there; where it got to is what the next look finds.
+        let carried = tokio::time::timeout(TIMEOUT, carried).await;
+        let kept = tally.kept.load(Ordering::Relaxed);
+        if kept > 0 {
+            log::say(&format!(
+                "{kept} keys had two different copies; the copy that clients were served keeps its name, and the other is \
+                 saved as `*:former-copy:*`"
+            ));
+        }
+        match carried {
+            Ok(Ok(moved)) => {
+                self.tell(begun, tasks, &moved);
+                Ok(())
+            }
+            Ok(Err(error)) => Err(fault(error.to_string())),
+            // Servers that are slow are no failure.
+            Err(_) if tally.has_moved.load(Ordering::Relaxed) => Ok(()),
+            Err(_) => Err(fault(format!(
+                "no slot was migrated within {} s; the migration will be retried",
+                TIMEOUT.as_secs()
+            ))),
+        }
+    }
+}
+
+impl Adapter for Redis {
+    type Query = Query;
+    type Answer = Answer;
+    type Command = Command;
+
+    async fn ask(
+        &self,
+        kubernetes: &kubernetes::Client,
+        query: &Query,
+    ) -> Result<Answer, Unanswered> {
+        match query {
+            Query::Kubernetes(query) => kubernetes
+                .ask(query)
+                .await
+                .map(Answer::Kubernetes)
+                .map_err(|error| error.unanswered()),
+            Query::Zones(cluster) => kubernetes
+                .zones(cluster)
+                .await
+                .map(Answer::Zones)
+                .map_err(|error| error.unanswered()),
+            Query::Inventory(cluster) => kubernetes
+                .inventory(cluster)
+                .await
+                .map(Answer::Inventory)
+                .map_err(|error| error.unanswered()),
+            Query::Redis { address, request } => self
+                .client_for(address)?
+                .call(address, request)
+                .await
+                .map(Answer::Redis)
+                .map_err(|error| error.unanswered(address)),
+        }
+    }
+
+    async fn perform(
+        &self,
+        kubernetes: &kubernetes::Client,
+        command: &Command,
+    ) -> Result<(), CommandFault> {
+        match command {
+            Command::Restart(clearance) => {
+                adapter::evict(kubernetes, clearance.pod(), clearance.uid()).await
+            }
+            Command::GrowClaim(claim) => kubernetes.perform(&claim.command()).await,
+            Command::MakeRoom(room) => kubernetes.perform(&room.command()).await,
+            Command::Change(change) => kubernetes.change(change).await,
+            Command::Move(tasks) => self.carry(tasks).await,
+            Command::Import(tasks) => self.import(tasks).await,
+            Command::Redis { address, request } => match self
+                .client_for(address)
+                .map_err(CommandFault::Declined)?
+                .call(address, request)
+                .await
+            {
+                Ok(_) => Ok(()),
+                Err(error) => Err(match request {
+                    client::Request::Configure { name, .. } => {
+                        about(&field(name), error.of_command(address))
+                    }
+                    _ => error.of_command(address),
+                }),
+            },
+        }
+    }
+}
+
+/// A fault that tells which field it is about, too.
+fn about(field: &str, fault: CommandFault) -> CommandFault {
+    let tell = |Unanswered { object, why }| Unanswered {
+        object,
+        why: format!("{field}: {why}"),
+    };
+    match fault {
+        CommandFault::Unanswered(fault) => CommandFault::Unanswered(tell(fault)),
+        CommandFault::Declined(fault) => CommandFault::Declined(tell(fault)),
+        interrupted @ CommandFault::Interrupted(_) => interrupted,
+    }
+}

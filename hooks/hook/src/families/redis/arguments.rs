@@ -1,0 +1,254 @@
+//! The command line of the Redis and Valkey queries.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use midships_questions_redis::Bytes;
+
+use crate::input::arguments::{Drawing, Output, address};
+
+/// Query Redis and Valkey servers.
+#[derive(Args, Debug)]
+pub struct Redis {
+    /// The query to run.
+    #[command(subcommand)]
+    pub question: Question,
+}
+
+/// Redis and Valkey queries and single-key changes.
+#[derive(Debug, Subcommand)]
+pub enum Question {
+    /// Show servers with their roles, slots, replication lag, memory, key counts and problems.
+    Topology {
+        /// Connection options
+        #[command(flatten)]
+        asked: Asked,
+        /// Output format
+        #[arg(long, value_enum, default_value_t = Drawing::Text)]
+        output: Drawing,
+    },
+    /// Show the slot and key distribution across the shards of a cluster.
+    Slots {
+        /// Connection and output options
+        #[command(flatten)]
+        common: Common,
+        /// Count the keys in every slot and show the fullest slots
+        #[arg(long)]
+        keys: bool,
+        /// Maximum number of slots to show
+        #[arg(long, value_name = "NUMBER", default_value_t = 10, requires = "keys")]
+        limit: usize,
+    },
+    /// List keys that match a pattern, with type and TTL, using a rate-limited SCAN of all masters.
+    Keys {
+        /// Connection and output options
+        #[command(flatten)]
+        common: Common,
+        /// Glob pattern: `*` matches any characters, `?` one character, `[ab]` a or b
+        #[arg(long, value_name = "PATTERN", value_parser = bytes)]
+        pattern: Option<Bytes>,
+        /// Show only keys of this type: string, hash, list, set, zset, stream
+        #[arg(long = "type", value_name = "TYPE")]
+        kind: Option<String>,
+        /// Maximum number of keys to show
+        #[arg(long, value_name = "NUMBER", default_value_t = 1_000)]
+        limit: usize,
+        /// Scan rate
+        #[command(flatten)]
+        pace: Pace,
+    },
+    /// Show a key's type, TTL, encoding, memory usage and a preview of its value.
+    Value {
+        /// Key name, escaped as in the output of `keys`
+        #[arg(value_name = "KEY", value_parser = bytes)]
+        key: Bytes,
+        /// Connection and output options
+        #[command(flatten)]
+        common: Common,
+        /// Maximum number of elements to show for a hash, list, set, sorted set or stream
+        #[arg(long, value_name = "NUMBER", default_value_t = 100)]
+        limit: u64,
+        /// Maximum number of bytes to show for a string
+        #[arg(long, value_name = "NUMBER", default_value_t = 1_024)]
+        bytes: u64,
+    },
+    /// Sample keys and show the largest, with memory usage by type and prefix.
+    BigKeys {
+        /// Connection and output options
+        #[command(flatten)]
+        common: Common,
+        /// Separator that ends the prefix used to group keys
+        #[arg(long, value_name = "TEXT", default_value = ":", value_parser = bytes)]
+        prefix_separator: Bytes,
+        /// Number of keys to sample across all masters
+        #[arg(long, value_name = "NUMBER", default_value_t = 10_000)]
+        sample: u64,
+        /// Maximum number of keys per type, and of prefixes, to show
+        #[arg(long, value_name = "NUMBER", default_value_t = 5)]
+        limit: usize,
+        /// Scan rate
+        #[command(flatten)]
+        pace: Pace,
+    },
+    /// Show the latest SLOWLOG entries of all servers.
+    SlowLog {
+        /// Connection and output options
+        #[command(flatten)]
+        common: Common,
+        /// Maximum number of entries to show
+        #[arg(long, value_name = "NUMBER", default_value_t = 20)]
+        limit: usize,
+    },
+    /// List the client connections of all servers.
+    Clients {
+        /// Connection and output options
+        #[command(flatten)]
+        common: Common,
+        /// Maximum number of connections to list; totals include all connections
+        #[arg(long, value_name = "NUMBER", default_value_t = 50)]
+        limit: usize,
+    },
+    /// Delete a key. Requires `--write`.
+    Delete {
+        /// Key name, escaped as in the output of `keys`
+        #[arg(value_name = "KEY", value_parser = bytes)]
+        key: Bytes,
+        /// Connection and output options
+        #[command(flatten)]
+        common: Common,
+        /// Confirm the change
+        #[arg(long)]
+        write: bool,
+    },
+    /// Set a key's TTL. Requires `--write`.
+    Expire {
+        /// Key name, escaped as in the output of `keys`
+        #[arg(value_name = "KEY", value_parser = bytes)]
+        key: Bytes,
+        /// TTL in seconds
+        #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=3_155_760_000))]
+        seconds: u64,
+        /// Connection and output options
+        #[command(flatten)]
+        common: Common,
+        /// Confirm the change
+        #[arg(long)]
+        write: bool,
+    },
+}
+
+impl Question {
+    /// Whom it asks.
+    pub fn asked(&self) -> &Asked {
+        match self {
+            Self::Topology { asked, .. } => asked,
+            Self::Slots { common, .. }
+            | Self::Keys { common, .. }
+            | Self::Value { common, .. }
+            | Self::BigKeys { common, .. }
+            | Self::SlowLog { common, .. }
+            | Self::Clients { common, .. }
+            | Self::Delete { common, .. }
+            | Self::Expire { common, .. } => &common.asked,
+        }
+    }
+}
+
+/// Options shared by all queries except `topology`.
+#[derive(Args, Debug)]
+pub struct Common {
+    /// Connection options
+    #[command(flatten)]
+    pub asked: Asked,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = Output::Text)]
+    pub output: Output,
+}
+
+/// Connection and authentication options.
+#[derive(Args, Debug)]
+pub struct Asked {
+    /// Server or Sentinel addresses (repeatable). One is enough: the rest are discovered
+    #[arg(long, required = true, value_delimiter = ',', value_parser = address, value_name = "HOST:PORT[,HOST:PORT]")]
+    pub servers: Vec<String>,
+    /// Sentinel master name; required for key queries if the Sentinels monitor several masters
+    #[arg(long, value_name = "NAME")]
+    pub set: Option<String>,
+    /// Database number
+    #[arg(long, value_name = "NUMBER", default_value_t = 0)]
+    pub database: u16,
+    /// Directory, such as a mounted Secret, with the file `password` and, for a user other than `default`, `username`. Omit it to connect
+    /// without authentication
+    #[arg(long, value_name = "DIRECTORY")]
+    pub credentials: Option<PathBuf>,
+    /// Like --credentials, for Sentinels whose credentials differ from the servers'
+    #[arg(long, value_name = "DIRECTORY")]
+    pub sentinel_credentials: Option<PathBuf>,
+    /// Directory, such as a mounted Secret, with the CA certificate ca.crt and, for mutual TLS, tls.crt and tls.key. Omit it to connect
+    /// without TLS
+    #[arg(long, value_name = "DIRECTORY")]
+    pub tls: Option<PathBuf>,
+}
+
+/// Rate limit for key scans.
+#[derive(Args, Debug)]
+pub struct Pace {
+    /// Keys to scan per second across all masters
+    #[arg(long, value_name = "NUMBER", default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..))]
+    pub rate: u32,
+}
+
+fn bytes(text: &str) -> Result<Bytes, String> {
+    Bytes::of_escaped(text).ok_or_else(|| {
+        r"invalid escape sequence; use \\, \n, \r, \t, \x with two hexadecimal digits, or \u{…}"
+            .to_owned()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Line {
+        #[command(flatten)]
+        redis: Redis,
+    }
+
+    fn question(words: &[&str]) -> Result<Question, clap::Error> {
+        Ok(Line::try_parse_from(["redis"].iter().chain(words))?
+            .redis
+            .question)
+    }
+
+    #[test]
+    fn servers_are_given_in_one_list_or_in_several() {
+        for words in [
+            &["topology", "--servers", "a:1,b:2"][..],
+            &["topology", "--servers", "a:1", "--servers", "b:2"][..],
+        ] {
+            let question = question(words).unwrap();
+            assert_eq!(question.asked().servers, ["a:1", "b:2"]);
+        }
+        assert!(question(&["topology"]).is_err());
+        assert!(question(&["topology", "--servers", "a"]).is_err());
+        assert!(question(&["slots", "--servers", "a:1", "--output", "graphviz"]).is_err());
+    }
+
+    #[test]
+    fn a_key_is_any_bytes() {
+        let key = r"a\xff\\b";
+        let Question::Value { key, .. } = question(&["value", key, "--servers", "a:1"]).unwrap()
+        else {
+            panic!("not value");
+        };
+        assert_eq!(key.0, b"a\xff\\b");
+        let error = question(&["value", r"a\q", "--servers", "a:1"]).unwrap_err();
+        assert!(
+            error.to_string().contains("two hexadecimal digits"),
+            "{error}"
+        );
+    }
+}

@@ -1,0 +1,47 @@
+//! Connects the backup commands to Redis servers.
+
+use std::time::Duration;
+
+use midships_backup_redis::Servers;
+use midships_engine::step::Problem;
+use midships_model::redis;
+use midships_model::redis::authentication::PASSWORD_KEY;
+use midships_operations_redis::Desired;
+
+use super::credentials;
+use crate::backup::subject::Subject;
+use crate::input::arguments::Access;
+
+/// The servers at these addresses.
+pub fn servers(
+    addresses: Vec<String>,
+    access: &Access,
+    patience: Duration,
+) -> Result<Subject, Problem> {
+    Ok(Subject::Redis(Servers {
+        client: credentials::client(access)?,
+        addresses,
+        patience,
+    }))
+}
+
+pub(super) fn subject(desired: &Desired, access: &Access) -> Result<Subject, Problem> {
+    // The Job's mounts follow other values than the running servers do: those of an upgrade, or of redis-restore.
+    let uses_tls = desired.port == redis::TLS_PORT;
+    if uses_tls && access.tls.is_none() {
+        return Err(Problem::new(
+            "tls.secretName",
+            "empty, but the running servers use TLS",
+            "set it to their TLS Secret",
+        ));
+    }
+    let access = Access {
+        credentials: access
+            .credentials
+            .clone()
+            .filter(|it| it.join(PASSWORD_KEY).exists()),
+        tls: access.tls.clone().filter(|_| uses_tls),
+    };
+    let addresses = desired.servers().map(|server| server.address.clone());
+    servers(addresses.collect(), &access, Duration::from_mins(1))
+}

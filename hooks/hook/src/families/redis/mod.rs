@@ -1,0 +1,135 @@
+//! Registers the Redis and Valkey charts and their subcommands.
+
+mod adapter;
+mod agent;
+mod arguments;
+pub mod backup;
+mod check;
+mod credentials;
+mod preflight;
+mod queries;
+mod release;
+pub mod source;
+mod tls;
+
+use clap::Subcommand;
+use midships_model::{redis, redis_cluster, redis_sentinel};
+use midships_operations_redis::Desired;
+
+use super::registration::{Chart, Commands, FamilyCommand, Registration};
+use crate::input::arguments::{Access, Source};
+use crate::input::desired::{Error, File};
+use crate::output::clock::Clock;
+use crate::output::exit::Exit;
+use crate::output::failure::Failure;
+
+/// The registry entry.
+pub const FAMILY: Registration = Registration {
+    charts: &[
+        Chart::cluster::<redis::Values>(|file| Ok(Box::new(desired(file)?))),
+        Chart::cluster::<redis_cluster::Values>(|file| Ok(Box::new(desired(file)?))),
+        Chart::cluster::<redis_sentinel::Values>(|file| Ok(Box::new(desired(file)?))),
+    ],
+    secret: release::secret,
+    commands: Commands::of::<RedisCommand>(),
+};
+
+/// The Redis subcommands.
+#[derive(Debug, Subcommand)]
+pub enum RedisCommand {
+    /// Query the topology, keys and clients of any Redis or Valkey server (read-only without `--write`).
+    Redis(arguments::Redis),
+    /// Run the agent that keeps a Redis standby from syncing with a primary that has lost its data.
+    #[command(name = "redis-agent")]
+    Agent(Source),
+    /// Check every server of a Redis release, then write and read a key on each master (`helm test`).
+    #[command(name = "redis-check")]
+    Check(Source),
+}
+
+impl FamilyCommand for RedisCommand {
+    fn run(self) -> Exit {
+        let in_job = |source: Source, run: fn(&Desired, &Access) -> Result<Exit, Failure>| {
+            let read = File::read(&source.desired)
+                .and_then(|file| desired(&file))
+                .map_err(Failure::from);
+            read.and_then(|desired| run(&desired, &source.access))
+                .unwrap_or_else(|failure| failure.conclude(Clock::start(), None))
+        };
+        match self {
+            Self::Redis(arguments) => queries::ask(&arguments),
+            Self::Check(source) => in_job(source, check::run),
+            Self::Agent(source) => in_job(source, agent::run),
+        }
+    }
+}
+
+fn desired(file: &File) -> Result<Desired, Error> {
+    Ok(match file.chart() {
+        redis::CHART => Desired::of_single(&file.typed()?, file.revision),
+        redis_cluster::CHART => Desired::of(&file.typed()?, file.revision),
+        _ => Desired::of_watched(&file.typed()?, file.revision),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::input::desired::tests::file;
+
+    #[test]
+    fn sentinels_are_known_by_their_pods_and_with_tls_by_its_port() {
+        let mut values = redis_sentinel::Values::default();
+        "carts-tls".clone_into(&mut values.tls.secret_name);
+        let document = json!({
+            "format": 1, "chart": "redis-sentinel", "chartVersion": "0.1.0", "release": "carts", "namespace": "shop",
+            "fullName": "carts-redis-sentinel", "templates": {}, "values": values
+        });
+        let desired = desired(&file(&document)).unwrap();
+        let watch = desired.watch().unwrap();
+        assert_eq!(watch.master_name, "mymaster");
+        let last = watch.sentinels.last().unwrap();
+        assert_eq!(
+            last.address,
+            "carts-redis-sentinel-sentinel-2.carts-redis-sentinel-sentinel-pods.shop.svc.cluster.local:26380"
+        );
+        let ports = desired
+            .servers()
+            .all(|server| server.address.ends_with(":6380"));
+        assert!(ports);
+    }
+
+    #[test]
+    fn each_chart_has_its_own_server_addresses() {
+        for (chart, values, address) in [
+            (
+                "redis",
+                json!(redis::Values::default()),
+                "carts-redis-server-0.carts-redis-server.shop.svc:6379",
+            ),
+            (
+                "redis-cluster",
+                json!(redis_cluster::Values::default()),
+                "carts-redis-cluster-shard-0-0.carts-redis-cluster-servers.shop.svc.cluster.local:6379",
+            ),
+            (
+                "redis-sentinel",
+                json!(redis_sentinel::Values::default()),
+                "carts-redis-sentinel-server-0.carts-redis-sentinel-server-pods.shop.svc.cluster.local:6379",
+            ),
+        ] {
+            let document = json!({
+                "format": 1, "chart": chart, "chartVersion": "0.1.0", "release": "carts", "namespace": "shop",
+                "fullName": format!("carts-{chart}"), "templates": {"server": "s"}, "values": values
+            });
+            let desired = desired(&file(&document)).unwrap();
+            let first = desired
+                .servers()
+                .next()
+                .map(|server| server.address.as_str());
+            assert_eq!(first, Some(address));
+        }
+    }
+}

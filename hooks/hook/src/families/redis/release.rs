@@ -1,0 +1,115 @@
+//! What `run`, `plan` and `backup` need to know about a Redis release.
+
+use midships_engine::runner::Surveys;
+use midships_engine::step::Problem;
+use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX};
+use midships_model::redis::replication::Role;
+use midships_operations_guards::Workload;
+use midships_operations_redis::{Desired, Shown, release};
+use serde_json::Value;
+
+use super::adapter::Redis;
+use super::{backup, credentials, preflight, source, tls};
+use crate::backup::subject::Subject;
+use crate::engine::adapter::Work;
+use crate::engine::session::Session;
+use crate::families::registration::{Context, Release};
+use crate::input::arguments::Access;
+use crate::input::late_secrets;
+use crate::input::secrets::{SecretReference, text_at};
+use crate::kubernetes::connection::block_on;
+use crate::output::failure::Failure;
+
+/// The user's password Secret, if the values name one.
+pub fn secret(values: &Value) -> Option<SecretReference> {
+    if text_at(values, "/authentication/source") != Some("Secret") {
+        return None;
+    }
+    let name = text_at(values, "/authentication/secretName")?;
+    let key = text_at(values, "/authentication/secretKey")?;
+    Some(
+        SecretReference::new("authentication.secretName", name)
+            .required(key, PASSWORD_KEY)
+            .optional(&format!("{PREVIOUS_PREFIX}{key}"), PREVIOUS_PASSWORD_KEY),
+    )
+}
+
+impl Release for Desired {
+    fn addresses(&self) -> Vec<String> {
+        let sentinels = self.watch().into_iter().flat_map(|watch| &watch.sentinels);
+        let replication = &self.requirements.replication;
+        let primary = format!("{}:{}", replication.primary_host, replication.primary_port);
+        self.servers()
+            .chain(sentinels)
+            .map(|server| server.address.clone())
+            .chain((replication.role == Role::Standby).then_some(primary))
+            .collect()
+    }
+
+    fn workloads(&self) -> Vec<Workload> {
+        let servers = self.shards.iter().map(|shard| {
+            Workload::new(
+                "server",
+                self.stateful_set(shard.number),
+                shard.servers.len(),
+            )
+        });
+        servers
+            .chain(
+                self.watch().map(|watch| {
+                    Workload::new("sentinel", &watch.stateful_set, watch.sentinels.len())
+                }),
+            )
+            .collect()
+    }
+
+    fn missing_secret(&self, access: &Access) -> Option<String> {
+        let is_standby = self.requirements.replication.role == Role::Standby;
+        late_secrets::missing(access).or_else(|| source::missing_secret().filter(|_| is_standby))
+    }
+
+    fn preflight(&self, values: &Value, access: &Access) -> Result<(), Failure> {
+        // A parent chart may create the Secrets in the same install.
+        let Ok(client) = source::of_takeover(self).unwrap_or_else(|| credentials::client(access))
+        else {
+            return Ok(());
+        };
+        let disabled: Vec<String> =
+            serde_json::from_value(values["tuning"]["disabledCommands"].clone())
+                .unwrap_or_default();
+        let refusal = block_on(preflight::refusal(&client, self, &disabled))?;
+        refusal.map_or(Ok(()), |problem| Err(problem.into()))
+    }
+
+    fn backup_subject(&self, access: &Access) -> Result<Subject, Problem> {
+        backup::subject(self, access)
+    }
+
+    fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
+        let credentials = credentials::read(context.access.credentials.as_deref())?;
+        let encryption = tls::encryption(context.access.tls.as_deref())?;
+        let desired = self.showing(shown(credentials.as_ref()));
+        let (adapter, place) = (
+            Redis::new(credentials, encryption).with_source(&desired),
+            (desired.namespace.clone(), desired.full_name.clone()),
+        );
+        context.session((&place.0, &place.1), adapter, move |phase| {
+            let phase = phase.around_an_upgrade();
+            Work {
+                operations: phase
+                    .map_or_else(Vec::new, |phase| release::operations(&desired, phase)),
+                repairs: release::repairs(&desired),
+                surveys: phase.map_or(Surveys::InTurn, release::surveys),
+            }
+        })
+    }
+}
+
+/// Which passwords there are to be shown.
+fn shown(credentials: Option<&midships_client_redis::Credentials>) -> Shown {
+    match credentials.map(|credentials| &credentials.previous) {
+        None => Shown::Nothing,
+        Some(None) => Shown::Alone,
+        Some(Some(_)) => Shown::WithPrevious,
+    }
+}

@@ -1,0 +1,54 @@
+//! Connects to the source of a Redis migration, which has its own password.
+
+use std::path::Path;
+
+use midships_client_redis::Client;
+use midships_engine::step::Problem;
+use midships_model::redis::takeover::SourceAuthentication;
+use midships_operations_redis::Desired;
+
+use super::{credentials, tls};
+use crate::input::late_secrets;
+
+// The mount points in the template shared/macros.
+const CREDENTIALS: &str = "/etc/midships-source/credentials";
+const TLS: &str = "/etc/midships-source/tls";
+
+/// Names a Secret of the source that the Job mounts and that does not exist.
+pub fn missing_secret() -> Option<String> {
+    [(CREDENTIALS, "password"), (TLS, "CA")]
+        .into_iter()
+        .find(|(mount, _)| late_secrets::is_empty(Path::new(mount)))
+        .map(|(_, content)| format!("the Secret with the source's {content}"))
+}
+
+/// A client with the mounted Secrets of the source that `group` in the values describes.
+pub fn client(group: &str, login: &SourceAuthentication) -> Result<Client, Problem> {
+    let mount = (!login.secret_name.is_empty()).then_some(Path::new(CREDENTIALS));
+    let mut credentials = credentials::read(mount).map_err(|_| {
+        Problem::new(
+            format!("{group}.authentication"),
+            format!(
+                "Secret {} does not exist or lacks the key {}",
+                login.secret_name, login.secret_key
+            ),
+            "copy the source's Secret into this namespace, or correct secretName and secretKey",
+        )
+    })?;
+    if let Some(credentials) = &mut credentials {
+        credentials.user = Some(login.username.clone()).filter(|name| !name.is_empty());
+    }
+    Ok(Client {
+        credentials,
+        encryption: tls::encryption(Some(Path::new(TLS)).filter(|mount| mount.exists()))?,
+        ..Client::default()
+    })
+}
+
+/// The client for the source of a release's takeover, if it has one.
+pub fn of_takeover(desired: &Desired) -> Option<Result<Client, Problem>> {
+    Some(client(
+        "takeover",
+        &desired.requirements.takeover.as_ref()?.authentication,
+    ))
+}

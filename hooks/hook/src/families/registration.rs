@@ -1,0 +1,188 @@
+//! What a product family provides to the hook: its charts, its credentials Secret and its subcommands.
+
+use clap::{ArgMatches, Command, Subcommand};
+use midships_client_kubernetes::Store;
+use midships_engine::step::{Problem, Step};
+use midships_model::model::{ChartValues, Model};
+use midships_operations_guards::Workload;
+use serde_json::Value;
+
+use crate::backup::subject::Subject;
+use crate::engine::adapter::{Adapter, Work};
+use crate::engine::session::Session;
+use crate::engine::world::RealWorld;
+use crate::input::arguments::{Access, Phase};
+use crate::input::desired::{self, File};
+use crate::input::late_secrets;
+use crate::input::secrets::SecretReference;
+use crate::output::clock::Clock;
+use crate::output::exit::Exit;
+use crate::output::failure::Failure;
+
+/// One entry of the family registry.
+pub struct Registration {
+    /// The charts whose Jobs run the hook.
+    pub charts: &'static [Chart],
+    /// Finds the user's credentials Secret in the values of a cluster chart.
+    pub secret: fn(&Value) -> Option<SecretReference>,
+    /// The family's own subcommands.
+    pub commands: Commands,
+}
+
+type Reader = fn(&File) -> Result<Box<dyn Release>, desired::Error>;
+
+/// A chart of a family.
+pub struct Chart {
+    /// The chart name in `desired.json`.
+    pub name: &'static str,
+    /// Whether its releases have servers of their own.
+    pub is_cluster: bool,
+    /// Deserializes and validates the desired state.
+    pub read: Reader,
+    /// The model of its values.
+    pub model: Model,
+    /// Its default values.
+    pub defaults: fn() -> Value,
+}
+
+impl Chart {
+    /// A chart that installs servers.
+    pub const fn cluster<V: ChartValues>(read: Reader) -> Self {
+        Self {
+            name: V::CHART,
+            is_cluster: true,
+            read,
+            model: Model::of::<V>(),
+            defaults: || serde_json::json!(V::default()),
+        }
+    }
+
+    /// A chart that runs one operation on other releases.
+    pub const fn operation<V: ChartValues>(read: Reader) -> Self {
+        Self {
+            is_cluster: false,
+            ..Self::cluster::<V>(read)
+        }
+    }
+}
+
+/// How `run` or `plan` was invoked.
+pub struct Context<'a> {
+    /// The clock of this process.
+    pub clock: Clock,
+    /// The mounted credentials and certificates.
+    pub access: &'a Access,
+    /// `None` when `plan` previews both upgrade phases.
+    pub phase: Option<Phase>,
+    /// False for `plan`.
+    pub is_run: bool,
+}
+
+impl Context<'_> {
+    /// Connects to a release's journal and lease, for an adapter and the work of each phase.
+    pub fn session<A, S>(
+        &self,
+        (namespace, full_name): (&str, &str),
+        adapter: A,
+        work: impl Fn(Phase) -> Work<S> + 'static,
+    ) -> Result<Box<dyn Session>, Failure>
+    where
+        S: Step,
+        A: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command> + 'static,
+    {
+        Ok(Box::new((
+            RealWorld::connect(
+                self.clock,
+                namespace,
+                |client| Store::new(client, full_name),
+                adapter,
+            )?,
+            work,
+        )))
+    }
+}
+
+/// The validated desired state of a release.
+pub trait Release {
+    /// The `host:port` of each server that the Jobs connect to.
+    fn addresses(&self) -> Vec<String>;
+
+    /// The StatefulSets that the values ask for. The guards let an apply delete all others.
+    fn workloads(&self) -> Vec<Workload>;
+
+    /// Names a Secret that the Job mounts and that does not exist.
+    fn missing_secret(&self, access: &Access) -> Option<String> {
+        late_secrets::missing(access)
+    }
+
+    /// Whether the Jobs need the user's Secrets to reach the servers.
+    fn needs_secrets(&self) -> bool {
+        true
+    }
+
+    /// Checks the values against running servers. It runs in both phases, since the first can be skipped, but not on a schedule.
+    fn preflight(&self, _values: &Value, _access: &Access) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    /// Runs the family's checks before a first install, when no server exists yet.
+    fn check_new(&self, _access: &Access) -> Result<(), Problem> {
+        Ok(())
+    }
+
+    /// What needs attention after a successful install, upgrade or rollback.
+    fn warnings(&self, _access: &Access) -> Result<Vec<String>, Failure> {
+        Ok(Vec::new())
+    }
+
+    /// Removes what disabled features left, after the operations of a phase have succeeded.
+    fn clean_up(&self, _access: &Access, _phase: Phase) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    /// The servers as `backup create` and `backup restore` use them. Called outside any async runtime.
+    fn backup_subject(&self, _access: &Access) -> Result<Subject, Problem> {
+        Err(Problem::new(
+            "release",
+            "this chart has no backups",
+            "name a release that has servers",
+        ))
+    }
+
+    /// Reads the credentials and connects to Kubernetes.
+    fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure>;
+}
+
+/// An enum whose variants are top-level subcommands of `midships-hook`.
+pub trait FamilyCommand: Subcommand {
+    /// Runs the subcommand.
+    fn run(self) -> Exit;
+}
+
+/// A [`FamilyCommand`] with its type erased.
+pub struct Commands {
+    /// Adds the subcommands to the command line.
+    pub add: fn(Command) -> Command,
+    /// Whether a subcommand belongs to the family.
+    pub has: fn(&str) -> bool,
+    /// Runs the subcommand that was parsed.
+    pub run: fn(&ArgMatches) -> Result<Exit, clap::Error>,
+}
+
+impl Commands {
+    /// The subcommands of `C`.
+    pub const fn of<C: FamilyCommand>() -> Self {
+        Self {
+            add: |program| {
+                // Augmenting the program directly would replace its help text with the enum's doc comment.
+                let own = C::augment_subcommands(Command::new("family"));
+                program.subcommands(
+                    own.get_subcommands()
+                        .map(|command| command.clone().display_order(None)),
+                )
+            },
+            has: C::has_subcommand,
+            run: |matches| C::from_arg_matches(matches).map(C::run),
+        }
+    }
+}

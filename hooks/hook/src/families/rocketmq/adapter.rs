@@ -1,0 +1,99 @@
+//! Connects the engine to Kubernetes, the brokers and the name servers.
+
+use midships_client_kubernetes as kubernetes;
+use midships_client_rocketmq as client;
+use midships_engine::step::Unanswered;
+use midships_engine::world::CommandFault;
+use midships_operations_rocketmq::{Answer, Command, Desired, Query};
+
+use crate::engine::adapter::{self, Adapter, CallFault as _};
+
+/// The addresses of a release's brokers and name servers.
+pub fn addresses(desired: &Desired) -> Vec<String> {
+    let brokers = desired.brokers.iter().map(|broker| &broker.address);
+    brokers.chain(&desired.name_servers).cloned().collect()
+}
+
+/// The way to brokers and name servers.
+#[derive(Debug)]
+pub struct Rocketmq {
+    client: client::Client,
+    credentials: Option<client::Credentials>,
+}
+
+impl Rocketmq {
+    /// Every call ends within the limit of a command.
+    pub fn new(
+        credentials: Option<client::Credentials>,
+        encryption: Option<client::Encryption>,
+    ) -> Self {
+        Self {
+            client: client::Client::new(client::Timeouts::default())
+                .signing_with(credentials.clone())
+                .encrypting_with(encryption),
+            credentials,
+        }
+    }
+
+    /// With what is signed.
+    pub fn credentials(&self) -> Option<&client::Credentials> {
+        self.credentials.as_ref()
+    }
+
+    /// The client of brokers and name servers.
+    pub fn client(&self) -> &client::Client {
+        &self.client
+    }
+}
+
+impl Adapter for Rocketmq {
+    type Query = Query;
+    type Answer = Answer;
+    type Command = Command;
+
+    async fn ask(
+        &self,
+        kubernetes: &kubernetes::Client,
+        query: &Query,
+    ) -> Result<Answer, Unanswered> {
+        match query {
+            Query::Kubernetes(query) => kubernetes
+                .ask(query)
+                .await
+                .map(Answer::Kubernetes)
+                .map_err(|error| error.unanswered()),
+            Query::Inventory(cluster) => kubernetes
+                .inventory(cluster)
+                .await
+                .map(Answer::Inventory)
+                .map_err(|error| error.unanswered()),
+            Query::Rocketmq { address, request } => self
+                .client
+                .call(address, request)
+                .await
+                .map(Answer::Rocketmq)
+                .map_err(|error| error.unanswered(address)),
+        }
+    }
+
+    async fn perform(
+        &self,
+        kubernetes: &kubernetes::Client,
+        command: &Command,
+    ) -> Result<(), CommandFault> {
+        match command {
+            Command::Restart(clearance) => {
+                adapter::evict(kubernetes, clearance.pod(), clearance.uid()).await
+            }
+            Command::Change(change) => kubernetes.change(change).await,
+            Command::GrowClaim(claim) => kubernetes.perform(&claim.command()).await,
+            Command::MakeRoom(room) => kubernetes.perform(&room.command()).await,
+            Command::Rocketmq { address, request } => self
+                .client
+                .call(address, request)
+                .await
+                .map(drop)
+                .map_err(|error| error.of_command(address)),
+        }
+    }
+}

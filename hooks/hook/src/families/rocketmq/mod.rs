@@ -1,0 +1,69 @@
+//! Registers the RocketMQ charts and their subcommands.
+
+mod adapter;
+mod arguments;
+mod backup;
+mod check;
+mod credentials;
+mod preflight;
+mod queries;
+mod release;
+mod scripts;
+mod service_address;
+mod tls;
+mod wanted;
+
+use clap::Subcommand;
+use midships_model::{rocketmq, rocketmq_topic_transfer};
+
+use self::wanted::Wanted;
+use super::registration::{Chart, Commands, FamilyCommand, Registration};
+use crate::input::arguments::Source;
+use crate::output::exit::Exit;
+
+/// The registry entry.
+pub const FAMILY: Registration = Registration {
+    charts: &[
+        Chart::cluster::<rocketmq::Values>(|file| {
+            Ok(Box::new(Wanted::Rocketmq {
+                file: Box::new(file.typed()?),
+                revision: file.revision,
+            }))
+        }),
+        Chart::operation::<rocketmq_topic_transfer::Values>(|file| {
+            Ok(Box::new(Wanted::TopicTransfer(Box::new(file.typed()?))))
+        }),
+    ],
+    secret: release::secret,
+    commands: Commands::of::<RocketmqCommand>(),
+};
+
+/// The RocketMQ subcommands.
+#[derive(Debug, Subcommand)]
+pub enum RocketmqCommand {
+    /// Send a test message to each RocketMQ master and read it back (used by `helm test`).
+    Check(Source),
+    /// Query the brokers, topics and consumer groups of any RocketMQ cluster (read-only).
+    Rocketmq(arguments::Rocketmq),
+    /// Send a request to a RocketMQ server and print the response (used by pod scripts with TLS).
+    #[command(hide = true)]
+    Send(scripts::Send),
+    /// Wait until all brokers of a cluster present trusted certificates (used before TLS proxies start).
+    #[command(hide = true)]
+    Encrypted(scripts::Encrypted),
+    /// Write the load balancer address of a Service to a file (used before brokers start).
+    #[command(hide = true)]
+    ServiceAddress(service_address::ServiceAddress),
+}
+
+impl FamilyCommand for RocketmqCommand {
+    fn run(self) -> Exit {
+        match self {
+            Self::Check(arguments) => check::check(&arguments),
+            Self::Rocketmq(arguments) => queries::ask(arguments),
+            Self::Send(arguments) => scripts::send(&arguments),
+            Self::Encrypted(arguments) => scripts::encrypted(&arguments),
+            Self::ServiceAddress(arguments) => arguments.run(),
+        }
+    }
+}

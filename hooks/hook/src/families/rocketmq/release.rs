@@ -1,0 +1,237 @@
+//! What `run`, `plan` and `backup` need to know about a RocketMQ release.
+
+use midships_engine::runner::Surveys;
+use midships_engine::step::Problem;
+use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
+use midships_operations_guards::Workload;
+use midships_operations_rocketmq::steps::RocketmqStep;
+use midships_operations_rocketmq::transfer_topic::TransferTopic;
+use midships_operations_rocketmq::transfer_topic::wish::Wish;
+use midships_operations_rocketmq::{Desired, release};
+use serde_json::Value;
+
+use super::adapter::{Rocketmq, addresses};
+use super::wanted::Wanted;
+use super::{backup, credentials, preflight, tls};
+use crate::backup::subject::Subject;
+use crate::engine::adapter::Work;
+use crate::engine::session::Session;
+use crate::families::registration::{Context, Release};
+use crate::input::arguments::{Access, Phase, job_name};
+use crate::input::secrets::{SecretReference, text_at};
+use crate::kubernetes::connection::{block_on, with_client};
+use crate::output::failure::Failure;
+
+/// The user's access control Secret, if the values name one.
+pub fn secret(values: &Value) -> Option<SecretReference> {
+    let name = text_at(values, "/accessControl/secretName")?;
+    Some(
+        SecretReference::new("accessControl.secretName", name)
+            .required(ACCESS_KEY, ACCESS_KEY)
+            .required(SECRET_KEY, SECRET_KEY),
+    )
+}
+
+impl Release for Wanted {
+    fn addresses(&self) -> Vec<String> {
+        match self {
+            Self::Rocketmq { file, .. } => addresses(&Desired::of(file, None)),
+            // A transfer discovers its brokers, and waits for those that do not respond.
+            Self::TopicTransfer(_) => Vec::new(),
+        }
+    }
+
+    fn workloads(&self) -> Vec<Workload> {
+        let Self::Rocketmq { file, .. } = self else {
+            return Vec::new();
+        };
+        let desired = Desired::of(file, None);
+        let brokers = desired
+            .brokers
+            .iter()
+            .map(|broker| Workload::new("broker", broker.stateful_set(), 1));
+        let others = [
+            (
+                "nameServer",
+                desired.name_server_set(),
+                desired.own_name_servers.len(),
+            ),
+            (
+                "controller",
+                desired.controller_set(),
+                desired.controllers.len(),
+            ),
+        ];
+        let others = others.into_iter().filter(|(_, _, replicas)| *replicas > 0);
+        brokers
+            .chain(
+                others.map(|(component, name, replicas)| Workload::new(component, name, replicas)),
+            )
+            .collect()
+    }
+
+    fn check_new(&self, access: &Access) -> Result<(), Problem> {
+        if let Self::Rocketmq { file, .. } = self {
+            let mount = access.credentials.as_deref();
+            let mount = mount.filter(|mount| {
+                [ACCESS_KEY, SECRET_KEY]
+                    .iter()
+                    .any(|key| mount.join(key).exists())
+            });
+            credentials::read(mount)?;
+            credentials::judge_accounts(mount, &file.values)?;
+            preflight::check_names(file, access)?;
+        }
+        Ok(())
+    }
+
+    fn backup_subject(&self, access: &Access) -> Result<Subject, Problem> {
+        match self {
+            Self::Rocketmq { file, .. } => backup::subject(file, access),
+            Self::TopicTransfer(_) => Err(Problem::new(
+                "release",
+                "a topic transfer has no backups",
+                "name a rocketmq release",
+            )),
+        }
+    }
+
+    fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
+        let (desired, phase) = (*self, context.phase);
+        let is_delete = phase == Some(Phase::Delete);
+        if is_delete && context.is_run {
+            stop_transfer(desired.place())?;
+        }
+        let family = of_rocketmq(&desired, context.access, is_delete, context.is_run)?;
+        if !is_delete {
+            let is_before = phase != Some(Phase::After);
+            let refusal = block_on(async {
+                let client = family.client();
+                // Who cannot be talked to cannot be asked for whom it knows.
+                match tls::refusal(client, &desired, is_before).await {
+                    None => {
+                        credentials::refusal(client, family.credentials(), &desired, is_before)
+                            .await
+                    }
+                    refusal => refusal,
+                }
+            })?;
+            if let Some(problem) = refusal {
+                return Err(problem.into());
+            }
+        }
+        let place = desired.place();
+        let (namespace, full_name) = (place.0.to_owned(), place.1.to_owned());
+        context.session((&namespace, &full_name), family, move |phase| {
+            work(&desired, phase)
+        })
+    }
+}
+
+fn work(wanted: &Wanted, phase: Phase) -> Work<RocketmqStep> {
+    let mut work = Work {
+        operations: Vec::new(),
+        repairs: Vec::new(),
+        surveys: Surveys::InTurn,
+    };
+    match (wanted, phase.around_an_upgrade()) {
+        (Wanted::Rocketmq { file, revision }, Some(phase)) => {
+            let desired = Desired::of(file, *revision);
+            work = Work {
+                operations: release::operations(&desired, phase),
+                repairs: release::repairs(&desired),
+                surveys: release::surveys(phase),
+            };
+        }
+        (Wanted::TopicTransfer(file), _) if phase != Phase::Before => {
+            let wishes = Wish::each(file, phase == Phase::Delete);
+            if wishes.len() > 1 {
+                work.surveys = Surveys::First;
+            }
+            work.operations.extend(
+                wishes
+                    .into_iter()
+                    .map(|wish| Box::new(TransferTopic::new(wish)) as _),
+            );
+        }
+        _ => {}
+    }
+    work
+}
+
+/// Helm stops a running transfer before an uninstall only if both Jobs have the same name.
+fn stop_transfer((namespace, full_name): (&str, &str)) -> Result<(), Failure> {
+    if job_name() != Some(format!("{full_name}-undo")) {
+        return Ok(());
+    }
+    with_client(namespace, async |client| {
+        match client.delete_job(&format!("{full_name}-transfer")).await {
+            // The Role of an older chart does not allow this, so the Job waits for the lease.
+            Ok(_) | Err(midships_client_kubernetes::Error::Refused { code: 403, .. }) => Ok(()),
+            Err(error) => Err(error.into()),
+        }
+    })
+}
+
+/// How brokers and name servers are talked to, once it is seen that the Secrets for it are fit.
+fn of_rocketmq(
+    desired: &Wanted,
+    access: &Access,
+    is_delete: bool,
+    is_run: bool,
+) -> Result<Rocketmq, Failure> {
+    let (signed, tls) = (access.credentials.as_deref(), access.tls.as_deref());
+    let read = credentials::read(signed)
+        .and_then(|signed| Ok((signed, tls::encryption(tls, desired.requires_tls())?)));
+    let (credentials, encryption) = match read {
+        // A release may go whatever has become of its Secrets: what is not signed is refused where it matters, and where TLS cannot
+        // be spoken nothing is signed.
+        Err(_) if is_delete => (None, None),
+        read => read?,
+    };
+    if let (Wanted::Rocketmq { file, .. }, false) = (desired, is_delete) {
+        credentials::judge_accounts(signed, &file.values)?;
+    }
+    // Who only asks for a plan need not have the private key.
+    if let (Some(directory), Wanted::Rocketmq { .. }, true) = (tls, desired, is_run) {
+        tls::judge(directory)?;
+    }
+    Ok(Rocketmq::new(credentials, encryption))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::from_value;
+
+    use super::*;
+    use crate::input::desired::tests::{document, transfer_document};
+
+    #[test]
+    fn each_phase_has_the_operations_of_its_chart() {
+        let file = Box::new(from_value(document()).unwrap());
+        let cluster = Wanted::Rocketmq {
+            file,
+            revision: None,
+        };
+        let transfer = Wanted::TopicTransfer(Box::new(from_value(transfer_document()).unwrap()));
+        let names = |wanted, phase| -> Vec<&str> {
+            let operations = work(wanted, phase).operations;
+            operations
+                .iter()
+                .map(|operation| operation.name())
+                .collect()
+        };
+        assert!(names(&cluster, Phase::Before).contains(&"change_name_servers"));
+        assert!(names(&cluster, Phase::After).contains(&"add_brokers"));
+        assert!(names(&cluster, Phase::Delete).is_empty());
+        assert!(names(&transfer, Phase::Before).is_empty());
+        for phase in [Phase::After, Phase::Delete] {
+            assert_eq!(names(&transfer, phase), ["transfer_topic"]);
+        }
+        let prints = [Phase::After, Phase::Delete].map(|phase| {
+            let operations = work(&transfer, phase).operations;
+            operations[0].fingerprint()
+        });
+        assert_ne!(prints[0], prints[1], "the end of a release takes back");
+    }
+}

@@ -1,0 +1,192 @@
+//! `send` and `encrypted`: the requests that pod scripts make through this program when the servers use TLS.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use clap::{Args, ValueEnum};
+use midships_client_rocketmq::{CallError, Client, Reply, Request, Timeouts};
+use midships_engine::step::Problem;
+use midships_operations_rocketmq::view::{OPEN, PERMISSION_SETTING, READ_ONLY};
+use tokio::time::Instant;
+
+use super::credentials;
+use super::tls;
+use crate::input::arguments::{Access, address};
+use crate::kubernetes::connection::run_command;
+use crate::output::exit::Exit;
+use crate::output::log::{self, told};
+
+/// Whose brokers are looked at.
+#[derive(Args, Debug)]
+pub struct Encrypted {
+    /// The name servers that list the brokers
+    #[arg(value_delimiter = ';', value_parser = address, required = true, value_name = "HOST:PORT[;HOST:PORT]")]
+    pub name_servers: Vec<String>,
+    /// RocketMQ cluster name
+    #[arg(long, value_name = "NAME")]
+    pub cluster: String,
+    /// Timeout in seconds
+    #[arg(long, value_name = "SECONDS")]
+    pub seconds: u64,
+    /// How servers are asked
+    #[command(flatten)]
+    pub access: Access,
+}
+
+/// What a script sends.
+#[derive(Args, Debug)]
+pub struct Send {
+    /// Server address
+    #[arg(value_name = "HOST:PORT", value_parser = address)]
+    pub address: String,
+    /// Request code
+    #[arg(value_enum, value_name = "CODE")]
+    pub command: Command,
+    /// Require TLS; never fall back to plaintext
+    #[arg(long, requires = "tls")]
+    pub only_tls: bool,
+    /// How the server is asked
+    #[command(flatten)]
+    pub access: Access,
+}
+
+/// A command that scripts send, by its code.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
+pub enum Command {
+    /// Make a broker read-only
+    #[value(name = "25")]
+    Close,
+    /// Make a broker writable (also request code 25)
+    Open,
+    /// Get a broker's configuration
+    #[value(name = "26")]
+    BrokerConfiguration,
+    /// List the brokers registered with a name server
+    #[value(name = "106")]
+    ClusterInfo,
+}
+
+/// How long a command may take: as long as a script's own way gives it.
+const LIMIT: Duration = Duration::from_secs(5);
+/// How long brokers may take until a name server that was restarted lists them: they register every 10 s.
+const REGISTRATION: Duration = Duration::from_secs(25);
+/// How long to pause between two looks at brokers.
+const LOOK: Duration = Duration::from_secs(2);
+/// Where the header of an answer begins: after its length and that of the header.
+const HEADER: usize = 8;
+
+/// Sends a command and prints header and body of the answer, whatever its code is.
+pub fn send(arguments: &Send) -> Exit {
+    let request = request(arguments.command);
+    within(
+        &arguments.access,
+        arguments.only_tls,
+        async |client| match client.ask(&arguments.address, &request).await {
+            Ok(answer) => {
+                let text = answer.get(HEADER..).unwrap_or_default();
+                log::say(&String::from_utf8_lossy(text));
+                Exit::Done
+            }
+            Err(error) => {
+                log::complain(&error.to_string());
+                Exit::Failed
+            }
+        },
+    )
+}
+
+/// Waits until all brokers that name servers list present certificates that are trusted; who cannot be reached is passed over.
+pub fn encrypted(arguments: &Encrypted) -> Exit {
+    within(&arguments.access, false, async |client| {
+        let end = Instant::now() + Duration::from_secs(arguments.seconds);
+        let (mut known, mut said) = (BTreeSet::new(), None);
+        let mut since = Instant::now();
+        loop {
+            // A name server that was restarted knows no brokers for a while.
+            known.extend(listed(client, arguments).await);
+            let lacking = untrusted(client, &known).await;
+            let now = Instant::now();
+            if known.is_empty() || !lacking.is_empty() {
+                since = now;
+            }
+            if now - since >= REGISTRATION {
+                return Exit::Done;
+            }
+            if now >= end {
+                log::complain("timed out waiting for all brokers to present trusted certificates");
+                return Exit::Failed;
+            }
+            if said.as_ref() != Some(&lacking) {
+                for why in &lacking {
+                    log::complain(why);
+                }
+                log::say("waiting for all brokers to present trusted certificates");
+                said = Some(lacking);
+            }
+            tokio::time::sleep(LOOK).await;
+        }
+    })
+}
+
+/// The brokers of the cluster that the name servers list.
+async fn listed(client: &Client, arguments: &Encrypted) -> BTreeSet<String> {
+    let mut addresses = BTreeSet::new();
+    for server in &arguments.name_servers {
+        if let Ok(answer) = client.call(server, &Request::ClusterInfo).await
+            && let Reply::ClusterInfo(list) = answer.reply
+        {
+            let groups = list.brokers.into_values();
+            let own = groups.filter(|group| group.cluster == arguments.cluster);
+            addresses.extend(own.flat_map(|group| group.addresses.into_values()));
+        }
+    }
+    addresses
+}
+
+/// Why brokers are not trusted, of those that can be reached.
+async fn untrusted(client: &Client, addresses: &BTreeSet<String>) -> BTreeSet<String> {
+    let mut lacking = BTreeSet::new();
+    for address in addresses {
+        if let Err(error @ CallError::Untrusted { .. }) = client.certificate(address).await {
+            lacking.insert(error.to_string());
+        }
+    }
+    lacking
+}
+
+/// Does something with a client.
+fn within(access: &Access, only_tls: bool, work: impl AsyncFnOnce(&Client) -> Exit) -> Exit {
+    let client = match client(access, only_tls) {
+        Ok(client) => client,
+        Err(problem) => {
+            log::complain(&told(&problem));
+            return Exit::Usage;
+        }
+    };
+    run_command(async { Ok(work(&client).await) })
+}
+
+/// The request of a command.
+fn request(command: Command) -> Request {
+    let permit = |permission: &str| Request::UpdateBrokerConfiguration {
+        properties: [(PERMISSION_SETTING.to_owned(), permission.to_owned())].into(),
+    };
+    match command {
+        Command::Close => permit(READ_ONLY),
+        Command::Open => permit(OPEN),
+        Command::BrokerConfiguration => Request::BrokerConfiguration,
+        Command::ClusterInfo => Request::ClusterInfo,
+    }
+}
+
+fn client(access: &Access, only_tls: bool) -> Result<Client, Problem> {
+    let credentials = credentials::read(access.credentials.as_deref())?;
+    let encryption = tls::encryption(access.tls.as_deref(), only_tls)?;
+    let timeouts = Timeouts {
+        connect: LIMIT,
+        call: LIMIT,
+    };
+    Ok(Client::new(timeouts)
+        .signing_with(credentials)
+        .encrypting_with(encryption))
+}

@@ -1,0 +1,234 @@
+//! The TLS settings of RocketMQ clients, and the checks that the Secret and the servers fit them.
+
+use std::io::ErrorKind;
+use std::path::Path;
+
+use futures::future::join_all;
+use midships_client_rocketmq::{CallError, Client, Encryption, Request};
+use midships_engine::step::Problem;
+use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY, PRIVATE_KEY};
+use midships_operations_rocketmq::transfer_topic::wish::Wish;
+use midships_operations_rocketmq::{Broker, Desired};
+use rustls::SignatureAlgorithm;
+use rustls::crypto::ring::sign::any_supported_type;
+use rustls::pki_types::PrivateKeyDer;
+use rustls::sign::CertifiedKey;
+
+use super::credentials::masters_of;
+use super::wanted::Wanted;
+use crate::input::certificates::{
+    FIELD, Presented, authorities, certificates, private_key, unusable,
+};
+
+/// The field that says whether plain text is refused.
+const ENFORCED: &str = "tls.enforced";
+
+/// How to speak to servers that present certificates of the authorities in a directory; nothing where no directory is named.
+///
+/// # Errors
+/// When the key of the authorities is missing or has no certificates.
+pub fn encryption(
+    directory: Option<&Path>,
+    is_required: bool,
+) -> Result<Option<Encryption>, Problem> {
+    let Some(directory) = directory else {
+        return Ok(None);
+    };
+    let authorities = authorities(directory)?;
+    let encryption = Encryption::trusting(&authorities, is_required);
+    encryption
+        .map(Some)
+        .map_err(|error| unusable(AUTHORITIES_KEY, error))
+}
+
+/// Sees that servers can use what is in a directory: the certificate, and the private key that belongs to it.
+///
+/// # Errors
+/// When they cannot, with the key of the Secret that is to blame.
+pub fn judge(directory: &Path) -> Result<(), Problem> {
+    Presented::read(directory)?;
+    let key = private_key(directory)?;
+    if !matches!(key, PrivateKeyDer::Pkcs8(_)) {
+        return Err(unusable(
+            PRIVATE_KEY,
+            "RocketMQ requires a PKCS#8 private key (`BEGIN PRIVATE KEY`)",
+        ));
+    }
+    let key = any_supported_type(&key).map_err(|error| unusable(PRIVATE_KEY, error))?;
+    // Java 8 and the Netty of older versions have no others.
+    if !matches!(
+        key.algorithm(),
+        SignatureAlgorithm::RSA | SignatureAlgorithm::ECDSA
+    ) {
+        return Err(unusable(
+            PRIVATE_KEY,
+            format!(
+                "RocketMQ supports RSA and EC keys, not {:?}",
+                key.algorithm()
+            ),
+        ));
+    }
+    CertifiedKey::new(certificates(directory, CERTIFICATE_KEY)?, key)
+        .keys_match()
+        .map_err(|_| {
+            unusable(
+                PRIVATE_KEY,
+                "the private key does not match the certificate in `tls.crt`",
+            )
+        })
+}
+
+/// What is spoken with servers.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+enum Mode {
+    /// Plain text: no Secret is named.
+    Plain,
+    /// TLS, and plain text with whom it cannot be spoken.
+    Permissive,
+    /// TLS only.
+    Enforcing,
+}
+
+/// Why the servers of a release cannot be talked to, or could not any more, if it is for TLS. Those that do not answer say nothing.
+pub async fn refusal(client: &Client, wanted: &Wanted, is_before: bool) -> Option<Problem> {
+    let mode = match (wanted.speaks_tls(), wanted.requires_tls()) {
+        (false, _) => Mode::Plain,
+        (true, false) => Mode::Permissive,
+        (true, true) => Mode::Enforcing,
+    };
+    let servers = match wanted {
+        // What is new after an upgrade may not have begun yet.
+        Wanted::Rocketmq { .. } if !is_before => return None,
+        Wanted::Rocketmq { file, revision } => {
+            let desired = Desired::of(file, *revision);
+            let groups = desired.brokers.iter().map(|broker| broker.name.clone());
+            let elections = Request::Elections {
+                groups: groups.collect(),
+            };
+            [
+                each(&Request::ClusterInfo, desired.name_servers),
+                each(&elections, desired.controllers),
+                each(&Request::BrokerConfiguration, addresses(desired.brokers)),
+            ]
+            .concat()
+        }
+        Wanted::TopicTransfer(file) => {
+            let wish = Wish::of(file, false);
+            let masters = masters_of(client, &wish).await;
+            [
+                each(&Request::ClusterInfo, wish.name_servers),
+                each(&Request::BrokerConfiguration, addresses(masters)),
+            ]
+            .concat()
+        }
+    };
+    let asked = servers
+        .iter()
+        .map(|(address, request)| asked(client, mode, address, request));
+    let why = join_all(asked).await.into_iter().flatten().next()?;
+    Some(match wanted {
+        Wanted::Rocketmq { .. } => Problem {
+            object: if mode == Mode::Enforcing {
+                ENFORCED
+            } else {
+                FIELD
+            }
+            .to_owned(),
+            why,
+            remedy: match mode {
+                Mode::Plain => format!(
+                    "set {FIELD} to the servers' TLS Secret; to disable TLS, first upgrade with only {ENFORCED}=false"
+                ),
+                Mode::Permissive | Mode::Enforcing => format!(
+                    "to enable TLS, first upgrade with only {FIELD}, switch clients to TLS, then set {ENFORCED} to true; to change \
+                     the CA, keep both CAs in `{AUTHORITIES_KEY}` until all servers present new certificates"
+                ),
+            },
+        },
+        Wanted::TopicTransfer(_) => Problem {
+            object: FIELD.to_owned(),
+            why,
+            remedy: format!(
+                "set {FIELD} to a Secret whose `{AUTHORITIES_KEY}` contains the CAs of all source and target servers, or leave it empty if they do not use TLS"
+            ),
+        },
+    })
+}
+
+fn addresses(brokers: Vec<Broker>) -> impl Iterator<Item = String> {
+    brokers.into_iter().map(|broker| broker.address)
+}
+
+fn each(request: &Request, servers: impl IntoIterator<Item = String>) -> Vec<(String, Request)> {
+    let servers = servers.into_iter();
+    servers.map(|address| (address, request.clone())).collect()
+}
+
+/// Why a server cannot be talked to in this mode, if it can be in another.
+async fn asked(client: &Client, mode: Mode, address: &str, request: &Request) -> Option<String> {
+    if mode == Mode::Enforcing {
+        return match client.certificate(address).await {
+            Err(CallError::Untrusted { source, .. }) => Some(format!(
+                "server {address} presents no certificate issued by a CA in the Secret's `{AUTHORITIES_KEY}`: {source}"
+            )),
+            _ => None,
+        };
+    }
+    // A server that refuses plain text closes the connection without a word.
+    let answer = client.call(address, request).await;
+    let is_closed = matches!(&answer, Err(CallError::NoAnswer { source, .. }) if source.kind() != ErrorKind::TimedOut);
+    if !is_closed || !client.speaks_tls(address).await.unwrap_or_default() {
+        return None;
+    }
+    let why = match mode {
+        Mode::Plain => "but no TLS Secret is set",
+        Mode::Permissive | Mode::Enforcing => {
+            "but its certificate was not issued by a CA in the Secret"
+        }
+    };
+    Some(format!("server {address} requires TLS, {why}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use rcgen::PKCS_ED25519;
+
+    use super::*;
+    use crate::input::certificates::tests::{directory, secret, secret_of};
+
+    #[test]
+    fn a_secret_of_an_authority_its_certificate_and_key_is_taken() {
+        let secret = directory(&secret());
+        judge(secret.path()).unwrap();
+        let presented = Presented::read(secret.path()).unwrap();
+        assert!(presented.lasts(Duration::from_hours(24)));
+        assert!(!presented.lasts(Duration::from_secs(70_000_000_000)));
+        assert!(encryption(Some(secret.path()), true).unwrap().is_some());
+        assert!(encryption(None, true).unwrap().is_none());
+    }
+
+    #[test]
+    fn a_secret_that_servers_cannot_use_is_refused_with_its_key() {
+        let ([ca, own, key], [other_ca, other, other_key]) = (secret(), secret());
+        let sec1 = (PRIVATE_KEY, key.1.replace("PRIVATE KEY", "EC PRIVATE KEY"));
+        let words = (CERTIFICATE_KEY, "no certificate".to_owned());
+        for (keys, told) in [
+            (vec![ca.clone(), own.clone()], "`tls.key`"),
+            (vec![own.clone(), key.clone()], "`ca.crt`"),
+            (vec![ca.clone(), words, key.clone()], "`tls.crt`"),
+            (vec![other_ca, own.clone(), key.clone()], "`tls.crt`"),
+            (vec![ca.clone(), own.clone(), other_key], "does not match"),
+            (vec![ca.clone(), own, sec1], "PKCS#8"),
+            (vec![ca, other, key], "`tls.crt`"),
+            (secret_of(&PKCS_ED25519).to_vec(), "ED25519"),
+        ] {
+            let secret = directory(&keys);
+            let problem = judge(secret.path()).unwrap_err();
+            assert_eq!(problem.object, FIELD);
+            assert!(problem.why.contains(told), "{told}: {problem:?}");
+            assert!(!format!("{problem:?}").contains("BEGIN EC"), "{problem:?}");
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! The arguments that several commands share.
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueEnum};
+
+/// The mounted input of a Job.
+#[derive(Args, Debug)]
+pub struct Source {
+    /// Path to desired.json, from the hook's ConfigMap
+    #[arg(long, value_name = "FILE")]
+    pub desired: PathBuf,
+    #[command(flatten)]
+    pub access: Access,
+}
+
+/// How servers are asked.
+#[derive(Args, Clone, Debug)]
+pub struct Access {
+    /// Directory with credentials, laid out like a mounted Secret: accessKey and secretKey (RocketMQ) or password (Redis)
+    #[arg(long, value_name = "DIRECTORY")]
+    pub credentials: Option<PathBuf>,
+    /// Directory with the CA certificate in ca.crt; enables TLS
+    #[arg(long, value_name = "DIRECTORY")]
+    pub tls: Option<PathBuf>,
+}
+
+/// When Helm runs an operation.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
+pub enum Phase {
+    /// Pre-upgrade and pre-rollback hook: validate the change and prepare the cluster
+    Before,
+    /// Post-install, post-upgrade and post-rollback hook: reconcile the cluster
+    After,
+    /// Pre-delete hook: roll back the operation if that is still possible
+    Delete,
+}
+
+impl Phase {
+    /// The phase of an upgrade, unless a release is deleted.
+    pub fn around_an_upgrade(self) -> Option<midships_engine::step::Phase> {
+        match self {
+            Self::Before => Some(midships_engine::step::Phase::Before),
+            Self::After => Some(midships_engine::step::Phase::After),
+            Self::Delete => None,
+        }
+    }
+}
+
+/// How an answer is printed.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
+pub enum Output {
+    /// Human-readable tables
+    Text,
+    /// One JSON document
+    Json,
+}
+
+/// Output format for a topology.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
+pub enum Drawing {
+    /// Human-readable tables
+    Text,
+    /// A JSON document
+    Json,
+    /// A Graphviz DOT graph
+    Graphviz,
+}
+
+/// Parses `HOST:PORT`.
+pub fn address(text: &str) -> Result<String, String> {
+    if midships_client_rocketmq::is_address(text) {
+        Ok(text.to_owned())
+    } else {
+        Err(
+            "expected HOST:PORT with a port from 1 to 65535, such as shop-name-server-0:9876"
+                .to_owned(),
+        )
+    }
+}
+
+/// The name of the Job that this process runs in, if any.
+pub fn job_name() -> Option<String> {
+    std::env::var("MIDSHIPS_JOB")
+        .ok()
+        .filter(|name| !name.is_empty())
+}

@@ -1,0 +1,150 @@
+//! Reads and validates a mounted TLS Secret.
+
+use std::io::ErrorKind;
+use std::path::Path;
+use std::time::Duration;
+
+use midships_client_redis::{Authorities, TlsError};
+use midships_engine::step::Problem;
+use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY, PRIVATE_KEY};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
+
+/// The field that names the Secret, in every chart that has one.
+pub const FIELD: &str = "tls.secretName";
+
+/// The authorities in a directory into which a Secret is mounted.
+pub fn authorities(directory: &Path) -> Result<Authorities, Problem> {
+    let certificates = certificates(directory, AUTHORITIES_KEY)?;
+    Authorities::new(certificates).map_err(|error| unusable(AUTHORITIES_KEY, error))
+}
+
+/// What servers present, from the directory into which their Secret is mounted.
+#[derive(Debug)]
+pub struct Presented {
+    chain: Vec<CertificateDer<'static>>,
+    authorities: Authorities,
+}
+
+impl Presented {
+    /// Reads the certificate and sees that the authorities beside it have issued it.
+    ///
+    /// # Errors
+    /// When a key is missing, has something else, or the certificate is not trusted.
+    pub fn read(directory: &Path) -> Result<Self, Problem> {
+        let presented = Self {
+            chain: certificates(directory, CERTIFICATE_KEY)?,
+            authorities: authorities(directory)?,
+        };
+        presented
+            .judge(UnixTime::now())
+            .map_err(|error| unusable(CERTIFICATE_KEY, error))?;
+        Ok(presented)
+    }
+
+    fn judge(&self, moment: UnixTime) -> Result<(), TlsError> {
+        self.authorities.trust(&self.chain, moment)
+    }
+
+    /// Whether this is the servers' own certificate.
+    pub fn is(&self, certificate: &CertificateDer<'_>) -> bool {
+        self.chain.first().is_some_and(|own| own == certificate)
+    }
+
+    /// Whether it is trusted after some time still.
+    pub fn lasts(&self, time: Duration) -> bool {
+        let now = Duration::from_secs(UnixTime::now().as_secs());
+        self.judge(UnixTime::since_unix_epoch(now + time)).is_ok()
+    }
+}
+
+pub fn private_key(directory: &Path) -> Result<PrivateKeyDer<'static>, Problem> {
+    let text = content(directory, PRIVATE_KEY)?;
+    PrivateKeyDer::from_pem_slice(&text)
+        .map_err(|_| unusable(PRIVATE_KEY, "no PEM private key found"))
+}
+
+pub fn certificates(directory: &Path, key: &str) -> Result<Vec<CertificateDer<'static>>, Problem> {
+    let text = content(directory, key)?;
+    let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text).collect();
+    match certificates {
+        Ok(certificates) if !certificates.is_empty() => Ok(certificates),
+        _ => Err(unusable(key, "no PEM certificate found")),
+    }
+}
+
+fn content(directory: &Path, key: &str) -> Result<Vec<u8>, Problem> {
+    let path = directory.join(key);
+    let why = match std::fs::read(&path) {
+        Ok(content) if !content.is_empty() => return Ok(content),
+        Err(error) if error.kind() != ErrorKind::NotFound => {
+            return Err(unusable(key, format!("{}: {error}", path.display())));
+        }
+        _ => "the Secret does not exist, or has no value for key",
+    };
+    Err(Problem {
+        object: FIELD.to_owned(),
+        why: format!("{why} `{key}` ({})", directory.display()),
+        remedy: remedy(key),
+    })
+}
+
+/// What can be done about a Secret whose key cannot be used.
+fn remedy(key: &str) -> String {
+    format!(
+        "set {FIELD} to a Secret in the release's namespace whose key `{key}` contains {}",
+        match key {
+            AUTHORITIES_KEY => "the trusted CA certificates",
+            CERTIFICATE_KEY => "an unexpired server certificate issued by a CA in `ca.crt`",
+            _ => "the certificate's RSA or EC private key in PKCS#8 format",
+        }
+    )
+}
+
+/// What is wrong with a key of the Secret.
+pub fn unusable(key: &str, why: impl std::fmt::Display) -> Problem {
+    Problem {
+        object: FIELD.to_owned(),
+        why: format!("key `{key}` of the Secret is invalid: {why}"),
+        remedy: remedy(key),
+    }
+}
+
+#[cfg(test)]
+pub mod tests {
+    use rcgen::{
+        BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair,
+        PKCS_ECDSA_P256_SHA256, SignatureAlgorithm,
+    };
+
+    use super::*;
+
+    /// Keys of a Secret: an authority, and the certificate and private key that it has issued.
+    pub fn secret() -> [(&'static str, String); 3] {
+        secret_of(&PKCS_ECDSA_P256_SHA256)
+    }
+
+    /// The same, where the private key is of an algorithm.
+    pub fn secret_of(algorithm: &'static SignatureAlgorithm) -> [(&'static str, String); 3] {
+        let mut of_authority = CertificateParams::new(Vec::new()).unwrap();
+        of_authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        let key = || KeyPair::generate_for(algorithm).unwrap();
+        let authority = CertifiedIssuer::self_signed(of_authority, key()).unwrap();
+        let own = key();
+        let of_server = CertificateParams::new(vec!["servers".to_owned()]).unwrap();
+        let certificate = of_server.signed_by(&own, &authority).unwrap();
+        [
+            (AUTHORITIES_KEY, authority.pem()),
+            (CERTIFICATE_KEY, certificate.pem()),
+            (PRIVATE_KEY, own.serialize_pem()),
+        ]
+    }
+
+    pub fn directory(keys: &[(&str, String)]) -> tempfile::TempDir {
+        let directory = tempfile::tempdir().unwrap();
+        for (key, content) in keys {
+            std::fs::write(directory.path().join(key), content).unwrap();
+        }
+        directory
+    }
+}

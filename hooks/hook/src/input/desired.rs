@@ -1,0 +1,371 @@
+//! Reads a hook ConfigMap: `desired.json`, the Helm revision and `rendering.json`.
+
+use std::path::Path;
+
+use midships_engine::remedy::Remedy::Upgrade;
+use midships_engine::step::Problem;
+use midships_model::desired::{ANNOTATION, Desired, FORMAT};
+use midships_model::model::{ChartValues, Model};
+use midships_model::rules::{Release, Subject, check};
+use midships_operations_guards::rendering::Rendering;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use snafu::{ResultExt, Snafu, ensure};
+
+use crate::output::failure::Failure;
+
+/// Why a desired state cannot be used.
+#[derive(Debug, Snafu)]
+pub enum Error {
+    /// The file cannot be read.
+    #[snafu(display(
+        "{path}: cannot read the file: {source}; pass the path of desired.json with --desired"
+    ))]
+    Unread {
+        /// The file.
+        path: String,
+        /// What was wrong.
+        source: std::io::Error,
+    },
+    /// The file is empty: a Job that a person starts gets it from an annotation.
+    #[snafu(display(
+        "{path}: the file is empty because the Job's pod has no annotation `{ANNOTATION}`"
+    ))]
+    Absent {
+        /// The file.
+        path: String,
+    },
+    /// The file is no JSON object.
+    #[snafu(display("{path}: invalid JSON: {source}"))]
+    NotJson {
+        /// The file.
+        path: String,
+        /// What was wrong.
+        source: serde_json::Error,
+    },
+    /// It was written in a format that this program does not know.
+    #[snafu(display(
+        "{path}: format is {found}, but this version of midships-hook supports only format {FORMAT}"
+    ))]
+    UnknownFormat {
+        /// The file.
+        path: String,
+        /// What stands there.
+        found: String,
+    },
+    /// It is about a chart that this program does not know.
+    #[snafu(display(
+        "{path}: chart is {found}; supported charts: `{}`", known.join("`, `")
+    ))]
+    UnknownChart {
+        /// The file.
+        path: String,
+        /// What stands there.
+        found: String,
+        /// The charts that may stand there.
+        known: Vec<&'static str>,
+    },
+    /// Its fields are not those of the model.
+    #[snafu(display("{path}: the values do not match this version of midships-hook: {source}"))]
+    Unfit {
+        /// The file.
+        path: String,
+        /// What was wrong.
+        source: serde_json::Error,
+    },
+    /// The model of this program is at fault.
+    #[snafu(display("{path}: {source}; this is a bug"))]
+    Describe {
+        /// The file.
+        path: String,
+        /// Why.
+        source: midships_model::description::DescriptionError,
+    },
+    /// Its values break rules between fields.
+    #[snafu(display("{path}: {findings}"))]
+    Broken {
+        /// The file.
+        path: String,
+        /// The findings, joined.
+        findings: String,
+    },
+}
+
+impl Error {
+    /// The refusal that it is, or nothing where the command line is to blame.
+    pub fn problem(&self) -> Option<Problem> {
+        let remedy = match self {
+            Self::Unread { .. } => return None,
+            Self::Absent { .. } => {
+                "start the transfer from the console, or install the rocketmq-topic-transfer chart"
+            }
+            Self::NotJson { .. } | Self::UnknownChart { .. } => {
+                "use the desired.json rendered by the chart"
+            }
+            Self::UnknownFormat { .. } | Self::Unfit { .. } | Self::Describe { .. } => {
+                "set `hook.image` to the same midships version as the chart"
+            }
+            Self::Broken { .. } => &format!("correct these values and {Upgrade} again"),
+        };
+        Some(Problem {
+            object: "desired state".to_owned(),
+            why: self.to_string(),
+            remedy: remedy.to_owned(),
+        })
+    }
+}
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        error
+            .problem()
+            .map_or_else(|| Self::Usage(error.to_string()), Self::Refused)
+    }
+}
+
+/// A `desired.json` in a supported format, whose values are not validated yet.
+#[derive(Clone, Debug)]
+pub struct File {
+    path: String,
+    document: Value,
+    /// The Helm revision, if known.
+    pub revision: Option<u64>,
+    /// What only the chart's templates know.
+    pub rendering: Rendering,
+}
+
+impl File {
+    /// Reads `desired.json` and the other keys of its mounted ConfigMap.
+    pub fn read(path: &Path) -> Result<Self, Error> {
+        let name = path.display().to_string();
+        let text = std::fs::read(path).context(UnreadSnafu { path: &name })?;
+        Self::parse(&name, &text, |key| {
+            std::fs::read_to_string(path.with_file_name(key)).ok()
+        })
+    }
+
+    /// Parses `desired.json` and the other keys of its ConfigMap. `path` is only used in messages.
+    pub fn parse(
+        path: &str,
+        text: &[u8],
+        key: impl Fn(&str) -> Option<String>,
+    ) -> Result<Self, Error> {
+        Ok(Self {
+            path: path.to_owned(),
+            document: parse(path, text)?,
+            revision: key("revision").and_then(|text| text.trim().parse().ok()),
+            rendering: Rendering::read(key).context(UnfitSnafu { path })?,
+        })
+    }
+
+    /// The values, before validation.
+    pub fn values(&self) -> &Value {
+        &self.document["values"]
+    }
+
+    /// Replaces the field at a JSON pointer, if it exists.
+    pub fn set(&mut self, pointer: &str, value: Value) {
+        if let Some(field) = self.document.pointer_mut(pointer) {
+            *field = value;
+        }
+    }
+
+    /// The chart name, or an empty string.
+    pub fn chart(&self) -> &str {
+        self.document["chart"].as_str().unwrap_or_default()
+    }
+
+    /// Deserializes the values and checks the chart's rules.
+    pub fn typed<V: ChartValues>(&self) -> Result<Desired<V>, Error>
+    where
+        Desired<V>: DeserializeOwned,
+    {
+        if self.chart() != V::CHART {
+            return Err(self.unknown_chart(vec![V::CHART]));
+        }
+        typed(&self.path, self.document.clone())
+    }
+
+    /// The desired state with its values as JSON.
+    pub fn untyped(&self) -> Option<Desired<Value>> {
+        serde_json::from_value(self.document.clone()).ok()
+    }
+
+    /// The error for a chart that is not one of `known`.
+    pub fn unknown_chart(&self, known: Vec<&'static str>) -> Error {
+        Error::UnknownChart {
+            path: self.path.clone(),
+            found: self.document["chart"].to_string(),
+            known,
+        }
+    }
+}
+
+/// Whether the chart was rendered without a cluster, as Argo CD does. There is then no Helm release, and `lookup` found nothing.
+pub fn is_offline() -> bool {
+    std::env::var_os("MIDSHIPS_RENDERED_OFFLINE").is_some()
+}
+
+/// A file of a known format.
+fn parse(path: &str, text: &[u8]) -> Result<Value, Error> {
+    ensure!(!text.trim_ascii().is_empty(), AbsentSnafu { path });
+    let mut document: Value = serde_json::from_slice(text).context(NotJsonSnafu { path })?;
+    let format = document.get("format").unwrap_or(&Value::Null);
+    ensure!(
+        *format == FORMAT,
+        UnknownFormatSnafu {
+            path,
+            found: format.to_string()
+        }
+    );
+    // Helm hands `global` to every chart that another one depends on; it is no value of ours.
+    if let Some(values) = document.get_mut("values").and_then(Value::as_object_mut) {
+        values.remove("global");
+    }
+    Ok(document)
+}
+
+/// The values of a chart that break none of its rules.
+fn typed<V: ChartValues>(path: &str, document: Value) -> Result<Desired<V>, Error>
+where
+    Desired<V>: DeserializeOwned,
+{
+    let desired: Desired<V> = serde_json::from_value(document).context(UnfitSnafu { path })?;
+    let release = Release {
+        name: desired.release.clone(),
+        namespace: desired.namespace.clone(),
+    };
+    let subject = Subject {
+        values: &desired.values,
+        // The chart has checked an overridden name, and the release name then does not matter.
+        release: (midships_model::model::full_name(V::CHART, &release.name) == desired.full_name)
+            .then_some(&release),
+    };
+    let description = Model::of::<V>()
+        .description()
+        .context(DescribeSnafu { path })?;
+    let findings = check(V::RULES, &subject, &description).context(UnfitSnafu { path })?;
+    let joined: Vec<String> = findings.iter().map(ToString::to_string).collect();
+    ensure!(
+        findings.is_empty(),
+        BrokenSnafu {
+            path,
+            findings: joined.join("; ")
+        }
+    );
+    Ok(desired)
+}
+
+#[cfg(test)]
+pub mod tests {
+    use midships_model::{rocketmq, rocketmq_topic_transfer};
+    use serde_json::json;
+
+    use super::*;
+
+    fn parse_rocketmq(path: &str, text: &[u8]) -> Result<rocketmq::Desired, Error> {
+        File::parse(path, text, |_| None)?.typed()
+    }
+
+    /// The desired state of a release with the chart's defaults.
+    pub fn document() -> Value {
+        json!({
+            "format": 1, "chart": "rocketmq", "chartVersion": "0.1.0", "release": "orders", "namespace": "shop",
+            "fullName": "orders-rocketmq", "templates": {"broker": "b"}, "values": rocketmq::Values::default()
+        })
+    }
+
+    fn refusal(document: &Value) -> String {
+        let error = parse_rocketmq("desired.json", document.to_string().as_bytes()).unwrap_err();
+        assert!(error.problem().is_some());
+        error.to_string()
+    }
+
+    #[test]
+    fn the_charts_defaults_are_read_with_or_without_helms_global() {
+        let mut document = document();
+        let read = parse_rocketmq("desired.json", document.to_string().as_bytes()).unwrap();
+        assert_eq!(read.values, rocketmq::Values::default());
+        document["values"]["global"] = json!({"imageRegistry": "x"});
+        assert_eq!(
+            parse_rocketmq("desired.json", document.to_string().as_bytes()).unwrap(),
+            read
+        );
+    }
+
+    #[test]
+    fn what_this_version_does_not_know_is_refused_with_its_name() {
+        let changed = |pointer: &str, value: Value| {
+            let mut document = document();
+            *document.pointer_mut(pointer).unwrap() = value;
+            refusal(&document)
+        };
+        assert!(changed("/format", json!(2)).contains("format is 2"));
+        assert!(changed("/chart", json!("redis")).contains("chart is \"redis\""));
+        assert!(changed("/values/nameServers/count", json!(-1)).contains("-1"));
+        assert!(changed("/values/nameServers", json!({"counts": 1})).contains("counts"));
+        let mut missing = document();
+        missing.as_object_mut().unwrap().remove("format");
+        assert!(refusal(&missing).contains("format is null"));
+        assert!(
+            parse_rocketmq("desired.json", b"{")
+                .unwrap_err()
+                .problem()
+                .is_some()
+        );
+    }
+
+    #[test]
+    fn a_broken_rule_is_refused_with_its_path() {
+        let mut document = document();
+        document["values"]["nameServers"]["heapMegabytes"] = json!(100_000);
+        assert!(
+            refusal(&document).contains("nameServers.heapMegabytes"),
+            "{}",
+            refusal(&document)
+        );
+    }
+
+    #[test]
+    fn a_file_that_cannot_be_read_is_a_matter_of_the_command_line() {
+        let error = File::read(Path::new("/nonexistent/desired.json")).unwrap_err();
+        assert!(error.problem().is_none());
+        assert!(
+            error
+                .to_string()
+                .starts_with("/nonexistent/desired.json: cannot read the file")
+        );
+    }
+
+    /// The desired state of a release that moves a topic.
+    pub fn transfer_document() -> Value {
+        let mut values = rocketmq_topic_transfer::Values::default();
+        "orders".clone_into(&mut values.topic);
+        "old".clone_into(&mut values.source.release);
+        "new".clone_into(&mut values.target.release);
+        json!({
+            "format": 1, "chart": "rocketmq-topic-transfer", "chartVersion": "0.1.0", "release": "move",
+            "namespace": "shop", "fullName": "move-rocketmq-topic-transfer", "templates": {}, "values": values
+        })
+    }
+
+    /// A document as the file of revision 3.
+    pub fn file(document: &Value) -> File {
+        File::parse("desired.json", document.to_string().as_bytes(), |key| {
+            (key == "revision").then(|| "3".to_owned())
+        })
+        .unwrap()
+    }
+
+    #[test]
+    fn each_chart_is_read_as_its_own_and_no_other_one() {
+        assert_eq!(file(&document()).revision, Some(3));
+        file(&transfer_document())
+            .typed::<rocketmq_topic_transfer::Values>()
+            .unwrap();
+        let told = refusal(&transfer_document());
+        assert!(
+            told.contains("chart is \"rocketmq-topic-transfer\"; supported charts: `rocketmq`")
+        );
+    }
+}

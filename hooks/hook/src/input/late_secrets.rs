@@ -1,0 +1,103 @@
+//! Secrets that the same apply creates, directly or through a controller such as cert-manager or External Secrets.
+
+use std::path::Path;
+use std::time::Duration;
+
+use midships_engine::step::Problem;
+use midships_model::change::{Change, Effect};
+
+use super::arguments::Access;
+use crate::output::log;
+
+/// How long a controller may need to create a Secret, and the kubelet to mount it.
+pub const MOUNT_SECONDS: u64 = 180;
+
+/// Whether a directory is the mount of an optional Secret that does not exist. The kubelet's own entries start with two dots.
+pub fn is_empty(mount: &Path) -> bool {
+    std::fs::read_dir(mount).is_ok_and(|entries| {
+        entries
+            .flatten()
+            .all(|entry| entry.file_name().to_string_lossy().starts_with(".."))
+    })
+}
+
+/// Names a Secret for access to the servers that does not exist.
+pub fn missing(access: &Access) -> Option<String> {
+    let mounts = [
+        (&access.credentials, "the credentials Secret"),
+        (&access.tls, "the Secret in tls.secretName"),
+    ];
+    mounts
+        .into_iter()
+        .find(|(mount, _)| mount.as_deref().is_some_and(is_empty))
+        .map(|(_, name)| name.to_owned())
+}
+
+/// Waits until `missing` names nothing. After a timeout, the code that reads the Secret reports it.
+pub fn wait(missing: impl Fn() -> Option<String>) {
+    for second in 0..MOUNT_SECONDS {
+        let Some(missing) = missing() else { return };
+        if second % 30 == 0 {
+            log::note(&format!(
+                "waiting for {missing}; create it, or correct the name"
+            ));
+        }
+        std::thread::sleep(Duration::from_secs(1));
+    }
+}
+
+/// Without its Secret, the pre-upgrade Job cannot reach the servers. Checks that the changes can be applied without it.
+pub fn check_deferrable(missing: &str, changes: &[Change]) -> Result<(), Problem> {
+    for Change {
+        path, effect, text, ..
+    } in changes
+    {
+        let is_access = ["authentication.", "accessControl.", "tls."]
+            .iter()
+            .any(|section| path.starts_with(section));
+        match effect {
+            Effect::Refused => return Err(Problem::new(path, text, "restore the previous value")),
+            Effect::Operation(_) if !is_access => {
+                return Err(Problem::new(
+                    path,
+                    format!(
+                        "this change needs access to the servers before the apply, but {missing} does not exist yet"
+                    ),
+                    "correct the name, or add the Secret first and change this field afterwards",
+                ));
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use midships_model::model::Model;
+    use midships_model::redis_cluster::Values;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_scale_in_is_never_applied_unchecked() {
+        let model = Model::of::<Values>();
+        let (description, mut old) = (model.description().unwrap(), json!(Values::default()));
+        let mut new = old.clone();
+        new["authentication"]["source"] = json!("Secret");
+        new["authentication"]["secretName"] = json!("late");
+        new["server"]["resources"]["requests"]["cpu"] = json!("123m");
+        assert_eq!(
+            check_deferrable("late", &model.assess(&old, &new, &description).changes),
+            Ok(())
+        );
+        old["shards"]["count"] = json!(9);
+        assert_eq!(
+            check_deferrable("late", &model.assess(&old, &new, &description).changes)
+                .unwrap_err()
+                .object,
+            "shards.count"
+        );
+    }
+}

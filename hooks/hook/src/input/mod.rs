@@ -1,0 +1,7 @@
+//! Reads and validates what a Job is given: its arguments, its ConfigMap and its mounted Secrets.
+
+pub mod arguments;
+pub mod certificates;
+pub mod desired;
+pub mod late_secrets;
+pub mod secrets;

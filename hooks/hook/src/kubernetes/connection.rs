@@ -1,0 +1,57 @@
+//! The async runtime, the Kubernetes client and the identity of this process.
+
+use midships_client_kubernetes::Client;
+use tokio::runtime::Runtime;
+
+use crate::output::clock::Clock;
+use crate::output::exit::Exit;
+use crate::output::failure::Failure;
+use crate::output::log;
+
+/// The environment variable with the name of a Job's pod.
+pub const IDENTITY: &str = "MIDSHIPS_IDENTITY";
+
+/// One thread is enough: the program waits most of the time.
+pub fn runtime() -> Result<Runtime, String> {
+    tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .map_err(|error| format!("unable to start: {error}"))
+}
+
+/// Runs a future to its end. Call it outside any async runtime.
+pub fn block_on<T>(work: impl Future<Output = T>) -> Result<T, Failure> {
+    Ok(runtime().map_err(Failure::Crash)?.block_on(work))
+}
+
+/// Connects to Kubernetes and runs `work`. Call it outside any async runtime.
+pub fn with_client<T>(
+    namespace: &str,
+    work: impl AsyncFnOnce(&Client) -> Result<T, Failure>,
+) -> Result<T, Failure> {
+    block_on(async { work(&Client::connect(Some(namespace)).await?).await })?
+}
+
+/// Runs a command. An error goes to standard error, and its exit code asks for a retry.
+pub fn run_command(
+    command: impl Future<Output = Result<Exit, Box<dyn std::error::Error>>>,
+) -> Exit {
+    runtime()
+        .map_err(Into::into)
+        .and_then(|runtime| runtime.block_on(command))
+        .unwrap_or_else(|error| {
+            log::complain(&error.to_string());
+            Exit::Crash
+        })
+}
+
+/// A name that no other process has: the pod's or the host's, with the process and its start.
+pub fn identity(clock: Clock) -> String {
+    let host = std::env::var(IDENTITY).unwrap_or_else(|_| {
+        rustix::system::uname()
+            .nodename()
+            .to_string_lossy()
+            .into_owned()
+    });
+    format!("{host}/{}-{:x}", std::process::id(), clock.now())
+}

@@ -1,0 +1,167 @@
+//! Finds the clusters of a Helm release by their journals, and reads what queries need of them.
+
+use midships_client_kubernetes::{Client, Error, Store};
+use midships_engine::remedy::Remedy::Reapply;
+use midships_engine::world::{LeaseRecord, StoreFault, Stored};
+use midships_questions_releases::access::Access;
+use midships_questions_releases::details::TRANSFER;
+use midships_questions_releases::family::Family;
+use midships_questions_releases::{Api, Place, Refusal, families};
+use serde::de::DeserializeOwned;
+
+use super::connection::run_command;
+use crate::output::exit::Exit;
+use crate::output::log;
+
+/// The prefix of the journal keys under which the guards record their plans.
+pub const GUARD_JOURNAL: &str = "guards.";
+/// What the name of a journal's `ConfigMap` ends with, after the cluster's full name.
+const JOURNAL: &str = "-journal";
+
+/// A client for a namespace, or for the one that the kubeconfig names, and the clusters of a release there.
+///
+/// # Errors
+/// When there is no way to the API server, or it does not answer.
+pub async fn find(namespace: Option<&str>, release: &str) -> Result<(Client, Vec<String>), Error> {
+    let client = Client::connect(namespace).await?;
+    let found = of_release(&client, release).await?;
+    Ok((client, found))
+}
+
+/// The full names of a release's clusters, sorted. A release of this project's charts has one once
+/// Helm has applied it, any other has none. `RELEASE/FULLNAME` selects one subchart of an umbrella release.
+/// A full name alone also works if no release has that name.
+///
+/// # Errors
+/// When the API server does not answer.
+pub async fn of_release(client: &Client, release: &str) -> Result<Vec<String>, Error> {
+    let (release, selected) = release.split_once('/').unwrap_or((release, ""));
+    let mut maps = client.config_maps_of_release(release).await?;
+    if maps.is_empty() {
+        maps = client.config_maps_of_cluster(release).await?;
+    }
+    Ok(maps
+        .iter()
+        .filter_map(|map| map.name.strip_suffix(JOURNAL))
+        .filter(|name| selected.is_empty() || *name == selected)
+        .map(str::to_owned)
+        .collect())
+}
+
+/// The clusters among them, without what a person asks for beside them: that has a journal of its own and goes on whatever Helm does.
+#[must_use]
+pub fn without_asked_for(found: &[String]) -> Vec<String> {
+    let is_asked_for = |name: &String| {
+        let cluster = name.strip_suffix(TRANSFER);
+        cluster.is_some_and(|cluster| found.iter().any(|other| other == cluster))
+    };
+    let clusters = found.iter().filter(|name| !is_asked_for(name));
+    clusters.cloned().collect()
+}
+
+/// The journal of a cluster and its lease.
+///
+/// # Errors
+/// Says which of them cannot be read, and why.
+pub async fn read(client: &Client, full_name: &str) -> Result<(Stored, LeaseRecord), String> {
+    let mut store = Store::new(client.clone(), full_name);
+    let journal = store.read_journal().await;
+    let journal = journal.map_err(|fault| unread("journal", &fault))?;
+    let lease = store.read_lease().await;
+    let lease = lease.map_err(|fault| unread("lease", &fault))?;
+    Ok((journal, lease))
+}
+
+/// That there is no such release, in words.
+pub fn absent(release: &str) -> String {
+    format!(
+        "release {release}: no journal found; check the release name and --namespace with `helm list --all-namespaces`"
+    )
+}
+
+/// Why journal or lease could not be used, in words.
+pub fn unread(what: &str, fault: &StoreFault) -> String {
+    match fault {
+        StoreFault::Conflict => format!("{what}: conflict with a concurrent update"),
+        StoreFault::Forbidden { why } | StoreFault::Unanswered { why } => format!("{what}: {why}"),
+        StoreFault::Missing { object } => {
+            format!("{what}: {object} does not exist; to recreate it, {Reapply}")
+        }
+        StoreFault::Interrupted(interrupted) => format!("{what}: {}", interrupted.why),
+    }
+}
+
+/// The API server with the rights of whoever runs this program.
+pub struct Person(pub Client);
+
+impl Api for Person {
+    async fn ask<T: DeserializeOwned + Send>(
+        &self,
+        object: &str,
+        request: http::Request<Vec<u8>>,
+    ) -> Result<T, Refusal> {
+        let answer = self.0.request(object, request).await;
+        answer.map_err(|error| Refusal {
+            status: match error {
+                Error::Refused { code, .. } => code,
+                _ => 502,
+            },
+            detail: error.to_string(),
+        })
+    }
+}
+
+/// Finds a release and runs a query against its servers.
+pub fn query(
+    namespace: Option<&str>,
+    release: &str,
+    run: impl AsyncFnOnce(&Family, &Access) -> Result<Exit, Refusal>,
+) -> Exit {
+    run_command(async {
+        let (client, found) = find(namespace, release).await?;
+        let mut found = without_asked_for(&found);
+        if found.len() > 1 {
+            let names: Vec<_> = found
+                .iter()
+                .map(|name| format!("{release}/{name}"))
+                .collect();
+            log::complain(&format!(
+                "release {release} has several clusters; use one of: {}",
+                names.join(", ")
+            ));
+            return Ok(Exit::Usage);
+        }
+        let Some(full_name) = found.pop() else {
+            log::complain(&absent(release));
+            return Ok(Exit::Refused);
+        };
+        let place = Place {
+            namespace: client.namespace().to_owned(),
+            full_name,
+        };
+        let reached = families::access(&Person(client), &place).await;
+        let (family, access) = reached.map_err(|refusal| refusal.detail)?;
+        Ok(run(family, &access)
+            .await
+            .map_err(|refusal| refusal.detail)?)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_a_person_asks_for_is_no_cluster_of_its_own() {
+        let names = |names: &[&str]| {
+            names
+                .iter()
+                .map(|name| (*name).to_owned())
+                .collect::<Vec<_>>()
+        };
+        let found = names(&["old-rocketmq", "old-rocketmq-transfer"]);
+        assert_eq!(without_asked_for(&found), ["old-rocketmq"]);
+        let alone = names(&["my-transfer"]);
+        assert_eq!(without_asked_for(&alone), alone);
+    }
+}

@@ -1,0 +1,5 @@
+//! Connects to the Kubernetes API and finds releases in it.
+
+pub mod admission;
+pub mod connection;
+pub mod lookup;

@@ -1,0 +1,7 @@
+//! Log lines, query responses, failure summaries and exit codes.
+
+pub mod clock;
+pub mod exit;
+pub mod failure;
+pub mod log;
+pub mod response;

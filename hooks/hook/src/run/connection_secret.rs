@@ -1,0 +1,198 @@
+//! Writes the Secret `FULLNAME-connection` from the chart's input and the Job's mounted credentials.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use k8s_openapi::api::core::v1::{ConfigMap, Secret};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use midships_client_kubernetes::dynamic::Kind;
+use midships_client_kubernetes::objects::CLUSTER_LABEL;
+use midships_client_kubernetes::{Client, Error};
+use midships_engine::step::Problem;
+use midships_operations_guards::Rollout;
+use midships_operations_guards::objects::{Object, reference};
+use midships_operations_guards::rendering::Connection;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde_json::{Value, json};
+
+use super::guards::replacing_owners;
+use crate::output::failure::Failure;
+use crate::output::log;
+
+/// Everything except the unreserved characters of a URI.
+const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
+    .remove(b'-')
+    .remove(b'.')
+    .remove(b'_')
+    .remove(b'~');
+
+/// How far a run has come.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Stage {
+    /// Nothing has changed yet. Only checks that the name is free.
+    Checking,
+    /// The servers may not accept a new password yet. Creates a missing Secret, so that applications in the same release can start.
+    Pending,
+    /// The mounted password is the one that clients should use.
+    Applied,
+}
+
+/// The keys of the Secret. `None` while the credentials do not exist.
+fn entries(
+    connection: &Connection,
+    credentials: Option<&Path>,
+) -> Option<BTreeMap<String, String>> {
+    let mut data = connection.data.clone();
+    for (key, file) in &connection.files {
+        let text = std::fs::read_to_string(credentials?.join(file)).ok()?;
+        data.insert(key.clone(), text.trim_end_matches('\n').to_owned());
+    }
+    let [host, port, username, password] = ["host", "port", "username", "password"].map(|key| {
+        utf8_percent_encode(data.entry(key.to_owned()).or_default(), RESERVED).to_string()
+    });
+    let login = if password.is_empty() {
+        String::new()
+    } else {
+        format!("{username}:{password}@")
+    };
+    data.entry("uri".to_owned()).or_insert_with(|| {
+        format!(
+            "{}://{login}{host}:{port}{}",
+            connection.scheme, connection.path
+        )
+    });
+    Some(data)
+}
+
+/// The ConfigMap that owns the Secret. Before Helm has created the one with the Secret's name, an uninstall must delete it too.
+async fn owner(
+    client: &Client,
+    rollout: &Rollout,
+    connection: &Connection,
+) -> Result<Option<OwnerReference>, Error> {
+    for name in [&connection.secret, &rollout.object("journal")] {
+        if let Some(map) = client.get::<ConfigMap>(name).await? {
+            return Ok(Some(reference(&map)));
+        }
+    }
+    let Some(name) = &connection.early_owner else {
+        return Ok(None);
+    };
+    // The chart has a post-delete hook with this name, for which Helm deletes it.
+    let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
+    let created = client.objects(Kind::CONFIG_MAP).apply(&map, false).await?;
+    Ok(serde_json::from_value::<ConfigMap>(created)
+        .ok()
+        .as_ref()
+        .map(reference))
+}
+
+/// Creates or updates the Secret as far as the stage allows.
+pub async fn reconcile(
+    client: &Client,
+    rollout: &Rollout,
+    credentials: Option<&Path>,
+    stage: Stage,
+) -> Result<(), Failure> {
+    let Some(connection) = &rollout.rendering.connection else {
+        return Ok(());
+    };
+    let (secrets, name, cluster) = (
+        client.objects(Kind::SECRET),
+        &connection.secret,
+        &rollout.desired.full_name,
+    );
+    let existing = client.get::<Secret>(name).await?;
+    if existing
+        .as_ref()
+        .is_some_and(|secret| secret.label(CLUSTER_LABEL) != cluster)
+    {
+        let why = format!("Secret {name} already exists and is not part of this release");
+        return Err(Problem::new(
+            "connectionSecret.enabled",
+            why,
+            "rename or delete that Secret, or set connectionSecret.enabled to false",
+        )
+        .into());
+    }
+    if stage == Stage::Checking {
+        return Ok(());
+    }
+    let Some(entries) = entries(connection, credentials) else {
+        log::note(&format!(
+            "Secret {name} is not written yet, because the credentials Secret does not exist"
+        ));
+        return Ok(());
+    };
+    let data: Value = entries
+        .into_iter()
+        .map(|(key, text)| (key, BASE64_STANDARD.encode(text)))
+        .collect();
+    let owners = Vec::from_iter(owner(client, rollout, connection).await?);
+    let mut secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "labels": connection.labels, "ownerReferences": owners}});
+    secret["metadata"]["labels"][CLUSTER_LABEL] = json!(cluster);
+    let Some(existing) = existing else {
+        secret["data"] = data;
+        return Ok(secrets.apply(&secret, false).await.map(drop)?);
+    };
+    if stage == Stage::Applied {
+        // Unlike an apply, this also overwrites manual edits.
+        secret["data"] = data;
+        secret["data"]["$patch"] = json!("replace");
+    }
+    secret["metadata"]["ownerReferences"] = replacing_owners(&owners);
+    secrets.patch(name, secret).await?;
+    let former = existing.metadata.owner_references.unwrap_or_default();
+    if let Some(early) = connection
+        .early_owner
+        .as_ref()
+        .filter(|early| former != owners && former.iter().any(|owner| owner.name == **early))
+    {
+        client
+            .objects(Kind::CONFIG_MAP)
+            .patch(early, json!({"metadata": {"ownerReferences": owners}}))
+            .await?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_uri_encodes_the_credentials_and_waits_for_them() {
+        let mut connection: Connection = serde_json::from_value(
+            json!({"scheme": "amqp", "path": "/%2F", "data": {"host": "a-b.c", "port": "1"}}),
+        )
+        .unwrap();
+        let anonymous = entries(&connection, None).unwrap();
+        assert_eq!(
+            [
+                &anonymous["uri"],
+                &anonymous["username"],
+                &anonymous["password"]
+            ],
+            ["amqp://a-b.c:1/%2F", "", ""]
+        );
+
+        let mount = tempfile::tempdir().unwrap();
+        connection.data.insert("username".into(), "me@x".into());
+        connection.files.insert("password".into(), "key".into());
+        assert_eq!(entries(&connection, Some(mount.path())), None);
+        std::fs::write(mount.path().join("key"), "p:/ %é\n").unwrap();
+        let written = entries(&connection, Some(mount.path())).unwrap();
+        assert_eq!(written["password"], "p:/ %é");
+        assert_eq!(
+            written["uri"],
+            "amqp://me%40x:p%3A%2F%20%25%C3%A9@a-b.c:1/%2F"
+        );
+
+        connection.data.insert("uri".into(), "a:1;b:1".into());
+        assert_eq!(
+            entries(&connection, Some(mount.path())).unwrap()["uri"],
+            "a:1;b:1"
+        );
+    }
+}

@@ -1,0 +1,325 @@
+//! What exists of a release when a run starts, and the checks that depend on it. The same for every family.
+
+use std::path::Path;
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::ConfigMap;
+use midships_client_kubernetes::Client;
+use midships_client_kubernetes::objects::CLUSTER_LABEL;
+use midships_engine::remedy::Remedy::Upgrade;
+use midships_engine::remedy::{Deployer, Deployment};
+use midships_engine::step::{Moment, Problem};
+use midships_model::change::Change;
+use midships_model::description::Description;
+use midships_model::desired::Desired;
+use midships_model::model::Model;
+use midships_operations_guards::objects::Object;
+use midships_operations_guards::{Applied, Rollout, Snapshot, assume_relabeled};
+use serde_json::{Value, json};
+
+use super::guards;
+use crate::engine::reporter::SYNC_ADVICE;
+use crate::engine::succession::{Succession, Trigger};
+use crate::families;
+use crate::input::arguments::Phase;
+use crate::input::desired::{File, is_offline};
+use crate::input::secrets::Flaw;
+use crate::output::failure::Failure;
+
+/// A release of a cluster chart.
+#[derive(Debug)]
+pub struct Installation {
+    /// The revision that this run belongs to and, before the apply, the applied one.
+    pub rollout: Rollout,
+    /// The objects when the run started. Pods that need no restart count as up to date.
+    pub live: Snapshot,
+    /// This Job's place among the release's Jobs.
+    pub succession: Option<Succession>,
+    /// Whether the journal or the lease is missing before the apply.
+    pub lacks_store: bool,
+    /// The number of the revision that was rendered; a rollback repeats an old one.
+    revision: Option<u64>,
+    /// Before the apply, the number of the revision whose manifests are in the cluster.
+    applied_revision: Option<u64>,
+}
+
+/// Replaces defaults with stored values, which may lack newer fields.
+fn overlay(defaults: &mut Value, values: &Value) {
+    match defaults.as_object_mut().filter(|fields| !fields.is_empty()) {
+        Some(fields) => {
+            for (key, default) in fields {
+                if let Some(value) = values.get(key) {
+                    overlay(default, value);
+                }
+            }
+        }
+        None => defaults.clone_from(values),
+    }
+}
+
+impl Installation {
+    /// Reads the release from the Kubernetes API, and makes the remedies of this process fit its deployment tool.
+    pub async fn read(
+        client: &Client,
+        mut rollout: Rollout,
+        revision: Option<u64>,
+        phase: Phase,
+        now: Moment,
+    ) -> Result<Self, Failure> {
+        let (mut lacks_store, mut applied_revision) = (false, None);
+        rollout.defaults = families::chart(&rollout.desired.chart)
+            .map(|chart| (chart.defaults)())
+            .unwrap_or_default();
+        if phase == Phase::Before {
+            for suffix in ["journal", "operations"] {
+                lacks_store |= client
+                    .get::<ConfigMap>(&rollout.object(suffix))
+                    .await?
+                    .is_none();
+            }
+            let data = client
+                .get::<ConfigMap>(&rollout.object("after"))
+                .await?
+                .and_then(|map| map.data)
+                .unwrap_or_default();
+            let applied = rollout.applied.insert(Applied::default());
+            if let Some(Ok(file)) = data
+                .get("desired.json")
+                .map(|text| File::parse("", text.as_bytes(), |key| data.get(key).cloned()))
+            {
+                (applied.desired, applied.rendering, applied_revision) =
+                    (file.untyped(), file.rendering, file.revision);
+            }
+        }
+        let Desired {
+            release,
+            namespace,
+            full_name,
+            ..
+        } = &rollout.desired;
+        let mut live = Snapshot::default();
+        if rollout.rendering.has_guards {
+            live = assume_relabeled(&rollout, guards::read_settled(client, &rollout).await?);
+        } else if phase == Phase::Before {
+            live.sets = client
+                .list::<StatefulSet>(&format!("{CLUSTER_LABEL}={full_name}"))
+                .await?;
+        }
+        // Only the live objects show that Flux manages the release.
+        let is_flux = live
+            .sets
+            .iter()
+            .any(|set| !set.label("helm.toolkit.fluxcd.io/name").is_empty());
+        let deployer = if is_flux {
+            Deployer::Flux
+        } else {
+            Deployer::current()
+        };
+        Deployment::by(deployer)
+            .of(release, namespace, applied_revision.or(revision))
+            .make_current();
+        let succession = Succession::discover(client, full_name, now).await?;
+        Ok(Self {
+            rollout,
+            live,
+            succession,
+            lacks_store,
+            revision,
+            applied_revision,
+        })
+    }
+
+    /// Adjusts the desired state, so that the pre-upgrade operations do not mistake a new chart for new values.
+    pub fn hide_chart_update(&self, file: &mut File) {
+        if self.rollout.rendering.has_guards {
+            file.set("/templates", json!(self.rollout.expected_templates()));
+        }
+        for pointer in self
+            .live
+            .sets
+            .iter()
+            .filter_map(|set| self.rollout.new_class_field(set))
+        {
+            file.set(&format!("/values{pointer}"), json!(""));
+        }
+    }
+
+    /// What started this Job.
+    pub fn trigger(&self) -> Option<Trigger> {
+        self.succession.as_ref().map(|job| job.trigger)
+    }
+
+    /// Whether nothing was applied yet: a first install or sync, or the upgrade after a refused install.
+    pub fn is_new(&self) -> bool {
+        self.lacks_store && self.live.sets.is_empty()
+    }
+
+    /// Checks the credentials Secret mounted at `directory`, and returns a warning if there is one.
+    ///
+    /// # Errors
+    /// When the run must be refused.
+    pub fn check_secret(&self, directory: &Path) -> Result<Option<Problem>, Problem> {
+        let secret = families::secret(&self.rollout.desired.chart, &self.rollout.desired.values);
+        let Some((flaw, problem)) = secret.as_ref().and_then(|secret| secret.check(directory))
+        else {
+            return Ok(None);
+        };
+        let was_in_use = self.rollout.applied.as_ref().is_none_or(|applied| {
+            self.is_rollback()
+                || applied
+                    .desired
+                    .as_ref()
+                    .and_then(|old| families::secret(&old.chart, &old.values))
+                    == secret
+        });
+        match flaw {
+            // A parent chart may create the Secret in the same install.
+            Flaw::Missing if self.is_new() => Ok(None),
+            Flaw::TrailingNewline if was_in_use => Ok(Some(problem)),
+            _ => Err(problem),
+        }
+    }
+
+    /// Whether the pre-upgrade phase runs for an older revision than the applied one.
+    pub fn is_rollback(&self) -> bool {
+        self.revision.is_some() && self.revision < self.applied_revision
+    }
+
+    /// Calls `compare` with the applied and the desired values, if the applied ones are known.
+    fn compare<T>(&self, compare: impl Fn(&Model, &Value, &Value, &Description) -> T) -> Option<T> {
+        let chart = families::chart(&self.rollout.desired.chart)?;
+        let mut old = (chart.defaults)();
+        if !self.is_new() {
+            overlay(
+                &mut old,
+                &self.rollout.applied.as_ref()?.desired.as_ref()?.values,
+            );
+        }
+        let mut new = (chart.defaults)();
+        overlay(&mut new, &self.rollout.desired.values);
+        Some(compare(
+            &chart.model,
+            &old,
+            &new,
+            &chart.model.description().ok()?,
+        ))
+    }
+
+    /// The fields that this upgrade changes.
+    pub fn changes(&self) -> Result<Vec<Change>, Problem> {
+        let unknown = || {
+            Problem::new(
+                format!("ConfigMap {}-after", self.rollout.desired.full_name),
+                "the applied values are missing",
+                "create the Secrets first",
+            )
+        };
+        self.compare(Model::assess)
+            .map(|assessment| assessment.changes)
+            .ok_or_else(unknown)
+    }
+
+    /// Refuses new violations of advisory rules, which the templates can tell from existing ones only with `lookup`.
+    pub fn check_advisories(&self) -> Result<(), Problem> {
+        let findings: Vec<_> = self
+            .compare(Model::new_violations)
+            .iter()
+            .flatten()
+            .map(ToString::to_string)
+            .collect();
+        if findings.is_empty() {
+            return Ok(());
+        }
+        Err(Problem::new(
+            "invalid values",
+            findings.join("; "),
+            format!("correct these values and {Upgrade} again"),
+        ))
+    }
+
+    /// How to unblock the deployment tool if this hook fails.
+    ///
+    /// Helm runs the same hook for upgrades and rollbacks and does not say which, so the advice is conditional.
+    pub fn advice(&self) -> Option<String> {
+        if is_offline() && self.trigger() == Some(Trigger::PostUpgrade) {
+            return Some(SYNC_ADVICE.to_owned());
+        }
+        if Deployer::current() != Deployer::Helm
+            || self.is_new()
+            || !self.trigger().is_some_and(Trigger::is_hook)
+        {
+            return None;
+        }
+        let Desired {
+            release, namespace, ..
+        } = &self.rollout.desired;
+        let (revision, which) = match self.applied_revision {
+            Some(revision) => (revision.to_string(), "the revision that is applied now"),
+            None => (
+                "REVISION".to_owned(),
+                "a working revision from `helm history`",
+            ),
+        };
+        Some(format!(
+            "a failed rollback leaves the release pending-rollback, which blocks upgrades. In that case run \
+             `helm rollback {release} {revision} -n {namespace}` ({which}) or `midships-hook unlock {release} -n {namespace}`"
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use midships_operations_guards::rendering::Rendering;
+
+    use super::*;
+
+    fn values(secret: &str) -> Value {
+        json!({"authentication": {"source": "Secret", "secretName": secret, "secretKey": "password"}})
+    }
+
+    fn desired(secret: &str) -> Desired<Value> {
+        let mut document = crate::input::desired::tests::document();
+        document["chart"] = json!("redis");
+        document["values"] = values(secret);
+        serde_json::from_value(document).unwrap()
+    }
+
+    /// The result for revision 2, which names the Secret `mine`, given the applied revision and its Secret.
+    fn verdict(running: Option<(u64, &str)>, password: Option<&str>) -> &'static str {
+        let mut rollout = Rollout::new(desired("mine"), Rendering::default(), Vec::new());
+        rollout.applied.insert(Applied::default()).desired =
+            running.map(|(_, secret)| desired(secret));
+        let installation = Installation {
+            rollout,
+            live: Snapshot::default(),
+            succession: None,
+            lacks_store: running.is_none(),
+            revision: Some(2),
+            applied_revision: running.map(|(revision, _)| revision),
+        };
+        let directory = tempfile::tempdir().unwrap();
+        if let Some(password) = password {
+            std::fs::write(directory.path().join("password"), password).unwrap();
+        }
+        match installation.check_secret(directory.path()) {
+            Ok(None) => "accepted",
+            Ok(Some(_)) => "warning",
+            Err(_) => "refused",
+        }
+    }
+
+    #[test]
+    fn a_trailing_newline_is_refused_unless_the_release_already_ran_with_the_secret() {
+        assert_eq!(verdict(None, Some("a\n")), "refused");
+        assert_eq!(verdict(Some((1, "other")), Some("a\n")), "refused");
+        assert_eq!(verdict(Some((1, "mine")), Some("a\n")), "warning");
+        assert_eq!(verdict(Some((3, "other")), Some("a\n")), "warning");
+        assert_eq!(verdict(Some((1, "mine")), Some("a\nb")), "refused");
+    }
+
+    #[test]
+    fn the_secret_may_be_missing_only_before_the_first_install() {
+        assert_eq!(verdict(None, None), "accepted");
+        assert_eq!(verdict(Some((1, "other")), None), "refused");
+    }
+}

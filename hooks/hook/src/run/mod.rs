@@ -1,0 +1,10 @@
+//! `run`: the work of a hook Job.
+
+mod connection_secret;
+mod guards;
+mod installation;
+mod probe;
+mod stages;
+mod zones;
+
+pub use self::stages::run;

@@ -1,0 +1,251 @@
+//! Checks with a probe pod that the replacements of the servers can be admitted, scheduled and started.
+
+use std::time::Duration;
+
+use k8s_openapi::api::batch::v1::Job;
+use k8s_openapi::api::core::v1::{Event, Pod};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use midships_client_kubernetes::dynamic::Kind;
+use midships_client_kubernetes::{Client, Error};
+use midships_engine::step::Problem;
+use midships_operations_guards::checks::replacement::evidence::{self, Evidence};
+use midships_operations_guards::checks::replacement::{
+    Replacement, complete, may_preempt, replacements,
+};
+use midships_operations_guards::objects::{Object, reference, spec};
+use midships_operations_guards::{Rollout, Snapshot};
+use serde_json::json;
+use tokio::time::{Instant, sleep};
+
+use crate::input::desired::is_offline;
+use crate::input::late_secrets::MOUNT_SECONDS;
+use crate::output::failure::Failure;
+use crate::output::log;
+
+const POLL: Duration = Duration::from_millis(500);
+/// Autoscalers look for Pending pods about every 10 seconds.
+const AUTOSCALER_SECONDS: u64 = 45;
+/// The kubelet retries a failed pull after 10 seconds.
+const PULL_SECONDS: u64 = 25;
+/// A pull that runs this long without an error is only slow.
+const UNDECIDED_SECONDS: u64 = 60;
+
+/// Runs the checks, unless the values turn them off.
+pub async fn check(client: &Client, rollout: &Rollout, live: &Snapshot) -> Result<(), Failure> {
+    // Helm ends a first install at its timeout. Argo CD would wait for the pods indefinitely.
+    let replacements = replacements(rollout, live, is_offline()).map_err(|error| {
+        Problem::new(
+            "new pods",
+            error,
+            "correct the type of that field in the pod values",
+        )
+    })?;
+    if replacements.is_empty() {
+        return Ok(());
+    }
+    let is_before = rollout.applied.is_some();
+    let job = client
+        .get::<Job>(&rollout.object(if is_before { "before" } else { "after" }))
+        .await?;
+    let is_early = is_before && rollout.rendering.creates_secrets;
+    let probe = Probe {
+        client,
+        live,
+        name: rollout.object("probe"),
+        owners: job.iter().map(reference).collect(),
+        is_early,
+    };
+    probe.remove().await?;
+    for component in replacements.chunk_by(|left, right| left.component == right.component) {
+        let first = &component[0];
+        log::note(&format!(
+            "checking that new {} pods can be admitted, scheduled and started",
+            first.component
+        ));
+        conclude(first, "admitted", probe.admit(first).await?)?;
+        for replacement in component
+            .iter()
+            .filter(|replacement| replacement.needs_scheduling())
+        {
+            conclude(replacement, "scheduled", probe.schedule(replacement).await?)?;
+        }
+        conclude(first, "started", probe.start(first, !is_before).await?)?;
+    }
+    Ok(())
+}
+
+fn conclude(
+    Replacement { component, .. }: &Replacement<'_>,
+    stage: &str,
+    evidence: Evidence,
+) -> Result<(), Problem> {
+    match evidence {
+        Evidence::Yes => {}
+        Evidence::Unknown(why) => log::note(&format!(
+            "could not confirm that new {component} pods can be {stage}: {why}"
+        )),
+        Evidence::No(finding) => {
+            let why = format!(
+                "they cannot be {stage}, so no server was stopped: {}: {}",
+                finding.reason, finding.message
+            );
+            let remedy = format!(
+                "{}; to skip this check, set checkReplacements to false",
+                finding.remedy()
+            );
+            return Err(Problem::new(format!("new {component} pods"), why, remedy));
+        }
+    }
+    Ok(())
+}
+
+/// The one pod that the Role allows.
+struct Probe<'a> {
+    client: &'a Client,
+    live: &'a Snapshot,
+    name: String,
+    /// The Job, so that the pod of a killed run is deleted too.
+    owners: Vec<OwnerReference>,
+    /// Whether the apply may still create or change objects that the pod depends on.
+    is_early: bool,
+}
+
+impl Probe<'_> {
+    async fn remove(&self) -> Result<(), Error> {
+        self.client
+            .objects(Kind::POD)
+            .delete(&json!({"metadata": {"name": self.name}}))
+            .await
+    }
+
+    /// Returns the pod as admitted, or the message with which it is rejected.
+    async fn create(&self, pod: &Pod, dry_run: bool) -> Result<Result<Box<Pod>, String>, Error> {
+        let mut pod = json!(pod);
+        pod["metadata"]["name"] = json!(self.name);
+        pod["metadata"]["ownerReferences"] = json!(self.owners);
+        match self
+            .client
+            .objects(Kind::POD)
+            .apply(&pod, dry_run)
+            .await
+        {
+            Err(Error::Refused { message, .. }) => Ok(Err(message)),
+            result => Ok(serde_json::from_value(result?).map_err(|error| error.to_string())),
+        }
+    }
+
+    /// Runs a pod until there is evidence. A failure counts only when it has lasted the `patience` for its reason, in seconds.
+    async fn watch(
+        &self,
+        pod: &Pod,
+        assess: impl Fn(&Pod, &[Event]) -> Option<Evidence>,
+        patience: impl Fn(&str) -> u64,
+    ) -> Result<Evidence, Error> {
+        let created = match self.create(pod, true).await? {
+            Ok(admitted) if may_preempt(&admitted, self.live) => Err(
+                "a probe pod would have a higher priority than a server, and could preempt it"
+                    .to_owned(),
+            ),
+            Ok(_) => self.create(pod, false).await?,
+            rejected => rejected,
+        };
+        if let Err(message) = created {
+            return Ok(Evidence::Unknown(message));
+        }
+        let (started, mut failing_since) = (Instant::now(), None);
+        let evidence = loop {
+            sleep(POLL).await;
+            let Some(pod) = self.client.get::<Pod>(&self.name).await? else {
+                break Evidence::Unknown("the probe pod was deleted".to_owned());
+            };
+            match assess(&pod, &self.client.events(pod.uid()).await?) {
+                Some(Evidence::No(finding)) => {
+                    let seconds = patience(&finding.reason);
+                    if failing_since.is_none() && seconds > 0 {
+                        log::note(&format!(
+                            "waiting up to {seconds} s: {}: {}",
+                            finding.reason, finding.message
+                        ));
+                    }
+                    if failing_since
+                        .get_or_insert_with(Instant::now)
+                        .elapsed()
+                        .as_secs()
+                        >= seconds
+                    {
+                        break Evidence::No(finding);
+                    }
+                }
+                Some(evidence) => break evidence,
+                None if started.elapsed().as_secs() < UNDECIDED_SECONDS => {}
+                None => break Evidence::Unknown(format!("no result after {UNDECIDED_SECONDS} s")),
+            }
+        };
+        self.remove().await?;
+        Ok(evidence)
+    }
+
+    /// Creates the complete pod as a dry run.
+    async fn admit(&self, new: &Replacement<'_>) -> Result<Evidence, Error> {
+        let Err(message) = self.create(&complete(&new.template), true).await? else {
+            return Ok(Evidence::Yes);
+        };
+        if let Some(evidence) = evidence::admission(new, &message, self.is_early, is_offline()) {
+            return Ok(evidence);
+        }
+        // A policy that also rejects the live template may only object to pods that a Job creates.
+        if let Some(current) = &new.current
+            && self
+                .create(&complete(current), true)
+                .await?
+                .err()
+                .is_none_or(|control| control.contains("exceeded quota"))
+        {
+            return Ok(Evidence::no("FailedCreate", &message));
+        }
+        Ok(Evidence::Unknown(message))
+    }
+
+    /// Looks for room on the current node, then on any other, including one that an autoscaler would add.
+    async fn schedule(&self, new: &Replacement<'_>) -> Result<Evidence, Error> {
+        let assess = |pod: &Pod, events: &[Event]| {
+            evidence::scheduling(
+                pod,
+                events,
+                spec(&new.template).priority_class_name.is_some(),
+            )
+        };
+        let mut evidence = Evidence::Yes;
+        if let Some(pod) = new.in_place() {
+            evidence = self.watch(&pod, assess, |_| 0).await?;
+            if !matches!(evidence, Evidence::No(_)) {
+                return Ok(evidence);
+            }
+        }
+        match new.elsewhere(&self.live.claims) {
+            Some(pod) => self.watch(&pod, assess, |_| AUTOSCALER_SECONDS).await,
+            None => Ok(evidence),
+        }
+    }
+
+    /// Pulls the images and, with `mounts`, waits for the Secrets and ConfigMaps.
+    async fn start(&self, new: &Replacement<'_>, mounts: bool) -> Result<Evidence, Error> {
+        let Some(pod) = new.starting(mounts) else {
+            return Ok(Evidence::Yes);
+        };
+        if self.is_early && new.has_new_pull_secret() {
+            return Ok(Evidence::Unknown(
+                "the pull Secret may not exist yet".to_owned(),
+            ));
+        }
+        let awaits_secret = mounts && new.has_new_pull_secret();
+        let patience = |reason: &str| {
+            if reason.contains("Image") && !awaits_secret {
+                PULL_SECONDS
+            } else {
+                MOUNT_SECONDS
+            }
+        };
+        self.watch(&pod, evidence::starting, patience).await
+    }
+}

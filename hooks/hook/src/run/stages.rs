@@ -1,0 +1,427 @@
+//! The ordered list of stages for each trigger of a Job, and what each stage does.
+
+use midships_client_kubernetes::dynamic::Kind;
+use midships_client_kubernetes::{Client, Reason, Store};
+use midships_engine::remedy::Remedy::Reapply;
+use midships_operations_guards::{Rollout, Snapshot, Stage as Guard, undrained};
+
+use super::connection_secret::{self, Stage as Secret};
+use super::installation::Installation;
+use super::{guards, probe, zones};
+use crate::engine::execution::Execution;
+use crate::engine::reporter::Reporter;
+use crate::engine::session::Session;
+use crate::engine::succession::Trigger;
+use crate::families::registration::{Context, Release};
+use crate::input::arguments::{Access, Phase, Source};
+use crate::input::desired::{File, is_offline};
+use crate::input::late_secrets;
+use crate::kubernetes::admission;
+use crate::kubernetes::connection::{identity, with_client};
+use crate::output::clock::Clock;
+use crate::output::exit::Exit;
+use crate::output::failure::Failure;
+use crate::output::log::{self, told};
+use crate::{backup, families};
+
+type Stage = fn(&Run<'_>) -> Result<(), Failure>;
+
+/// Nothing has been applied yet: a first install or sync, or the upgrade after a refused install.
+const PRE_INSTALL: &[Stage] = &[
+    own_hook_objects,
+    check_rendering,
+    check_credentials,
+    |run| run.connection_secret(Secret::Checking),
+    preflight,
+    |run| Ok(run.release.check_new(run.access)?),
+    check_replacements,
+    |run| run.guard(Guard::Install),
+    |run| run.connection_secret(Secret::Applied),
+    |_| done("the release is not installed yet"),
+];
+
+/// Before an upgrade or a rollback is applied.
+const PRE_UPGRADE: &[Stage] = &[
+    own_hook_objects,
+    protect,
+    check_rendering,
+    check_credentials,
+    |run| run.connection_secret(Secret::Checking),
+    preflight,
+    check_zones,
+    check_replacements,
+    |run| run.guard(Guard::Prepare),
+    operate,
+    |run| run.connection_secret(Secret::Pending),
+    |run| run.release.clean_up(run.access, run.phase),
+    |run| backup::upgrade::keep_open(&run.file),
+    |run| run.guard(Guard::Finish),
+];
+
+/// The same, when only the apply creates the Secret with which the Job reaches the servers.
+const PRE_UPGRADE_WITHOUT_SECRET: &[Stage] = &[
+    own_hook_objects,
+    protect,
+    check_rendering,
+    check_deferrable,
+    |run| run.guard(Guard::Prepare),
+    |_| {
+        done("a Secret does not exist yet. The post-upgrade Job waits for it, then runs the checks")
+    },
+];
+
+/// After an install, an upgrade or a rollback is applied, and in a Job that a user creates from the CronJob.
+const POST_UPGRADE: &[Stage] = &[
+    own_hook_objects,
+    protect,
+    await_secrets,
+    check_rendering,
+    check_credentials,
+    |run| run.connection_secret(Secret::Pending),
+    preflight,
+    check_replacements,
+    |run| run.guard(Guard::Prepare),
+    operate,
+    |run| run.connection_secret(Secret::Applied),
+    warn,
+    admit_clients,
+    |run| run.guard(Guard::Finish),
+    |run| run.release.clean_up(run.access, run.phase),
+    record_success,
+    check_zones,
+];
+
+/// Self-healing, whose `operate` runs only the family's repairs.
+const SCHEDULE: &[Stage] = &[
+    protect,
+    check_credentials,
+    |run| run.guard(Guard::Prepare),
+    operate,
+    |run| run.connection_secret(Secret::Pending),
+];
+
+/// A topic transfer, which has no servers of its own, and the pre-delete hook.
+const OPERATION: &[Stage] = &[await_secrets, operate];
+
+/// Runs one phase for a release.
+pub fn run(phase: Phase, source: &Source) -> Exit {
+    let clock = Clock::start();
+    let run = match Run::start(phase, source, clock) {
+        Ok(run) => run,
+        Err(failure) => return failure.conclude(clock, None),
+    };
+    let Err(failure) = run.stages().iter().try_for_each(|stage| stage(&run)) else {
+        return Exit::Done;
+    };
+    if let Failure::Refused(problem) = &failure {
+        run.publish(Reason::OperationRefused, &[told(problem)]);
+    }
+    failure.conclude(
+        clock,
+        run.installation
+            .as_ref()
+            .and_then(Installation::advice)
+            .as_deref(),
+    )
+}
+
+struct Run<'a> {
+    phase: Phase,
+    access: &'a Access,
+    clock: Clock,
+    file: File,
+    release: Box<dyn Release>,
+    /// Absent for [`OPERATION`], whose stages do not use it.
+    installation: Option<Installation>,
+}
+
+impl<'a> Run<'a> {
+    fn start(phase: Phase, source: &'a Source, clock: Clock) -> Result<Self, Failure> {
+        let mut file = File::read(&source.desired)?;
+        let release = families::release(&file)?;
+        let mut installation = None;
+        if let Some(desired) = families::cluster(&file).filter(|_| phase != Phase::Delete) {
+            let rollout =
+                Rollout::new(desired.clone(), file.rendering.clone(), release.workloads());
+            let read = with_client(&desired.namespace, async |client| {
+                Installation::read(client, rollout, file.revision, phase, clock.now()).await
+            })?;
+            installation.insert(read).hide_chart_update(&mut file);
+        }
+        Ok(Self {
+            phase,
+            access: &source.access,
+            clock,
+            file,
+            release,
+            installation,
+        })
+    }
+
+    fn stages(&self) -> &'static [Stage] {
+        let lacks_secret = || {
+            self.file.rendering.creates_secrets
+                && self.release.needs_secrets()
+                && self.release.missing_secret(self.access).is_some()
+        };
+        match (&self.installation, self.phase) {
+            (None, _) => OPERATION,
+            _ if self.is_scheduled() => SCHEDULE,
+            (Some(installation), _) if installation.is_new() => PRE_INSTALL,
+            (_, Phase::Before) if lacks_secret() => PRE_UPGRADE_WITHOUT_SECRET,
+            (_, Phase::Before) => PRE_UPGRADE,
+            _ => POST_UPGRADE,
+        }
+    }
+
+    fn is_scheduled(&self) -> bool {
+        self.installation.as_ref().and_then(Installation::trigger) == Some(Trigger::Schedule)
+    }
+
+    /// The release, if `applies` to it.
+    fn when(&self, applies: impl FnOnce(&Installation) -> bool) -> Option<&Installation> {
+        self.installation
+            .as_ref()
+            .filter(|installation| applies(installation))
+    }
+
+    /// Runs `work` with a Kubernetes client, if it `applies` to the release.
+    fn request(
+        &self,
+        applies: impl FnOnce(&Installation) -> bool,
+        work: impl AsyncFnOnce(&Client, &Rollout, &Snapshot) -> Result<(), Failure>,
+    ) -> Result<(), Failure> {
+        self.when(applies).map_or(Ok(()), |it| {
+            with_client(&it.rollout.desired.namespace, async |client| {
+                work(client, &it.rollout, &it.live).await
+            })
+        })
+    }
+
+    fn execution(&self) -> Execution<'_> {
+        let installation = self.installation.as_ref();
+        Execution {
+            clock: self.clock,
+            phase: self.phase,
+            cluster: installation.map(|it| it.rollout.desired.full_name.as_str()),
+            succession: installation.and_then(|it| it.succession.as_ref()),
+            is_scheduled: self.is_scheduled(),
+            lacks_store: installation.is_some_and(|it| it.lacks_store),
+            ends_on_stall: self.phase == Phase::After
+                && is_offline()
+                && !self.is_scheduled()
+                && self
+                    .when(|it| it.live.outdated().next().is_some())
+                    .is_some(),
+        }
+    }
+
+    fn guard(&self, stage: Guard) -> Result<(), Failure> {
+        let guarded = self.when(|it| {
+            it.rollout.rendering.has_guards
+                && (stage != Guard::Install || it.rollout.rendering.has_install_store)
+        });
+        guarded.map_or(Ok(()), |it| {
+            guards::run(stage, &it.rollout, &it.live, &self.execution())
+        })
+    }
+
+    fn connection_secret(&self, stage: Secret) -> Result<(), Failure> {
+        let credentials = self.access.credentials.as_deref();
+        self.request(
+            |it| it.rollout.rendering.connection.is_some(),
+            async |client, rollout, _| {
+                connection_secret::reconcile(client, rollout, credentials, stage).await
+            },
+        )
+    }
+
+    fn connect(&self, phase: Phase) -> Result<Box<dyn Session>, Failure> {
+        families::release(&self.file)?.connect(&Context {
+            clock: self.clock,
+            access: self.access,
+            phase: Some(phase),
+            is_run: true,
+        })
+    }
+
+    fn warn(&self, warnings: &[String]) {
+        for warning in warnings {
+            log::note(&format!("WARNING: {warning}"));
+        }
+        self.publish(Reason::ConfigurationWarning, warnings);
+    }
+
+    /// Creates Events, except on a schedule, which would repeat them.
+    fn publish(&self, reason: Reason, messages: &[String]) {
+        // The messages are also in the log, so a failed connection loses nothing.
+        let _ = self.request(
+            |_| !messages.is_empty() && !self.is_scheduled(),
+            async |client, rollout, _| {
+                let (store, reporter) = (
+                    Store::new(client.clone(), &rollout.desired.full_name),
+                    Reporter::new(identity(self.clock), None),
+                );
+                for message in messages {
+                    reporter
+                        .event(&store, reason, message, self.clock.now())
+                        .await;
+                }
+                Ok(())
+            },
+        );
+    }
+}
+
+fn own_hook_objects(run: &Run<'_>) -> Result<(), Failure> {
+    run.request(
+        |it| it.rollout.rendering.owns_hook_objects,
+        async |client, rollout, _| guards::own_hook_objects(client, rollout).await,
+    )
+}
+
+/// Without a journal, this is left to the post-upgrade Job, after Helm has recreated it.
+fn protect(run: &Run<'_>) -> Result<(), Failure> {
+    run.when(|it| !it.lacks_store)
+        .map_or(Ok(()), |_| run.guard(Guard::Protect))
+}
+
+#[allow(clippy::unnecessary_wraps, reason = "it is a stage")]
+fn await_secrets(run: &Run<'_>) -> Result<(), Failure> {
+    if run.phase == Phase::After && run.file.rendering.creates_secrets {
+        late_secrets::wait(|| run.release.missing_secret(run.access));
+    }
+    Ok(())
+}
+
+/// The checks that the templates can make only with `lookup`.
+fn check_rendering(run: &Run<'_>) -> Result<(), Failure> {
+    run.request(
+        |it| is_offline() && it.rollout.rendering.has_guards && it.rollout.applied.is_some(),
+        guards::check_rename,
+    )?;
+    run.request(
+        |it| it.live.is_empty() && !it.rollout.rendering.pod_labels.is_empty(),
+        async |client, rollout, _| guards::check_services(client, rollout).await,
+    )?;
+    Ok(run
+        .when(|_| is_offline())
+        .map_or(Ok(()), Installation::check_advisories)?)
+}
+
+fn check_deferrable(run: &Run<'_>) -> Result<(), Failure> {
+    if let Some((installation, missing)) = run
+        .installation
+        .as_ref()
+        .zip(run.release.missing_secret(run.access))
+    {
+        late_secrets::check_deferrable(&missing, &installation.changes()?)?;
+        log::note(&format!("{missing} does not exist yet"));
+    }
+    Ok(())
+}
+
+/// Checks the credentials Secret, and waits until the servers admit this pod.
+fn check_credentials(run: &Run<'_>) -> Result<(), Failure> {
+    if let Some((installation, mount)) = run
+        .installation
+        .as_ref()
+        .zip(run.access.credentials.as_deref())
+    {
+        run.warn(
+            installation
+                .check_secret(mount)?
+                .as_ref()
+                .map(told)
+                .as_slice(),
+        );
+    }
+    admission::wait(&run.release.addresses());
+    Ok(())
+}
+
+fn preflight(run: &Run<'_>) -> Result<(), Failure> {
+    run.release.preflight(run.file.values(), run.access)
+}
+
+/// A rollback is never refused.
+fn check_zones(run: &Run<'_>) -> Result<(), Failure> {
+    let applies = |it: &Installation| {
+        !it.is_rollback() && it.rollout.desired.values["zones"]["enabled"] == true
+    };
+    run.request(applies, async |client, rollout, _| {
+        zones::check(client, &rollout.desired).await
+    })
+}
+
+/// Checks what the restarted servers will need.
+fn check_replacements(run: &Run<'_>) -> Result<(), Failure> {
+    let Some(installation) =
+        run.when(|it| it.trigger().is_some_and(Trigger::is_hook) && !it.is_rollback())
+    else {
+        return Ok(());
+    };
+    let checked = run.request(|_| true, probe::check);
+    let asks_operations = match run.phase {
+        // Their refusal is more precise: a downgrade is wrong whether or not its image exists.
+        Phase::Before => matches!(checked, Err(Failure::Refused(_))) && !installation.is_new(),
+        // The pre-upgrade Job may have run without this Secret.
+        _ => {
+            checked.is_ok()
+                && run.file.rendering.creates_secrets
+                && installation.live.mounts_new_secret()
+        }
+    };
+    if asks_operations && let Some(problem) = run.connect(Phase::Before)?.refusal(Phase::Before) {
+        return Err(problem.into());
+    }
+    checked
+}
+
+/// Runs the family's operations under the lease.
+fn operate(run: &Run<'_>) -> Result<(), Failure> {
+    run.connect(run.phase)?.run(&run.execution())
+}
+
+fn warn(run: &Run<'_>) -> Result<(), Failure> {
+    run.warn(&run.release.warnings(run.access)?);
+    Ok(())
+}
+
+/// The Job of a restore that has been turned off still exists if it did not finish.
+fn admit_clients(run: &Run<'_>) -> Result<(), Failure> {
+    let abandoned = run.when(|it| {
+        it.live
+            .jobs
+            .iter()
+            .any(|job| job.metadata.name == Some(it.rollout.object("restore")))
+    });
+    abandoned.map_or(Ok(()), |_| {
+        backup::upgrade::abandon_restore(&run.file, run.access)
+    })
+}
+
+/// The alert `HooksSkipped` compares the `resourceVersion` of a ConfigMap with that of the applied values.
+fn record_success(run: &Run<'_>) -> Result<(), Failure> {
+    run.request(
+        |it| it.rollout.rendering.has_guards,
+        async |client, rollout, start| {
+            let live = if undrained(rollout, start).is_empty() { Snapshot::default() } else { guards::read(client, &rollout.scope()).await? };
+            let undrained = undrained(rollout, &live);
+            for name in &undrained {
+                log::note(&format!("WARNING: StatefulSet {name} is not in the values but may hold data; to drain it, {Reapply}"));
+            }
+            if undrained.is_empty() && rollout.rendering.records_success {
+                let patch = serde_json::json!({"data": {"time": jiff::Timestamp::now().to_string()}});
+                client.objects(Kind::CONFIG_MAP).patch(&rollout.object("synced"), patch).await?;
+            }
+            Ok(())
+        },
+    )
+}
+
+#[allow(clippy::unnecessary_wraps, reason = "it ends a list of stages")]
+fn done(why: &str) -> Result<(), Failure> {
+    log::note(&format!("Done: {why}"));
+    Ok(())
+}

@@ -1,0 +1,166 @@
+//! Selects the pods whose replacements are checked before a healthy server stops.
+//!
+//! A Job may not read nodes or admission policies, so it asks Kubernetes with a short-lived probe pod. Only a definite no is a refusal.
+
+pub mod evidence;
+mod pods;
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec};
+use serde::Deserialize;
+
+pub use self::pods::{Replacement, complete};
+use crate::objects::{DIGEST, Object, is_ready, pod_of, spec, template};
+use crate::rollout::Rollout;
+use crate::snapshot::{Snapshot, next_revision};
+
+/// The pods that the revision replaces, one for each component and node. With `checks_install`, also those of a first install.
+///
+/// # Errors
+/// When the values have given a pod template a field of the wrong type.
+pub fn replacements<'a>(
+    rollout: &Rollout,
+    live: &'a Snapshot,
+    checks_install: bool,
+) -> serde_json::Result<Vec<Replacement<'a>>> {
+    let Some(rendered) = &rollout.rendering.pods else {
+        return Ok(Vec::new());
+    };
+    let templates = rendered.iter().map(|(component, pod)| {
+        Ok((
+            component.as_str(),
+            pod_of(PodTemplateSpec::deserialize(pod)?),
+        ))
+    });
+    let templates: BTreeMap<&str, Pod> = templates.collect::<serde_json::Result<_>>()?;
+    if live.is_empty() {
+        let first =
+            templates
+                .into_iter()
+                .filter(|_| checks_install)
+                .map(|(component, mut template)| {
+                    template.spec.get_or_insert_default().service_account_name =
+                        Some(rollout.object("before"));
+                    Replacement {
+                        component: component.to_owned(),
+                        template,
+                        current: None,
+                        old: None,
+                        removed: Vec::new(),
+                    }
+                });
+        return Ok(first.collect());
+    }
+    let (mut found, mut removed, digests) =
+        (BTreeMap::new(), Vec::new(), rollout.expected_templates());
+    for (set, pod) in live.members() {
+        let Some(workload) = rollout
+            .workload(set)
+            .filter(|workload| pod.ordinal(&workload.name) < Some(workload.replicas))
+        else {
+            removed.push(pod);
+            continue;
+        };
+        let changes =
+            rollout
+                .applied
+                .as_ref()
+                .is_some_and(|applied| match digests.get(workload.component) {
+                    Some(digest) => digest != set.annotation(DIGEST),
+                    None => applied.desired.as_ref().is_none_or(|old| {
+                        old.values[workload.section()] != rollout.desired.values[workload.section()]
+                    }),
+                });
+        if changes || next_revision(set, pod).is_some() {
+            // A refusal would block the repair. Unhealthy pods are replaced first, so they test the template anyway.
+            if !is_ready(pod) {
+                return Ok(Vec::new());
+            }
+            found.insert((workload.component, &spec(pod).node_name), (set, pod));
+        }
+    }
+    let found = found
+        .into_iter()
+        .map(|((component, _), (set, old))| Replacement {
+            component: component.to_owned(),
+            template: templates
+                .get(component)
+                .cloned()
+                .unwrap_or_else(|| template(set)),
+            current: Some(template(set)),
+            old: Some(old),
+            removed: removed.clone(),
+        });
+    Ok(found.collect())
+}
+
+/// Whether a probe pod, as admitted, could preempt a server. It has the priority of the cluster's default `PriorityClass`.
+#[must_use]
+pub fn may_preempt(probe: &Pod, live: &Snapshot) -> bool {
+    let priority = |pod| spec(pod).priority.unwrap_or(0);
+    live.pods
+        .iter()
+        .any(|server| priority(server) < priority(probe))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::objects::{REVISION, parse};
+    use crate::rollout::Applied;
+    use crate::rollout::tests::example;
+
+    fn running(digest: &str, ready: [&str; 3]) -> Snapshot {
+        let pod = |ordinal: usize| {
+            parse(json!({
+                "metadata": {"name": format!("r-server-{ordinal}"), "labels": {REVISION: "one"}},
+                "spec": {"nodeName": format!("node{ordinal}"), "priority": 10},
+                "status": {"conditions": [{"type": "Ready", "status": ready[ordinal]}]},
+            }))
+        };
+        let set = parse(json!({"metadata": {"name": "r-server", "annotations": {DIGEST: digest}}}));
+        Snapshot {
+            sets: vec![set],
+            pods: (0..3).map(pod).collect(),
+            ..Snapshot::default()
+        }
+    }
+
+    #[test]
+    fn only_healthy_pods_that_restart_are_checked() {
+        let mut rollout = example(2, &Value::Null);
+        (rollout.applied, rollout.rendering.pods) =
+            (Some(Applied::default()), parse(json!({"server": {}})));
+        let checked = |live: &Snapshot, checks_install| {
+            let found = replacements(&rollout, live, checks_install).unwrap();
+            found
+                .iter()
+                .map(|new| new.removed.len())
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(checked(&running("old", ["True"; 3]), false), [1, 1]);
+        assert_eq!(checked(&running("a", ["True"; 3]), false), [0; 0]);
+        assert_eq!(
+            checked(&running("old", ["True", "False", "True"]), false),
+            [0; 0]
+        );
+        assert_eq!(
+            [false, true].map(|install| checked(&Snapshot::default(), install).len()),
+            [0, 1]
+        );
+    }
+
+    #[test]
+    fn a_default_priority_above_that_of_a_server_is_detected() {
+        let preempts = |priority: i32| {
+            may_preempt(
+                &parse(json!({"spec": {"priority": priority}})),
+                &running("a", ["True"; 3]),
+            )
+        };
+        assert_eq!([0, 10, 11].map(preempts), [false, false, true]);
+    }
+}

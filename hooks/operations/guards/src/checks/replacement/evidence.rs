@@ -1,0 +1,251 @@
+//! Interprets what Kubernetes reports about a probe pod.
+
+use k8s_openapi::api::core::v1::{Event, Pod};
+use midships_client_kubernetes::diagnosis::Finding;
+use midships_model::fields::quantity::thousandths;
+
+use super::pods::{Amounts, Replacement};
+use crate::objects::{condition, is_scaling_up, spec};
+
+/// Whether the real pod would get past a stage.
+#[derive(Debug, Eq, PartialEq)]
+pub enum Evidence {
+    /// It would.
+    Yes,
+    /// The probe proves nothing, for this reason.
+    Unknown(String),
+    /// It would not.
+    No(Finding),
+}
+
+impl Evidence {
+    /// A failure with Kubernetes' reason and message.
+    #[must_use]
+    pub fn no(reason: &str, message: &str) -> Self {
+        Self::No(Finding {
+            object: String::new(),
+            reason: reason.to_owned(),
+            message: message.chars().take(600).collect(),
+        })
+    }
+}
+
+/// Whether a built-in admission check rejects the pod, whoever creates it.
+fn is_rejected_for_everyone(message: &str) -> bool {
+    [
+        "is invalid",
+        "violates PodSecurity",
+        "no PriorityClass",
+        "error looking up service account",
+        "failed quota",
+        " per Container is ",
+        " per Pod is ",
+    ]
+    .iter()
+    .any(|phrase| message.contains(phrase))
+}
+
+/// Whether the quota in an `exceeded quota` message is still exceeded when the old pods are gone.
+fn exceeds_quota(message: &str, freed: impl Fn(&str) -> Amounts) -> bool {
+    let amount = |list: &str, resource: &str| {
+        let mut entries = message.split_once(list)?.1.split(' ').next()?.split(',');
+        thousandths(entries.find_map(|entry| entry.strip_prefix(resource)?.strip_prefix('='))?)
+    };
+    let exceeds = |resource: &str| {
+        let (side, name) = resource.split_once('.').unwrap_or(("requests", resource));
+        let needed = amount("requested: ", resource)? + amount("used: ", resource)?;
+        Some(needed > amount("limited: ", resource)? + freed(side).get(name).copied().unwrap_or(0))
+    };
+    [
+        "cpu",
+        "memory",
+        "requests.cpu",
+        "requests.memory",
+        "limits.cpu",
+        "limits.memory",
+    ]
+    .into_iter()
+    .any(|resource| exceeds(resource) == Some(true))
+}
+
+/// Interprets the rejection of a complete pod. `None` if it may come from a policy that only objects to pods that a Job creates.
+///
+/// `is_early` says that the apply may still create objects, and `may_raise_quota` that it may also change a quota.
+#[must_use]
+pub fn admission(
+    new: &Replacement<'_>,
+    message: &str,
+    is_early: bool,
+    may_raise_quota: bool,
+) -> Option<Evidence> {
+    let is_definite = if message.contains("exceeded quota") {
+        if !exceeds_quota(message, |side| new.freed(side)) {
+            return Some(Evidence::Yes);
+        }
+        !(is_early && may_raise_quota && new.current.is_some())
+    } else if is_rejected_for_everyone(message) {
+        !(is_early
+            && (message.contains("no PriorityClass")
+                || message.contains("error looking up service account")))
+    } else {
+        return None;
+    };
+    Some(if is_definite {
+        Evidence::no("FailedCreate", message)
+    } else {
+        Evidence::Unknown(message.to_owned())
+    })
+}
+
+/// `None` until the scheduler has tried. `may_preempt` says that the real pod has a `PriorityClass`.
+#[must_use]
+pub fn scheduling(pod: &Pod, events: &[Event], may_preempt: bool) -> Option<Evidence> {
+    if spec(pod).node_name.is_some() || is_scaling_up(events) {
+        return Some(Evidence::Yes);
+    }
+    let message = condition(pod, "PodScheduled")
+        .filter(|state| state.reason.as_deref() == Some("Unschedulable"))?
+        .message
+        .as_deref()?;
+    Some(
+        if message.contains("Too many pods")
+            || (may_preempt && message.contains("No preemption victims"))
+        {
+            Evidence::Unknown(message.to_owned())
+        } else {
+            Evidence::no(
+                "Unschedulable",
+                message.split(". ").next().unwrap_or(message),
+            )
+        },
+    )
+}
+
+/// `None` while the kubelet is working without errors.
+#[must_use]
+pub fn starting(pod: &Pod, events: &[Event]) -> Option<Evidence> {
+    if condition(pod, "PodScheduled").is_some_and(|state| state.status == "False") {
+        return Some(Evidence::Unknown(
+            "no node has room for a probe pod".to_owned(),
+        ));
+    }
+    let status = pod.status.as_ref()?;
+    let containers = status
+        .container_statuses
+        .as_ref()
+        .filter(|containers| !containers.is_empty())?;
+    let waiting = containers
+        .iter()
+        .filter_map(|container| container.state.as_ref()?.waiting.as_ref());
+    let waiting: Vec<_> = waiting
+        .map(|state| (state.reason.as_deref().unwrap_or_default(), &state.message))
+        .collect();
+    let error = waiting
+        .iter()
+        .copied()
+        .find(|(reason, _)| reason.contains("Image") || *reason == "CreateContainerConfigError");
+    // The Event outlives the problem. A pod gets its address after its volumes.
+    let unmounted = events.iter().find(|event| {
+        event.reason.as_deref() == Some("FailedMount")
+            && !waiting.is_empty()
+            && status.pod_ip.is_none()
+    });
+    match error.or(unmounted.map(|event| ("FailedMount", &event.message))) {
+        Some((reason, message)) => {
+            Some(Evidence::no(reason, message.as_deref().unwrap_or_default()))
+        }
+        None => waiting
+            .iter()
+            .all(|(reason, _)| reason.ends_with("ContainerError"))
+            .then_some(Evidence::Yes),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::objects::parse;
+
+    #[test]
+    fn the_old_pod_does_not_count_against_the_quota() {
+        let message = "exceeded quota: q, requested: limits.cpu=2,pods=1, used: limits.cpu=3500m,pods=4, limited: limits.cpu=4,pods=4";
+        let freeing = |cpu| {
+            exceeds_quota(message, |side| {
+                [("cpu".to_owned(), if side == "limits" { cpu } else { 0 })].into()
+            })
+        };
+        assert_eq!([freeing(1500), freeing(1499)], [false, true]);
+    }
+
+    #[test]
+    fn a_rejection_counts_unless_the_apply_or_the_job_may_explain_it() {
+        let new = Replacement {
+            component: String::new(),
+            template: Pod::default(),
+            current: None,
+            old: None,
+            removed: Vec::new(),
+        };
+        let is_definite = |message, is_early| {
+            admission(&new, message, is_early, false).map(|found| matches!(found, Evidence::No(_)))
+        };
+        assert_eq!(is_definite("violates PodSecurity", true), Some(true));
+        assert_eq!(
+            [false, true].map(|early| is_definite("no PriorityClass with name", early)),
+            [Some(true), Some(false)]
+        );
+        assert_eq!(is_definite("denied by a webhook", false), None);
+    }
+
+    #[test]
+    fn autoscaling_and_preemption_are_not_refused() {
+        let message = "0/3 nodes are available: 3 Insufficient cpu. preemption: 3 No preemption victims found for incoming pod.";
+        let pod = parse(
+            json!({"status": {"conditions": [{"type": "PodScheduled", "reason": "Unschedulable", "message": message}]}}),
+        );
+        let after = |reason| scheduling(&pod, &[parse(json!({"reason": reason}))], false).unwrap();
+        assert_eq!(
+            [after("TriggeredScaleUp"), after("Nominated")],
+            [Evidence::Yes, Evidence::Yes]
+        );
+        assert_eq!(
+            after("NotTriggerScaleUp"),
+            Evidence::no(
+                "Unschedulable",
+                "0/3 nodes are available: 3 Insufficient cpu"
+            )
+        );
+        assert!(matches!(
+            scheduling(&pod, &[], true),
+            Some(Evidence::Unknown(_))
+        ));
+    }
+
+    #[test]
+    fn a_missing_command_proves_the_pull() {
+        let with = |state| {
+            starting(
+                &parse(json!({"status": {"containerStatuses": [{"state": state}]}})),
+                &[],
+            )
+        };
+        assert_eq!(
+            with(json!({"waiting": {"reason": "ContainerCreating"}})),
+            None
+        );
+        assert_eq!(
+            with(json!({"terminated": {"reason": "StartError"}})),
+            Some(Evidence::Yes)
+        );
+        assert_eq!(
+            with(json!({"waiting": {"reason": "CreateContainerError"}})),
+            Some(Evidence::Yes)
+        );
+        assert_eq!(
+            with(json!({"waiting": {"reason": "ErrImagePull", "message": "404"}})),
+            Some(Evidence::no("ErrImagePull", "404"))
+        );
+    }
+}

@@ -1,0 +1,417 @@
+//! Builds the probe pods. Their command does not exist, so no process ever runs in them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use k8s_openapi::api::core::v1::{
+    Affinity, Container, EnvVar, NodeAffinity, NodeSelector, NodeSelectorRequirement,
+    PersistentVolumeClaim, PersistentVolumeClaimVolumeSource, Pod, PodSpec, ResourceRequirements,
+    Toleration, Volume, VolumeMount,
+};
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use midships_model::fields::quantity::thousandths;
+
+use crate::objects::{Object, spec};
+
+/// Thousandths of each resource.
+pub type Amounts = BTreeMap<String, u128>;
+
+/// The container runtime needs these limits to get as far as the missing command.
+const MINIMUM_LIMITS: [(&str, u128); 2] = [("cpu", 100), ("memory", 32_000 << 20)];
+
+/// A pod that is about to be created.
+#[derive(Clone, Debug)]
+pub struct Replacement<'a> {
+    /// Its component.
+    pub component: String,
+    /// The new pod.
+    pub template: Pod,
+    /// The pod that the live StatefulSet would create.
+    pub current: Option<Pod>,
+    /// The pod that it replaces; none in a first install.
+    pub(crate) old: Option<&'a Pod>,
+    /// The pods that the same revision removes.
+    pub(crate) removed: Vec<&'a Pod>,
+}
+
+/// The sum of the `requests` or `limits` of the long-running containers of some pods.
+fn total<'a>(pods: impl IntoIterator<Item = &'a Pod>, side: &str) -> Amounts {
+    let mut sum = Amounts::new();
+    for pod in pods.into_iter().map(spec) {
+        let sidecars = pod
+            .init_containers
+            .iter()
+            .flatten()
+            .filter(|container| container.restart_policy.as_deref() == Some("Always"));
+        for resources in pod
+            .containers
+            .iter()
+            .chain(sidecars)
+            .filter_map(|container| container.resources.as_ref())
+        {
+            // A request defaults to its limit.
+            let given = resources
+                .limits
+                .iter()
+                .chain(resources.requests.iter().filter(|_| side == "requests"))
+                .flatten();
+            for (name, Quantity(amount)) in given.collect::<BTreeMap<_, _>>() {
+                *sum.entry(name.clone()).or_default() += thousandths(amount).unwrap_or(0);
+            }
+        }
+    }
+    sum
+}
+
+fn subtract(mut requests: Amounts, freed: &Amounts) -> Amounts {
+    requests.retain(|name, amount| {
+        *amount = amount.saturating_sub(freed.get(name).copied().unwrap_or(0));
+        *amount > 0
+    });
+    requests
+}
+
+fn containers(pod: &Pod) -> impl Iterator<Item = &Container> {
+    spec(pod)
+        .containers
+        .iter()
+        .chain(spec(pod).init_containers.iter().flatten())
+}
+
+fn data_volume(pod: &Pod) -> Option<&Volume> {
+    spec(pod)
+        .volumes
+        .iter()
+        .flatten()
+        .find(|volume| volume.name == "data")
+}
+
+fn node_affinity(pod: &PodSpec) -> Option<&NodeAffinity> {
+    pod.affinity.as_ref()?.node_affinity.as_ref()
+}
+
+fn resources(mut requests: Amounts) -> ResourceRequirements {
+    let mut limits = requests.clone();
+    for (name, minimum) in MINIMUM_LIMITS {
+        limits.insert(
+            name.to_owned(),
+            minimum.max(*requests.entry(name.to_owned()).or_default()),
+        );
+    }
+    let [requests, limits] = [requests, limits].map(|amounts| {
+        Some(
+            amounts
+                .into_iter()
+                .map(|(name, amount)| (name, Quantity(format!("{amount}m"))))
+                .collect(),
+        )
+    });
+    ResourceRequirements {
+        requests,
+        limits,
+        claims: None,
+    }
+}
+
+/// The pod that a StatefulSet creates from a template. Only for a dry run.
+#[must_use]
+pub fn complete(template: &Pod) -> Pod {
+    let mut pod = template.clone();
+    if data_volume(template).is_none() {
+        let claim = PersistentVolumeClaimVolumeSource {
+            claim_name: "data".to_owned(),
+            read_only: None,
+        };
+        let volume = Volume {
+            name: "data".to_owned(),
+            persistent_volume_claim: Some(claim),
+            ..Volume::default()
+        };
+        pod.spec
+            .get_or_insert_default()
+            .volumes
+            .get_or_insert_default()
+            .push(volume);
+    }
+    pod
+}
+
+impl Replacement<'_> {
+    /// The `requests` or `limits` that are released before the new pod is created.
+    pub(crate) fn freed(&self, side: &str) -> Amounts {
+        total(self.removed.iter().copied().chain(self.old), side)
+    }
+
+    /// The requests beyond what is released.
+    fn growth(&self) -> Amounts {
+        subtract(total([&self.template], "requests"), &self.freed("requests"))
+    }
+
+    /// Whether the current node may no longer be eligible.
+    fn may_move(&self) -> bool {
+        let (new, old) = (spec(&self.template), self.old.map(spec));
+        let is_dropped = |toleration: &Toleration| {
+            !toleration
+                .key
+                .as_ref()
+                .is_some_and(|key| key.starts_with("node.kubernetes.io/"))
+                && new
+                    .tolerations
+                    .iter()
+                    .flatten()
+                    .all(|kept| kept != toleration)
+        };
+        new.node_selector.as_ref().is_some_and(|selector| {
+            Some(selector) != old.and_then(|old| old.node_selector.as_ref())
+        }) || node_affinity(new)
+            .is_some_and(|affinity| Some(affinity) != old.and_then(node_affinity))
+            || old.is_some_and(|old| old.tolerations.iter().flatten().any(is_dropped))
+    }
+
+    /// Whether the new pod needs anything that the old one does not have.
+    #[must_use]
+    pub fn needs_scheduling(&self) -> bool {
+        self.may_move() || !self.growth().is_empty()
+    }
+
+    /// Whether the template names a pull Secret that the old pod does not.
+    #[must_use]
+    pub fn has_new_pull_secret(&self) -> bool {
+        let old = self
+            .old
+            .and_then(|old| spec(old).image_pull_secrets.as_deref())
+            .unwrap_or_default();
+        spec(&self.template)
+            .image_pull_secrets
+            .iter()
+            .flatten()
+            .any(|secret| !old.contains(secret))
+    }
+
+    /// A pod that no Service or PodDisruptionBudget of the release selects. `edit` completes its spec.
+    fn probe(
+        &self,
+        images: &[&Container],
+        requests: &Amounts,
+        is_pinned: bool,
+        edit: impl FnOnce(&mut PodSpec),
+    ) -> Pod {
+        let source = spec(&self.template).clone();
+        let containers = images
+            .iter()
+            .enumerate()
+            .map(|(index, container)| Container {
+                name: format!("probe-{index}"),
+                image: container.image.clone(),
+                image_pull_policy: container.image_pull_policy.clone(),
+                command: Some(vec!["/midships-probe-runs-nothing".to_owned()]),
+                security_context: source
+                    .containers
+                    .first()
+                    .and_then(|first| first.security_context.clone()),
+                resources: Some(resources(requests.clone())),
+                ..Container::default()
+            });
+        let required = node_affinity(&source).and_then(|affinity| {
+            affinity
+                .required_during_scheduling_ignored_during_execution
+                .clone()
+        });
+        let mut terms = required.unwrap_or_default().node_selector_terms;
+        if let Some(node) = self
+            .old
+            .and_then(|old| spec(old).node_name.clone())
+            .filter(|_| is_pinned)
+        {
+            let pin = NodeSelectorRequirement {
+                key: "metadata.name".to_owned(),
+                operator: "In".to_owned(),
+                values: Some(vec![node]),
+            };
+            terms.resize_with(terms.len().max(1), Default::default);
+            for term in &mut terms {
+                term.match_fields.get_or_insert_default().push(pin.clone());
+            }
+        }
+        let node_affinity = (!terms.is_empty()).then_some(NodeAffinity {
+            required_during_scheduling_ignored_during_execution: Some(NodeSelector {
+                node_selector_terms: terms,
+            }),
+            ..NodeAffinity::default()
+        });
+        let mut pod = Pod::default();
+        edit(pod.spec.insert(PodSpec {
+            containers: containers.collect(),
+            affinity: Some(Affinity {
+                node_affinity,
+                ..Affinity::default()
+            }),
+            service_account_name: source.service_account_name,
+            image_pull_secrets: source.image_pull_secrets,
+            node_selector: source.node_selector,
+            tolerations: source.tolerations,
+            security_context: source.security_context,
+            restart_policy: Some("Never".to_owned()),
+            termination_grace_period_seconds: Some(0),
+            automount_service_account_token: Some(false),
+            ..PodSpec::default()
+        }));
+        let labels = pod
+            .metadata
+            .labels
+            .insert(self.template.metadata.labels.clone().unwrap_or_default());
+        labels.retain(|key, _| !key.starts_with("midships/"));
+        labels.insert("sidecar.istio.io/inject".to_owned(), "false".to_owned());
+        pod.metadata.annotations =
+            Some([("linkerd.io/inject".to_owned(), "disabled".to_owned())].into());
+        pod
+    }
+
+    /// Fits if the new pod fits on the node of the old one, which still holds its own share.
+    #[must_use]
+    pub fn in_place(&self) -> Option<Pod> {
+        Some(self.probe(
+            &[containers(self.old?).next()?],
+            &self.growth(),
+            true,
+            |_| (),
+        ))
+    }
+
+    /// Fits if the new pod fits on another node that can reach its volume. The volume is never mounted.
+    #[must_use]
+    pub fn elsewhere(&self, claims: &[PersistentVolumeClaim]) -> Option<Pod> {
+        let volume = self.old.and_then(data_volume);
+        let name = volume
+            .and_then(|volume| Some(volume.persistent_volume_claim.as_ref()?.claim_name.as_str()));
+        let modes = claims
+            .iter()
+            .find(|claim| Some(claim.name()) == name)
+            .and_then(|claim| claim.spec.as_ref()?.access_modes.as_ref());
+        let shared = volume.filter(|_| {
+            modes.is_some_and(|modes| modes.iter().all(|mode| mode != "ReadWriteOncePod"))
+        });
+        let requests = subtract(
+            total([&self.template], "requests"),
+            &total(self.removed.iter().copied(), "requests"),
+        );
+        let image = containers(&self.template)
+            .next()
+            .filter(|_| volume.is_none_or(|volume| volume.host_path.is_none()))?;
+        Some(self.probe(&[image], &requests, false, |probe| {
+            probe.volumes = shared.map(|volume| vec![volume.clone()]);
+        }))
+    }
+
+    /// Pulls the new images and, with `mounts`, needs the same Secrets and ConfigMaps. `None` if there is nothing to find out.
+    #[must_use]
+    pub fn starting(&self, mounts: bool) -> Option<Pod> {
+        let mut known: BTreeSet<_> = self
+            .old
+            .into_iter()
+            .flat_map(containers)
+            .filter(|_| !mounts)
+            .map(|container| &container.image)
+            .collect();
+        let images: Vec<_> = containers(&self.template)
+            .filter(|container| known.insert(&container.image))
+            .collect();
+        (!images.is_empty()).then(|| {
+            self.probe(&images, &Amounts::new(), !self.may_move(), |probe| {
+                if mounts {
+                    self.add_mounts(probe);
+                }
+            })
+        })
+    }
+
+    fn add_mounts(&self, probe: &mut PodSpec) {
+        let volumes = probe
+            .volumes
+            .insert(spec(&self.template).volumes.clone().unwrap_or_default());
+        volumes.retain(|volume| {
+            volume.secret.is_some() || volume.config_map.is_some() || volume.projected.is_some()
+        });
+        let mount = |volume: &Volume| VolumeMount {
+            name: volume.name.clone(),
+            mount_path: format!("/probe/{}", volume.name),
+            ..VolumeMount::default()
+        };
+        let sources = containers(&self.template)
+            .flat_map(|container| container.env.iter().flatten())
+            .filter_map(|variable| variable.value_from.clone());
+        let sources = sources
+            .filter(|source| source.secret_key_ref.is_some() || source.config_map_key_ref.is_some())
+            .enumerate();
+        if let Some(first) = probe.containers.first_mut() {
+            first.volume_mounts = Some(volumes.iter().map(mount).collect());
+            first.env = Some(
+                sources
+                    .map(|(index, source)| EnvVar {
+                        name: format!("PROBE_{index}"),
+                        value: None,
+                        value_from: Some(source),
+                    })
+                    .collect(),
+            );
+            first.env_from = Some(
+                containers(&self.template)
+                    .filter_map(|container| container.env_from.clone())
+                    .flatten()
+                    .collect(),
+            );
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::objects::parse;
+
+    fn pod(cpu: &str, image: &str) -> Pod {
+        parse(json!({
+            "metadata": {"labels": {"midships/cluster": "r", "team": "shop"}},
+            "spec": {"nodeName": "node1", "priorityClassName": "high", "containers": [{"image": image, "resources": {"requests": {"cpu": cpu}}}]},
+        }))
+    }
+
+    fn replacing(old: &Pod, template: Pod) -> Replacement<'_> {
+        Replacement {
+            component: "server".to_owned(),
+            template,
+            current: None,
+            old: Some(old),
+            removed: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn a_full_node_needs_room_only_for_the_growth() {
+        let old = pod("3", "a");
+        assert!(!replacing(&old, pod("3000m", "b")).needs_scheduling());
+        let mut larger = replacing(&old, pod("3.5", "a"));
+        let cpu = |pod: Option<Pod>| {
+            json!(pod)["spec"]["containers"][0]["resources"]["requests"]["cpu"].take()
+        };
+        assert_eq!(
+            [cpu(larger.in_place()), cpu(larger.elsewhere(&[]))],
+            ["500m", "3500m"]
+        );
+        larger.removed.push(&old);
+        assert!(!larger.needs_scheduling());
+    }
+
+    #[test]
+    fn a_probe_gets_no_traffic_and_no_priority_class() {
+        let old = pod("1", "a");
+        assert_eq!(replacing(&old, pod("2", "a")).starting(false), None);
+        let probe = replacing(&old, pod("1", "b")).starting(false).unwrap();
+        assert_eq!(
+            json!(probe.metadata.labels),
+            json!({"team": "shop", "sidecar.istio.io/inject": "false"})
+        );
+        assert_eq!(spec(&probe).priority_class_name, None);
+    }
+}

@@ -1,0 +1,133 @@
+//! Reads the optional fields of Kubernetes objects.
+
+use std::sync::LazyLock;
+
+use k8s_openapi::Metadata;
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::{Event, Pod, PodCondition, PodSpec, PodTemplateSpec};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
+
+/// The pod label that names the StatefulSet revision.
+pub const REVISION: &str = "controller-revision-hash";
+/// The StatefulSet annotation with the digest of the pod template.
+pub(crate) const DIGEST: &str = "midships/template";
+
+/// The metadata of an object. Absent text is empty.
+pub trait Object {
+    /// All of it.
+    fn meta(&self) -> &ObjectMeta;
+
+    /// The name.
+    fn name(&self) -> &str {
+        self.meta().name.as_deref().unwrap_or_default()
+    }
+
+    /// The UID.
+    fn uid(&self) -> &str {
+        self.meta().uid.as_deref().unwrap_or_default()
+    }
+
+    /// The value of a label.
+    fn label(&self, key: &str) -> &str {
+        self.meta()
+            .labels
+            .as_ref()
+            .and_then(|labels| labels.get(key))
+            .map_or("", String::as_str)
+    }
+
+    /// The value of an annotation.
+    fn annotation(&self, key: &str) -> &str {
+        self.meta()
+            .annotations
+            .as_ref()
+            .and_then(|all| all.get(key))
+            .map_or("", String::as_str)
+    }
+
+    /// Whether the object is being deleted.
+    fn is_terminating(&self) -> bool {
+        self.meta().deletion_timestamp.is_some()
+    }
+
+    /// The number in a name of the form `PREFIX-NUMBER`.
+    fn ordinal(&self, prefix: &str) -> Option<usize> {
+        self.name()
+            .strip_prefix(prefix)?
+            .strip_prefix('-')?
+            .parse()
+            .ok()
+    }
+}
+
+impl<K: Metadata<Ty = ObjectMeta>> Object for K {
+    fn meta(&self) -> &ObjectMeta {
+        self.metadata()
+    }
+}
+
+/// An owner reference to an object.
+pub fn reference<K: Metadata<Ty = ObjectMeta>>(owner: &K) -> OwnerReference {
+    OwnerReference {
+        api_version: K::API_VERSION.to_owned(),
+        kind: K::KIND.to_owned(),
+        name: owner.name().to_owned(),
+        uid: owner.uid().to_owned(),
+        ..OwnerReference::default()
+    }
+}
+
+/// The pod that a template describes.
+pub(crate) fn pod_of(template: PodTemplateSpec) -> Pod {
+    Pod {
+        metadata: template.metadata.unwrap_or_default(),
+        spec: template.spec,
+        status: None,
+    }
+}
+
+/// The pod that a StatefulSet creates.
+pub(crate) fn template(set: &StatefulSet) -> Pod {
+    pod_of(
+        set.spec
+            .as_ref()
+            .map(|spec| spec.template.clone())
+            .unwrap_or_default(),
+    )
+}
+
+/// The spec of a pod.
+#[must_use]
+pub fn spec(pod: &Pod) -> &PodSpec {
+    static EMPTY: LazyLock<PodSpec> = LazyLock::new(PodSpec::default);
+    pod.spec.as_ref().unwrap_or(&EMPTY)
+}
+
+pub(crate) fn condition<'a>(pod: &'a Pod, kind: &str) -> Option<&'a PodCondition> {
+    pod.status
+        .as_ref()?
+        .conditions
+        .as_ref()?
+        .iter()
+        .find(|condition| condition.type_ == kind)
+}
+
+pub(crate) fn is_ready(pod: &Pod) -> bool {
+    condition(pod, "Ready").is_some_and(|ready| ready.status == "True") && !pod.is_terminating()
+}
+
+/// Whether a pod's Events show that Cluster Autoscaler or Karpenter is adding a node for it.
+#[must_use]
+pub fn is_scaling_up(events: &[Event]) -> bool {
+    events.iter().any(|event| {
+        matches!(
+            event.reason.as_deref(),
+            Some("TriggeredScaleUp" | "Nominated")
+        )
+    })
+}
+
+#[cfg(test)]
+pub(crate) fn parse<K: serde::de::DeserializeOwned>(object: serde_json::Value) -> K {
+    serde_json::from_value(object).unwrap()
+}

@@ -1,0 +1,6 @@
+//! Decides which objects each step changes.
+
+pub mod chart_update;
+pub mod claims;
+pub mod protection;
+pub mod revisions;

@@ -1,0 +1,65 @@
+//! Before the apply, keeps a new chart version with unchanged values from restarting servers or changing their claim templates.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+
+use super::revisions::SKIPPED_TEMPLATE;
+use crate::objects::{DIGEST, Object};
+use crate::rollout::{Rollout, Workload};
+use crate::snapshot::Snapshot;
+use crate::steps::{Kind, Target};
+
+impl Rollout {
+    /// Whether a restart would lose the only copy of the data.
+    fn is_volatile(&self, workload: &Workload) -> bool {
+        let is_unsaved = self.storage(workload)["mode"] == "EmptyDir"
+            || self.desired.values[workload.section()]["mode"] == "None";
+        is_unsaved && workload.replicas == 1 && matches!(workload.component, "server" | "broker")
+    }
+
+    /// Before the apply, the JSON pointer to the `className` of a StatefulSet that was created before `global.storageClass` had an
+    /// effect. The pre-upgrade checks must not take that for a new StorageClass.
+    #[must_use]
+    pub fn new_class_field(&self, set: &StatefulSet) -> Option<String> {
+        let pointer = format!("/{}/storage/className", self.workload(set)?.section());
+        let claim = set
+            .spec
+            .as_ref()?
+            .volume_claim_templates
+            .as_ref()?
+            .first()?
+            .spec
+            .as_ref()?;
+        let is_global = self
+            .rendering
+            .legacy
+            .as_ref()?
+            .values
+            .contains_key(&pointer);
+        (self.applied.is_some() && is_global && claim.storage_class_name.is_none())
+            .then_some(pointer)
+    }
+}
+
+/// Marks the running pods that hold the only copy of their data, so that the post-upgrade Job relabels them.
+pub fn skip_restarts(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+    let is_chart_update = rollout.updated_chart().is_some();
+    let marks = live.members().filter_map(|(set, pod)| {
+        let workload = rollout
+            .workload(set)
+            .filter(|workload| is_chart_update && rollout.is_volatile(workload))?;
+        let new = rollout.desired.templates.get(workload.component)?;
+        (pod.status.as_ref()?.phase.as_deref()? == "Running" && new != set.annotation(DIGEST))
+            .then(|| Target::new(Kind::Pod, pod).annotated(SKIPPED_TEMPLATE, Some(new)))
+    });
+    marks.collect()
+}
+
+/// A claim template is immutable, so the StatefulSet is recreated around its running pods. Existing PVCs keep their StorageClass.
+pub fn replace_claim_templates(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+    let sets = live
+        .sets
+        .iter()
+        .filter(|set| rollout.new_class_field(set).is_some());
+    sets.map(|set| Target::new(Kind::StatefulSet, set))
+        .collect()
+}

@@ -1,0 +1,200 @@
+//! Labels pods as up to date when only a new chart version has changed their template. They get it at their next restart.
+
+use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec};
+use serde_json::Value;
+
+use crate::objects::{DIGEST, Object, REVISION, is_ready};
+use crate::rendering::Legacy;
+use crate::rollout::Rollout;
+use crate::snapshot::Snapshot;
+use crate::steps::{Kind, Target};
+
+/// The pod annotation with the digest of a template that the pod is not restarted for.
+pub const SKIPPED_TEMPLATE: &str = "midships/skipped-template";
+/// The subcommands with which server pods run the hook image.
+const HOOK_COMMANDS: [&str; 3] = ["place", "rabbitmq-agent", "service-address"];
+
+fn containers(spec: &mut PodSpec) -> impl Iterator<Item = &mut Container> {
+    spec.init_containers
+        .iter_mut()
+        .flatten()
+        .chain(&mut spec.containers)
+}
+
+fn ignore_chart_version(spec: &mut PodSpec) {
+    for container in containers(spec) {
+        if container
+            .args
+            .iter()
+            .flatten()
+            .next()
+            .is_some_and(|command| HOOK_COMMANDS.contains(&command.as_str()))
+        {
+            container.image = None;
+        }
+    }
+    // The RabbitMQ chart 0.1.0 listed the keys of the TLS Secret. The server reads the same files without that list.
+    let volumes = spec
+        .volumes
+        .iter_mut()
+        .flatten()
+        .filter(|volume| volume.name == "certificates");
+    for secret in volumes.filter_map(|volume| volume.secret.as_mut()) {
+        secret.items = None;
+    }
+}
+
+/// Removes what qualified image names and `global` have added.
+fn ignore_new_defaults(spec: &mut PodSpec, legacy: &Legacy, values: &Value) {
+    let registry = values["imageRegistry"]
+        .as_str()
+        .filter(|_| legacy.values.contains_key("/imageRegistry"));
+    let prefix = format!("{}/", registry.unwrap_or("docker.io"));
+    for image in containers(spec).filter_map(|container| container.image.as_mut()) {
+        *image = image
+            .strip_prefix(&prefix)
+            .unwrap_or(image)
+            .trim_start_matches("library/")
+            .to_owned();
+    }
+    if let Some(own) = legacy
+        .values
+        .get("/imagePullSecrets")
+        .and_then(Value::as_array)
+    {
+        spec.image_pull_secrets
+            .get_or_insert_default()
+            .retain(|secret| own.iter().any(|name| *name == *secret.name));
+    }
+}
+
+fn is_equivalent(mut templates: [PodTemplateSpec; 2], rollout: &Rollout) -> bool {
+    // Two revisions that look equal differ in a field that this program does not know.
+    let differs = templates[0] != templates[1];
+    let has_user = templates.each_ref().map(|template| {
+        template
+            .spec
+            .as_ref()?
+            .security_context
+            .as_ref()?
+            .run_as_user
+    });
+    for spec in templates
+        .iter_mut()
+        .filter_map(|template| template.spec.as_mut())
+    {
+        ignore_chart_version(spec);
+        if let Some(legacy) = &rollout.rendering.legacy {
+            ignore_new_defaults(spec, legacy, &rollout.desired.values);
+            if legacy.omits_ids && matches!(has_user, [Some(_), None]) {
+                let ids = spec.security_context.get_or_insert_default();
+                (
+                    ids.run_as_user,
+                    ids.run_as_group,
+                    ids.fs_group,
+                    ids.supplemental_groups,
+                ) = Default::default();
+            }
+        }
+    }
+    differs && templates[0] == templates[1]
+}
+
+/// The outdated pods that need no restart, with their new label.
+pub fn relabel(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+    let kept = live.outdated().filter(|(set, pod, next)| {
+        let is_skipped = !pod.annotation(SKIPPED_TEMPLATE).is_empty()
+            && pod.annotation(SKIPPED_TEMPLATE) == set.annotation(DIGEST);
+        // A pod that is not ready may need the new template.
+        let templates = live
+            .templates
+            .get(pod.label(REVISION))
+            .zip(live.templates.get(*next))
+            .filter(|_| is_ready(pod));
+        rollout.rendering.keeps_pods
+            && rollout.workload(*set).is_some()
+            && (is_skipped
+                || templates
+                    .is_some_and(|(old, new)| is_equivalent([old.clone(), new.clone()], rollout)))
+    });
+    let targets = kept.map(|(_, pod, next)| Target {
+        labels: [(REVISION.to_owned(), next.to_owned())].into(),
+        ..Target::new(Kind::Pod, pod)
+    });
+    targets.collect()
+}
+
+/// The snapshot as it will be when the pods have been relabeled, so that the checks see only real restarts.
+#[must_use]
+pub fn assume_relabeled(rollout: &Rollout, mut live: Snapshot) -> Snapshot {
+    for target in relabel(rollout, &live) {
+        if let Some(pod) = live.pods.iter_mut().find(|pod| pod.uid() == target.uid) {
+            pod.metadata
+                .labels
+                .get_or_insert_default()
+                .extend(target.labels);
+        }
+    }
+    live
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::objects::parse;
+    use crate::rollout::tests::example;
+
+    fn pod(server: &str, hook: &str) -> Value {
+        json!({"spec": {"containers": [{"image": server}, {"image": hook, "args": ["rabbitmq-agent"]}]}})
+    }
+
+    fn same(old: Value, new: Value, rollout: &Rollout) -> bool {
+        is_equivalent([parse(old), parse(new)], rollout)
+    }
+
+    #[test]
+    fn under_helm_only_the_hook_image_may_differ() {
+        let rollout = example(1, &Value::Null);
+        for (image, expected) in [
+            ("redis:7", true),
+            ("redis:8", false),
+            ("docker.io/library/redis:7", false),
+        ] {
+            assert_eq!(
+                same(pod("redis:7", "1"), pod(image, "2"), &rollout),
+                expected,
+                "{image}"
+            );
+        }
+        let mut newer = pod("redis:7", "1");
+        newer["spec"]["fieldOfALaterKubernetes"] = json!(true);
+        assert!(!same(pod("redis:7", "1"), newer, &rollout));
+    }
+
+    #[test]
+    fn new_defaults_restart_nothing_but_new_values_do() {
+        let mut rollout = example(1, &json!({"imageRegistry": "mirror"}));
+        rollout.rendering.legacy = Some(Legacy::default());
+        assert!(same(
+            pod("redis:7", ""),
+            pod("docker.io/library/redis:7", ""),
+            &rollout
+        ));
+        assert!(!same(
+            pod("redis:7", ""),
+            pod("mirror/redis:7", ""),
+            &rollout
+        ));
+        rollout.rendering.legacy = parse(
+            json!({"omitsIds": true, "values": {"/imageRegistry": "", "/imagePullSecrets": []}}),
+        );
+        let (mut old, mut new) = (pod("redis:7", ""), pod("mirror/redis:7", ""));
+        old["spec"]["securityContext"] = json!({"runAsUser": 999, "fsGroup": 999});
+        new["spec"]["imagePullSecrets"] = json!([{"name": "shared"}]);
+        assert!(same(old.clone(), new.clone(), &rollout));
+        new["spec"]["securityContext"] = json!({"runAsUser": 5});
+        assert!(!same(old, new, &rollout));
+    }
+}

@@ -1,0 +1,124 @@
+//! The live objects of a release: the only query of the guards, and its response.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::batch::v1::Job;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, PodTemplateSpec, Service};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use serde::{Deserialize, Serialize};
+
+use crate::objects::{Object, REVISION, spec, template};
+
+/// The objects to read. The Job's Role allows exactly these.
+#[derive(Clone, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
+#[non_exhaustive]
+pub struct Scope {
+    /// The full name of the release.
+    pub cluster: String,
+    /// Whether its members have Services.
+    pub has_services: bool,
+    /// Whether the pod templates of outdated pods are needed.
+    pub has_revisions: bool,
+    /// The Service and the ConfigMap that own the protected members.
+    pub owners: Option<(String, String)>,
+    /// The names of Jobs.
+    pub jobs: Vec<String>,
+}
+
+/// The objects at one time.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Snapshot {
+    /// The StatefulSets.
+    pub sets: Vec<StatefulSet>,
+    /// The pods of StatefulSets, including orphaned ones.
+    pub pods: Vec<Pod>,
+    /// The PVCs.
+    pub claims: Vec<PersistentVolumeClaim>,
+    /// The Services whose addresses RocketMQ brokers register. Each has the name of its StatefulSet.
+    pub services: Vec<Service>,
+    /// The pod templates of the current and the next revision of outdated pods, by revision name.
+    pub templates: BTreeMap<String, PodTemplateSpec>,
+    /// Both owners of the scope, or none if one is missing.
+    pub owners: Vec<OwnerReference>,
+    /// The Jobs of the scope that exist.
+    pub jobs: Vec<Job>,
+}
+
+impl Snapshot {
+    /// Whether no server exists.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.sets.is_empty() && self.pods.is_empty()
+    }
+
+    /// Whether the StatefulSet controller has computed the latest revisions.
+    #[must_use]
+    pub fn is_observed(&self) -> bool {
+        self.sets.iter().all(|set| update_revision(set).is_some())
+    }
+
+    /// Each pod that has a StatefulSet, after that StatefulSet.
+    pub(crate) fn members(&self) -> impl Iterator<Item = (&StatefulSet, &Pod)> {
+        self.pods.iter().filter_map(|pod| {
+            Some((
+                self.sets
+                    .iter()
+                    .find(|set| pod.ordinal(set.name()).is_some())?,
+                pod,
+            ))
+        })
+    }
+
+    /// The members that wait for the hook to restart them, each with its next revision.
+    pub fn outdated(&self) -> impl Iterator<Item = (&StatefulSet, &Pod, &str)> {
+        self.members()
+            .filter_map(|(set, pod)| Some((set, pod, next_revision(set, pod)?)))
+    }
+
+    /// Whether an outdated pod lacks a Secret of its new template.
+    #[must_use]
+    pub fn mounts_new_secret(&self) -> bool {
+        self.outdated().any(|(set, pod, _)| {
+            secrets(&template(set)).any(|new| secrets(pod).all(|old| old != new))
+        })
+    }
+}
+
+fn update_revision(set: &StatefulSet) -> Option<&str> {
+    let status = set
+        .status
+        .as_ref()
+        .filter(|status| status.observed_generation == set.metadata.generation)?;
+    Some(status.update_revision.as_deref().unwrap_or_default())
+}
+
+/// The revision for which a pod waits for the hook to restart it.
+pub(crate) fn next_revision<'a>(set: &'a StatefulSet, pod: &Pod) -> Option<&'a str> {
+    let strategy = set
+        .spec
+        .as_ref()?
+        .update_strategy
+        .as_ref()?
+        .type_
+        .as_deref()?;
+    update_revision(set)
+        .filter(|revision| strategy == "OnDelete" && *revision != pod.label(REVISION))
+}
+
+fn secrets(pod: &Pod) -> impl Iterator<Item = &String> {
+    spec(pod).volumes.iter().flatten().flat_map(|volume| {
+        let sources = volume
+            .projected
+            .iter()
+            .flat_map(|projected| projected.sources.iter().flatten());
+        let plain = volume
+            .secret
+            .as_ref()
+            .and_then(|secret| secret.secret_name.as_ref());
+        sources
+            .filter_map(|source| Some(&source.secret.as_ref()?.name))
+            .chain(plain)
+    })
+}

@@ -1,0 +1,308 @@
+//! The steps of the guards. Each names its objects by UID, and re-verifies a deletion against the latest observation.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use midships_client_kubernetes::Claim;
+use midships_client_kubernetes::inventory::Volume;
+use midships_engine::step::{Direction, Seen, Step, Verdict};
+use midships_operations_workloads::verdict::{act, wait};
+use serde::{Deserialize, Serialize};
+
+use crate::objects::Object;
+use crate::snapshot::{Scope, Snapshot};
+
+/// Marks the PVC of a pod that the pre-upgrade Job has drained.
+pub(crate) const DRAINED: &str = "midships/drained";
+
+/// The kinds that the guards change.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub enum Kind {
+    /// A StatefulSet.
+    StatefulSet,
+    /// A pod.
+    Pod,
+    /// A PVC.
+    Claim,
+    /// A Service.
+    Service,
+    /// A Job.
+    Job,
+}
+
+/// An object, and the metadata that it should have unless the step deletes it.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Target {
+    /// Its kind.
+    pub kind: Kind,
+    /// Its name.
+    pub name: String,
+    /// Its UID. An object that has been replaced is left alone.
+    pub uid: String,
+    /// The labels to set.
+    pub labels: BTreeMap<String, String>,
+    /// The annotations to set or remove.
+    pub annotations: BTreeMap<String, Option<String>>,
+    /// The complete list of owners, if it changes.
+    pub owners: Option<Vec<OwnerReference>>,
+}
+
+impl Target {
+    pub(crate) fn new(kind: Kind, object: &dyn Object) -> Self {
+        let (name, uid) = (object.name().to_owned(), object.uid().to_owned());
+        Self {
+            kind,
+            name,
+            uid,
+            labels: BTreeMap::new(),
+            annotations: BTreeMap::new(),
+            owners: None,
+        }
+    }
+
+    pub(crate) fn annotated(mut self, key: &str, value: Option<&str>) -> Self {
+        self.annotations
+            .insert(key.to_owned(), value.map(str::to_owned));
+        self
+    }
+
+    fn find<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a dyn Object> {
+        fn among<'a>(objects: &'a [impl Object], uid: &str) -> Option<&'a dyn Object> {
+            objects
+                .iter()
+                .find(|object| object.uid() == uid)
+                .map(|object| object as _)
+        }
+        match self.kind {
+            Kind::StatefulSet => among(&snapshot.sets, &self.uid),
+            Kind::Pod => among(&snapshot.pods, &self.uid),
+            Kind::Claim => among(&snapshot.claims, &self.uid),
+            Kind::Service => among(&snapshot.services, &self.uid),
+            Kind::Job => among(&snapshot.jobs, &self.uid),
+        }
+    }
+
+    fn differs_from(&self, object: &dyn Object) -> bool {
+        self.labels
+            .iter()
+            .any(|(key, value)| object.label(key) != value)
+            || self
+                .annotations
+                .iter()
+                .any(|(key, value)| object.annotation(key) != value.as_deref().unwrap_or_default())
+            || self.owners.as_deref().is_some_and(|owners| {
+                owners
+                    != object
+                        .meta()
+                        .owner_references
+                        .as_deref()
+                        .unwrap_or_default()
+            })
+    }
+}
+
+/// A write to the Kubernetes API. Each has a precondition, so a repeated or late one is harmless.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Command {
+    /// Sets the metadata of an object.
+    Edit(Target),
+    /// Deletes a Service or a Job.
+    Delete(Target),
+    /// Deletes a StatefulSet and leaves its pods running.
+    Orphan(Target),
+    /// Deletes a PVC, unless it has changed since it was observed.
+    DeleteClaim(Claim),
+}
+
+/// What a step establishes. Its serialized form is the step's name.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Goal {
+    MembersProtected,
+    PodsRelabeled,
+    RestartsSkipped,
+    DrainedClaimsMarked,
+    ProtectionLifted,
+    StatefulSetsOrphaned,
+    DrainedClaimsDeleted,
+    BlankClaimsDeleted,
+    ServicesDeleted,
+    JobsDeleted,
+}
+
+impl Goal {
+    fn reason(self) -> &'static str {
+        match self {
+            Self::MembersProtected => "protecting members from an apply without hooks",
+            Self::PodsRelabeled => {
+                "these pods keep running, and get the new chart's pod template at their next restart"
+            }
+            Self::RestartsSkipped => {
+                "these pods hold the only copy of their data, so the chart update does not restart them"
+            }
+            Self::DrainedClaimsMarked => "recording which PVCs belong to drained pods",
+            Self::ProtectionLifted => "allowing the apply to delete drained members",
+            Self::StatefulSetsOrphaned => {
+                "recreating StatefulSets around their pods; global.storageClass applies to new PVCs only"
+            }
+            Self::DrainedClaimsDeleted => "deleting PVCs, because onScaleIn is Delete",
+            Self::BlankClaimsDeleted => {
+                "deleting the PVCs of an earlier install that were never bound"
+            }
+            Self::ServicesDeleted => "deleting the Services of removed brokers",
+            Self::JobsDeleted => "deleting the Jobs of hooks that are turned off",
+        }
+    }
+}
+
+/// One kind of change to some objects.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct GuardStep {
+    goal: Goal,
+    scope: Scope,
+    targets: Vec<Target>,
+}
+
+impl GuardStep {
+    /// The step, unless no target needs a change.
+    pub(crate) fn new(
+        goal: Goal,
+        scope: Scope,
+        targets: Vec<Target>,
+        snapshot: &Snapshot,
+    ) -> Option<Self> {
+        let mut step = Self {
+            goal,
+            scope,
+            targets: Vec::new(),
+        };
+        step.targets = targets
+            .into_iter()
+            .filter(|target| {
+                step.command(target, snapshot).is_some() || step.awaits(target, snapshot)
+            })
+            .collect();
+        (!step.targets.is_empty()).then_some(step)
+    }
+
+    /// The command that a target still needs and that is still safe.
+    fn command(&self, target: &Target, snapshot: &Snapshot) -> Option<Command> {
+        let object = target
+            .find(snapshot)
+            .filter(|object| !object.is_terminating())?;
+        let claim = || {
+            snapshot
+                .claims
+                .iter()
+                .find(|claim| claim.uid() == target.uid)
+        };
+        let delete = |claim: &PersistentVolumeClaim| Command::DeleteClaim(claim.clone().into());
+        match self.goal {
+            Goal::StatefulSetsOrphaned => Some(Command::Orphan(target.clone())),
+            Goal::DrainedClaimsDeleted => claim()
+                .filter(|claim| claim.annotation(DRAINED) == "true" && !is_wanted(claim, snapshot))
+                .map(delete),
+            Goal::BlankClaimsDeleted => claim()
+                .filter(|claim| Volume::from((*claim).clone()).is_blank && snapshot.is_empty())
+                .map(delete),
+            Goal::ServicesDeleted => {
+                let has_broker = snapshot
+                    .sets
+                    .iter()
+                    .any(|set| set.name() == target.name && !set.is_terminating());
+                (!has_broker).then(|| Command::Delete(target.clone()))
+            }
+            Goal::JobsDeleted => Some(Command::Delete(target.clone())),
+            _ => target
+                .differs_from(object)
+                .then(|| Command::Edit(target.clone())),
+        }
+    }
+
+    /// Whether a deletion has to finish, because the apply creates an object with the same name.
+    fn awaits(&self, target: &Target, snapshot: &Snapshot) -> bool {
+        matches!(
+            self.goal,
+            Goal::StatefulSetsOrphaned | Goal::BlankClaimsDeleted
+        ) && target.find(snapshot).is_some_and(Object::is_terminating)
+    }
+}
+
+/// Whether a live StatefulSet has a pod for this PVC, as it does after a rollback that skipped the hooks.
+fn is_wanted(claim: &PersistentVolumeClaim, snapshot: &Snapshot) -> bool {
+    snapshot.sets.iter().any(|set| {
+        let replicas = set
+            .spec
+            .as_ref()
+            .and_then(|spec| usize::try_from(spec.replicas?).ok());
+        claim
+            .ordinal(&format!("data-{}", set.name()))
+            .is_some_and(|ordinal| ordinal < replicas.unwrap_or(1))
+    })
+}
+
+/// The response to a scope, or why there is none.
+pub(crate) fn observed<'a>(
+    scope: &Scope,
+    seen: &'a Seen<Scope, Arc<Snapshot>>,
+) -> Result<&'a Snapshot, String> {
+    match seen.answer(scope) {
+        Some(Ok(snapshot)) => Ok(snapshot),
+        Some(Err(fault)) => Err(format!("{}: {}", fault.object, fault.why)),
+        None => Err("the observation is incomplete".to_owned()),
+    }
+}
+
+impl Step for GuardStep {
+    type Query = Scope;
+    type Answer = Arc<Snapshot>;
+    type Command = Command;
+
+    fn name(&self) -> String {
+        serde_json::json!(self.goal)
+            .as_str()
+            .unwrap_or_default()
+            .to_owned()
+    }
+
+    fn observe(&self, _: Direction, _: &Seen<Scope, Arc<Snapshot>>) -> Vec<Scope> {
+        vec![self.scope.clone()]
+    }
+
+    fn assess(&self, _: Direction, seen: &Seen<Scope, Arc<Snapshot>>) -> Verdict<Command> {
+        let snapshot = match observed(&self.scope, seen) {
+            Ok(snapshot) => snapshot,
+            Err(why) => return wait(why),
+        };
+        let (names, commands): (Vec<_>, Vec<_>) = self
+            .targets
+            .iter()
+            .filter_map(|target| Some((target.name.as_str(), self.command(target, snapshot)?)))
+            .unzip();
+        match self
+            .targets
+            .iter()
+            .find(|target| self.awaits(target, snapshot))
+        {
+            Some(target) if commands.is_empty() => {
+                wait(format!("{} is being deleted", target.name))
+            }
+            _ => act(
+                commands,
+                format!("{}: {}", self.goal.reason(), names.join(", ")),
+            ),
+        }
+    }
+
+    fn undoable(&self) -> bool {
+        false
+    }
+
+    // Stopping after any command leaves the data protected, so the next run plans again from what it finds.
+    fn severable(&self) -> bool {
+        true
+    }
+}

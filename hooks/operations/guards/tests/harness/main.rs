@@ -1,0 +1,5 @@
+//! The guards against a simulated Kubernetes API.
+#![cfg(test)]
+
+mod cases;
+mod simulator;
