@@ -4,10 +4,12 @@ The RocketMQ images are laid out as the official ones are, so that a chart that 
 directories, user, working directory and variables, and no start script that the official images of every version have not.
 """
 
+import fnmatch
 import os
 import re
 import shutil
 import subprocess
+import zipfile
 from pathlib import Path
 
 import debian
@@ -18,6 +20,10 @@ from places import PARTS, run, say
 SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 JAVA_HOME = "/opt/java/openjdk"  # where the official images' base has it
 JAVA_MODULES = "java.se,jdk.unsupported,jdk.crypto.ec,jdk.management,jdk.management.agent,jdk.naming.dns,jdk.zipfs,jdk.jcmd,jdk.httpserver"
+# Every official image except HAProxy's has these, with getent from libc-bin. None has nc, nslookup or ps.
+BASE_PACKAGES = ["bash", "dash", "coreutils", "sed", "grep", "findutils", "mawk", "tar", "gzip", "libc-bin"]
+# The first image that is built on Ubuntu, whose useradd lets the group into a home directory. That of CentOS does not.
+FIRST_ON_UBUNTU = (5, 3, 1)
 LIBRARIES = "/lib/x86_64-linux-gnu"
 # The native libraries inside the jars of 5.x, of RocksDB and of the proxy's TLS, are linked to these.
 JAR_LIBRARIES = [
@@ -41,20 +47,35 @@ def build_pause(work, _):
 def build_busybox(work, _):
     """A shell and the usual commands."""
     root = make(work / "root")
-    add_userland(root)
+    add_busybox(root)
     return pack(work, [root], {"Cmd": ["sh"], "Env": [f"PATH={SEARCH_PATH}"]})
 
 
-def add_userland(root):
-    """Adds busybox under all of its names to what is there, and the directories and files that programs expect."""
-    for directory in ("bin", "etc", "home", "root", "run", "tmp", "usr/bin", "usr/sbin", "var/tmp", "proc", "sys", "dev"):
-        make(root / directory)
-    for directory in ("tmp", "var/tmp"):
-        (root / directory).chmod(0o1777)
+def add_busybox(root):
+    """Adds busybox under each of its names that is still free, as Alpine has it."""
+    add_skeleton(root)
     shutil.copy("/bin/busybox", root / "bin/busybox")
     for applet in run(["/bin/busybox", "--list"]).split():
         if not any((root / place / applet).is_symlink() or (root / place / applet).exists() for place in ("bin", "usr/bin")):
             (root / "bin" / applet).symlink_to("busybox")
+
+
+def unpack_system(suite, root, packages=()):
+    """Unpacks packages on the base of the official Debian and Ubuntu images. Returns the version of each package."""
+    versions = debian.unpack(suite, root, [*BASE_PACKAGES, *packages])
+    for directory in ("doc", "man", "locale", "info", "lintian", "perl", "perl5"):
+        shutil.rmtree(root / "usr/share" / directory, ignore_errors=True)
+    (root / "usr/bin/awk").symlink_to("mawk")
+    add_skeleton(root)
+    return versions
+
+
+def add_skeleton(root):
+    """Adds the directories and files that programs expect."""
+    for directory in ("bin", "etc", "home", "root", "run", "tmp", "usr/bin", "usr/sbin", "var/tmp", "proc", "sys", "dev"):
+        make(root / directory)
+    for directory in ("tmp", "var/tmp"):
+        (root / directory).chmod(0o1777)
     users = f"root:x:0:0::/root:/bin/sh\nrocketmq:x:{ROCKETMQ_USER}:{ROCKETMQ_USER}::/home/rocketmq:/bin/bash\n"
     (root / "etc/passwd").write_text(users)
     (root / "etc/group").write_text(f"root:x:0:\nrocketmq:x:{ROCKETMQ_USER}:\n")
@@ -77,6 +98,11 @@ def build_rocketmq(work, version):
     lines = ["brokerClusterName = DefaultCluster", "brokerName = broker-a", "brokerId = 0"]
     (installation / "conf/broker.conf").write_text("\n".join(lines) + "\n")
     download_jars(work, version, installation / "lib")
+    # The release has the logging configuration of each 5.x module in conf, as well as in its jar.
+    for jar in sorted(installation.glob("lib/rocketmq-*.jar")):
+        with zipfile.ZipFile(jar) as archive:
+            archive.extractall(installation / "conf", fnmatch.filter(archive.namelist(), "rmq.*.logback.xml"))
+    installation.parent.chmod(0o750 if tuple(map(int, version.split("."))) >= FIRST_ON_UBUNTU else 0o700)
     environment = [
         f"PATH={JAVA_HOME}/bin:{SEARCH_PATH}", f"JAVA_HOME={JAVA_HOME}", "LANG=C.UTF-8",
         f"ROCKETMQ_VERSION={version}", f"ROCKETMQ_HOME={home}",
@@ -86,18 +112,15 @@ def build_rocketmq(work, version):
 
 def add_java_8(root):
     """Debian sid still has Java 8; taken with all that it needs, C library included."""
-    versions = debian.unpack("sid", root, ["openjdk-8-jre-headless", "bash", "dash", "libcrypt1"])
+    versions = unpack_system("sid", root, ["openjdk-8-jre-headless", "libcrypt1"])
     say(f"Java 8 is {versions['openjdk-8-jre-headless']} of Debian sid")
-    add_userland(root)
-    for directory in ("usr/share/doc", "usr/share/man", "usr/share/locale", "usr/share/info", "usr/share/lintian"):
-        shutil.rmtree(root / directory, ignore_errors=True)
     make(root / JAVA_HOME[1:]).rmdir()
     (root / JAVA_HOME[1:]).symlink_to("/usr/lib/jvm/java-8-openjdk-amd64/jre")
 
 
 def add_java_17(root):
     """A runtime linked from this machine's JDK, with this machine's shared libraries."""
-    add_userland(root)
+    add_busybox(root)
     make(root / JAVA_HOME[1:]).rmdir()
     options = ["--strip-debug", "--no-man-pages", "--no-header-files"]
     run(["nice", "jlink", "--add-modules", JAVA_MODULES, *options, "--output", root / JAVA_HOME[1:]])

@@ -8,7 +8,7 @@ import shutil
 
 import debian
 from layout import pack
-from recipes import SEARCH_PATH, add_userland, make
+from recipes import SEARCH_PATH, add_busybox, make
 
 SUITES = {"3.0": "trixie"}
 USER = 99
@@ -17,12 +17,15 @@ USER = 99
 def build_haproxy(work, version):
     """HAProxy of one version."""
     system = make(work / "system")
-    found = debian.unpack(SUITES[version], system, ["haproxy", "dash", "coreutils"])["haproxy"]
+    found = debian.unpack(SUITES[version], system, ["haproxy", "libc-bin"])["haproxy"]
     if not found.startswith(f"{version}."):
         raise ValueError(f"Debian {SUITES[version]} has HAProxy {found}, not {version}")
     for directory in ("doc", "man", "locale", "info", "lintian", "perl", "perl5"):
         shutil.rmtree(system / "usr/share" / directory, ignore_errors=True)
-    add_userland(system)
+    # The official image is built on Alpine: its shell and utilities are busybox's, and it has getent.
+    for applet in ("sh", "bash", "dash"):
+        (system / "bin" / applet).unlink(missing_ok=True)
+    add_busybox(system)
     make(system / "usr/local/sbin").joinpath("haproxy").symlink_to("/usr/sbin/haproxy")
     for file, line in (("passwd", f"haproxy:x:{USER}:{USER}::/var/lib/haproxy:/bin/sh\n"), ("group", f"haproxy:x:{USER}:\n")):
         place = system / "etc" / file

@@ -8,16 +8,14 @@ import re
 import shutil
 from pathlib import Path
 
-import debian
 from layout import pack
 from places import BedError, run
-from recipes import SEARCH_PATH, add_userland, make
+from recipes import SEARCH_PATH, make, unpack_system
 
 # Keyed by image tag, which is the release series.
 CONDA_VERSIONS = {"3.13": "3.13.7", "4.1": "4.1.3", "4.2": "4.2.5"}
 DEBIAN_SUITES = {"4.0": "trixie", "4.3": "sid"}
 SERIES = sorted([*CONDA_VERSIONS, *DEBIAN_SUITES])
-BASE_PACKAGES = ["bash", "dash", "coreutils"]
 USER = 999
 DATA = "/var/lib/rabbitmq"
 UNUSED = [
@@ -25,19 +23,28 @@ UNUSED = [
     *(f"opt/erlang/{name}" for name in ("include", "man", "share", "conda-meta", "lib/perl5", "lib/erlang/lib/*/src")),
     "usr/lib/python3*",
 ]
+TLS_SETTINGS = ["CACERTFILE", "CERTFILE", "DEPTH", "FAIL_IF_NO_PEER_CERT", "KEYFILE", "VERIFY"]
+DEPRECATED = ["DEFAULT_PASS_FILE", "DEFAULT_USER_FILE", "VM_MEMORY_HIGH_WATERMARK"]
+DEPRECATED += [f"{listener}SSL_{setting}" for listener in ("", "MANAGEMENT_") for setting in TLS_SETTINGS]
+ENTRYPOINT = f"""#!/bin/bash
+for name in {" ".join(f"RABBITMQ_{name}" for name in DEPRECATED)}; do
+  [ -z "${{!name:-}}" ] || {{ echo "error: $name is set but deprecated" >&2; exit 1; }}
+done
+exec "$@"
+"""
 FILES = {
     "etc/rabbitmq/conf.d/10-defaults.conf": "loopback_users.guest = false\nlog.console = true\n",
     "etc/rabbitmq/conf.d/20-management_agent.disable_metrics_collector.conf": "management_agent.disable_metrics_collector = true\n",
     "etc/rabbitmq/enabled_plugins": "[rabbitmq_prometheus].\n",
     # For a non-root user, the official entrypoint only rejects deprecated variables before it runs its arguments.
-    "usr/local/bin/docker-entrypoint.sh": '#!/bin/bash\nexec "$@"\n',
+    "usr/local/bin/docker-entrypoint.sh": ENTRYPOINT,
 }
 
 
 def install_from_debian(root: Path, series: str) -> str:
     """Unpacks Debian's server and Erlang, and returns the server's version."""
     suite = DEBIAN_SUITES[series]
-    version = str(debian.unpack(suite, root, ["rabbitmq-server", *BASE_PACKAGES])["rabbitmq-server"]).partition("-")[0]
+    version = str(unpack_system(suite, root, ["rabbitmq-server"])["rabbitmq-server"]).partition("-")[0]
     if not version.startswith(f"{series}."):
         raise BedError(f"Debian {suite} has RabbitMQ {version}, not {series}")
     [home] = (root / "usr/lib/rabbitmq/lib").glob("rabbitmq_server-*")
@@ -51,7 +58,7 @@ def install_from_conda(root: Path, series: str) -> str:
     if not shutil.which("micromamba"):
         raise BedError(f"building the RabbitMQ {series} image requires micromamba")
     version, prefix = CONDA_VERSIONS[series], root / "opt/erlang"
-    debian.unpack("trixie", root, BASE_PACKAGES)
+    unpack_system("trixie", root)
     options = ["-y", "-q", "--always-copy", "-p", prefix, "--relocate-prefix", "/opt/erlang", "-c", "conda-forge"]
     run(["micromamba", "create", *options, f"rabbitmq-server={version}"])
     (prefix / "lib/rabbitmq").rename(root / "opt/rabbitmq")
@@ -75,7 +82,6 @@ def build_rabbitmq(work: Path, series: str) -> Path:
         for directory in list(root.glob(pattern)):
             shutil.rmtree(directory, ignore_errors=True)
     link_identical_tools(root / "opt/rabbitmq/escript")
-    add_userland(root)
     defaults = root / "opt/rabbitmq/sbin/rabbitmq-defaults"
     defaults.write_text(re.sub(r"(?m)^SYS_PREFIX=.*$", "SYS_PREFIX=", defaults.read_text()))
     for name, content in FILES.items():

@@ -4,7 +4,7 @@ import shutil
 from pathlib import Path
 
 from places import BedError, run
-from recipes import add_libraries, add_userland, make
+from recipes import add_libraries, make, unpack_system
 from recipes_redis import PROGRAMS, packed
 
 PACKAGES = {"7.2": "7.2.11", "7.4": "7.4.7", "8.6": "8.6.2", "8.8": "8.8.0"}
@@ -20,7 +20,7 @@ def build_redis(work: Path, version: str) -> Path:
     prefix = work / "prefix"
     run(["micromamba", "create", "-y", "-q", "-p", prefix, "-c", "conda-forge", f"{family}-server={packages[version]}"])
     system = make(work / "system")
-    add_userland(system)
+    unpack_system("bookworm", system)
     for program in PROGRAMS:
         source = prefix / f"bin/{family}-{program}"
         shutil.copy(source, make(system / "usr/local/bin"), follow_symlinks=False)
