@@ -125,19 +125,11 @@ def compare(root: Path, hook: Path, runs: int) -> None:
     print(f"Hook memory: {max(status.megabytes, queues.megabytes):.0f} MB (target: under {TARGET_MEGABYTES} MB).")
 
 
-def measure_jobs() -> None:
-    """Jobs need Kubernetes, so a scenario measures them in the test bed."""
-    print(f"\nJobs with {QUEUES} queues and 100,000 bindings (target: under {TARGET_MEGABYTES} MB):", flush=True)
-    if subprocess.run([ROOT / "ci/accept", "rabbitmq-large"], env={**os.environ, "MIDSHIPS_PROFILE": "release"}, check=False).returncode:
-        raise Failed("the scenario rabbitmq-large failed")
-
-
 def run(runs: int) -> None:
     """Measures in separate network and PID namespaces. Needs root."""
     if not (given := given_inside()):
         images.built(IMAGE)
         measure_apart("rabbitmq", runs, midships().with_name("midships-hook"))
-        measure_jobs()
         return
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     with images.unpacked(IMAGE, CACHE) as root, ExitStack() as stack:

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
 
+from .chart_release import ChartRelease
 from .metadata_backup import backing_up
 from .object_store import ObjectStore, backup_command
 from .rabbitmq_release import RabbitMQ
@@ -30,7 +31,7 @@ def populate(release: RabbitMQ, first: int) -> None:
     release.api("definitions", "POST", {"queues": queues, "exchanges": [exchange], "bindings": bindings})
 
 
-def peak_megabytes(release: RabbitMQ, work: Callable[[], object]) -> str:
+def peak_megabytes(release: ChartRelease, work: Callable[[], object]) -> str:
     """The peak memory of the release's Jobs during some work. The test bed's pods are processes of this machine."""
     resident = allocated = 0
     marker = f"MIDSHIPS_IDENTITY={release.full_name}-".encode()

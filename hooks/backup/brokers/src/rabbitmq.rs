@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use midships_backup::Result;
 use midships_backup::metadata::{Document, Export, Metadata};
 use midships_client_rabbitmq::definitions::{Id, remove_internal};
-use midships_client_rabbitmq::export::{self, Export as File, without_uris};
+use midships_client_rabbitmq::export::{self, Export as File, rewrite, without_uris};
 use midships_client_rabbitmq::portability::{self, default_queue_type};
 use midships_client_rabbitmq::{Client, Error};
 use midships_engine::journal::hash;
@@ -110,16 +110,21 @@ impl Rabbitmq {
 impl Metadata for Rabbitmq {
     fn export(&self) -> Result<Export> {
         let (_, json) = block_on(self.definitions())?;
-        let definitions = parse(json.as_bytes())?;
-        let mut content = Vec::with_capacity(json.len());
-        serde_json::to_writer(&mut content, &definitions).map_err(invalid)?;
+        let edit = |file: &mut File<'_>| {
+            remove_internal(&mut file.sections);
+            (
+                text(&file.sections, "rabbit_version").to_owned(),
+                count(file) as u64,
+            )
+        };
+        let (content, (version, items)) = rewrite(json, edit).map_err(invalid)?;
         Ok(Export {
             product: "rabbitmq".to_owned(),
-            version: text(&definitions.sections, "rabbit_version").to_owned(),
+            version,
             documents: vec![Document {
                 name: "definitions.json".to_owned(),
-                content,
-                items: count(&definitions) as u64,
+                content: content.into_bytes(),
+                items,
             }],
         })
     }

@@ -1,6 +1,7 @@
 //! Exports and imports of all definitions.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use reqwest::Method;
 use serde::Serialize;
@@ -127,6 +128,37 @@ fn ends(binding: &RawValue) -> Vec<Id> {
     }
 }
 
+/// Where a value lies in the text that it was parsed from.
+fn span(text: &str, value: &RawValue) -> Range<usize> {
+    let start = value.get().as_ptr().addr() - text.as_ptr().addr();
+    start..start + value.get().len()
+}
+
+/// Edits the sections of an export other than its bindings, which make up most of it and are not copied.
+///
+/// # Errors
+/// When the text is not an export.
+pub fn rewrite<T>(
+    mut json: String,
+    edit: impl FnOnce(&mut Export<'_>) -> T,
+) -> Result<(String, T), serde_json::Error> {
+    let mut export = Export::parse(json.as_bytes())?;
+    let ends = export.bindings.first().zip(export.bindings.last());
+    let bindings = ends.map_or(0..0, |(first, last)| {
+        span(&json, first).start..span(&json, last).end
+    });
+    let result = edit(&mut export);
+    export.bindings = Vec::new();
+    let empty = serde_json::to_string(&export)?;
+    drop(export);
+    // The empty list of bindings comes last.
+    let (head, tail) = empty.split_at(empty.len() - "]}".len());
+    json.truncate(bindings.end);
+    json.replace_range(..bindings.start, head);
+    json.push_str(tail);
+    Ok((json, result))
+}
+
 impl Client {
     /// Exports the cluster's definitions as JSON. They include password hashes and federation URIs, but no messages.
     ///
@@ -144,9 +176,14 @@ impl Client {
         let mut exchanges: Vec<Value> = self.get(address, &["exchanges"], &query).await?;
         exchanges.retain(|exchange| exchange["name"] != "" && !has_reserved_name(exchange));
         let exchanges = to_raw_value(&exchanges)?;
-        let mut sections: BTreeMap<String, &RawValue> = serde_json::from_slice(&body)?;
-        sections.insert("exchanges".to_owned(), &exchanges);
-        Ok(serde_json::to_string(&sections)?)
+        // In place, since the export can be half of a Job's memory.
+        let mut body = String::from_utf8(body)
+            .unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned());
+        let sections: BTreeMap<String, &RawValue> = serde_json::from_str(&body)?;
+        if let Some(own) = sections.get("exchanges").map(|own| span(&body, own)) {
+            body.replace_range(own, exchanges.get());
+        }
+        Ok(body)
     }
 
     /// Merges definitions into the cluster, except for those that [`Self::prepare_import`] removes.
@@ -265,6 +302,23 @@ pub fn without_uris(message: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_rewrite_keeps_the_bindings_wherever_they_are() {
+        for bindings in [
+            json!([]),
+            json!([{"source": "é"}, {"source": "b", "arguments": {"x": "]}"}}]),
+        ] {
+            let json =
+                format!(r#"{{"a": 1, "bindings": {bindings:#}, "users": [{{"name": "x"}}]}}"#);
+            let (text, removed) =
+                rewrite(json, |export| export.remove("users", |_| true).len()).unwrap();
+            assert_eq!(
+                (serde_json::from_str::<Value>(&text).unwrap(), removed),
+                (json!({"a": 1, "bindings": bindings, "users": []}), 1)
+            );
+        }
+    }
 
     #[test]
     fn guest_is_imported_only_with_another_password() {

@@ -7,6 +7,9 @@ use crate::nodes::Nodes;
 use crate::replies::bytes;
 use crate::slots::{Slot, Slots};
 
+/// A pipeline for all slots takes 7 MB, and all masters are asked at once.
+const COUNTS_AT_ONCE: usize = 512;
+
 /// Which nodes a server knows, and what it knows of them.
 pub(crate) async fn nodes(server: &mut Connection) -> Result<Nodes, CallError> {
     let text = server.text(&["CLUSTER", "NODES"]).await?;
@@ -52,24 +55,21 @@ pub(crate) async fn names(
 /// # Errors
 /// When it does not answer, or not with numbers.
 pub async fn counts(server: &mut Connection, slots: &Slots) -> Result<Vec<(Slot, u64)>, CallError> {
-    let mut commands = Pipeline::new();
-    for slot in slots.iter() {
-        commands
-            .cmd("CLUSTER")
-            .arg("COUNTKEYSINSLOT")
-            .arg(u16::from(slot));
-    }
-    let answers = server.send_all(&commands).await?;
-    let mut counts = Vec::new();
-    for (slot, value) in slots.iter().zip(answers) {
-        let keys = match value {
-            Value::Int(keys) => u64::try_from(keys).ok(),
-            _ => None,
-        };
-        counts.push((
-            slot,
-            keys.ok_or_else(|| server.malformed("a number of keys"))?,
-        ));
+    let mut counts: Vec<(Slot, u64)> = slots.iter().map(|slot| (slot, 0)).collect();
+    for batch in counts.chunks_mut(COUNTS_AT_ONCE) {
+        let mut commands = Pipeline::new();
+        for (slot, _) in &*batch {
+            commands
+                .cmd("CLUSTER")
+                .arg("COUNTKEYSINSLOT")
+                .arg(u16::from(*slot));
+        }
+        for ((_, keys), value) in batch.iter_mut().zip(server.send_all(&commands).await?) {
+            *keys = match value {
+                Value::Int(keys) if keys >= 0 => keys.unsigned_abs(),
+                _ => return Err(server.malformed("a number of keys")),
+            };
+        }
     }
     Ok(counts)
 }

@@ -304,6 +304,7 @@ fn of_line(text: &str) -> Result<(Node, bool), NodesError> {
             node.slots = node.slots.or(&of_slots(part)?);
         }
     }
+    node.slots = node.slots.shared();
     Ok((node, flags.contains(&"myself")))
 }
 

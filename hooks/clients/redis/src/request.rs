@@ -228,6 +228,7 @@ impl Client {
             Request::KeyCounts(slots) => {
                 let mut counts = counts(&mut server, slots).await?;
                 counts.retain(|(_, keys)| *keys > 0);
+                counts.shrink_to_fit();
                 Ok(Answer::KeyCounts(counts))
             }
             Request::Configuration(names) => configuration(&mut server, names).await,

@@ -1,9 +1,11 @@
 //! Hash slots: the slot of a key, and sets of slots.
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::RangeInclusive;
 use std::str::FromStr;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use serde::{Deserialize, Serialize};
 use snafu::{OptionExt, Snafu, ensure};
@@ -99,7 +101,8 @@ pub struct Slots(Arc<[u64; WORDS]>);
 
 impl Default for Slots {
     fn default() -> Self {
-        Self(Arc::new([0; WORDS]))
+        static EMPTY: LazyLock<Slots> = LazyLock::new(|| Slots(Arc::new([0; WORDS])));
+        EMPTY.clone()
     }
 }
 
@@ -171,6 +174,22 @@ impl Slots {
     #[must_use]
     pub fn without(&self, other: &Self) -> Self {
         self.combined(other, |mine, theirs| mine & !theirs)
+    }
+
+    /// An equal set that shares its memory with others. Every server reports the slots of every master.
+    pub(crate) fn shared(self) -> Self {
+        const MOST_SETS: usize = 256;
+        thread_local!(static KNOWN: RefCell<BTreeSet<Slots>> = const { RefCell::new(BTreeSet::new()) });
+        KNOWN.with_borrow_mut(|known| {
+            if let Some(equal) = known.get(&self) {
+                return equal.clone();
+            }
+            if known.len() >= MOST_SETS {
+                known.clear();
+            }
+            known.insert(self.clone());
+            self
+        })
     }
 
     fn combined(&self, other: &Self, combine: fn(u64, u64) -> u64) -> Self {
