@@ -101,12 +101,67 @@ fn remedy(key: &str) -> String {
     )
 }
 
+/// The cause and the fix of the errors that the TLS library reports only by name.
+const CAUSES: [(&str, &str, &str); 9] = [
+    (
+        "UnsupportedCertVersion",
+        "it is an X.509 version 1 certificate",
+        "issue an X.509 version 3 certificate; OpenSSL does so when it gets an extension, such as subjectAltName",
+    ),
+    (
+        "CaUsedAsEndEntity",
+        "it is a CA certificate (basicConstraints CA:TRUE)",
+        "issue a server certificate with CA:FALSE, and put the CA certificate in `ca.crt`",
+    ),
+    (
+        "EndEntityUsedAsCa",
+        "its issuer is not a CA",
+        "issue it with a CA certificate that has basicConstraints CA:TRUE",
+    ),
+    (
+        "UnknownIssuer",
+        "no CA in `ca.crt` has issued it",
+        "put its root CA in `ca.crt`, and append intermediate certificates to `tls.crt`",
+    ),
+    (
+        "BadSignature",
+        "its signature does not match the CA of that name in `ca.crt`",
+        "put the CA that issued it in `ca.crt`",
+    ),
+    (
+        "UnsupportedSignatureAlgorithm",
+        "its signature algorithm is not supported",
+        "sign it with SHA-256 or better, and with an RSA key of 2,048 bits or more, a P-256 or P-384 key, or an Ed25519 key",
+    ),
+    (
+        "extended key usage",
+        "its extended key usage does not allow this use",
+        "issue it with the extended key usages serverAuth and clientAuth",
+    ),
+    (
+        "not valid yet",
+        "it is not valid yet",
+        "check the clocks of the issuer and the nodes, or wait until its notBefore time",
+    ),
+    (
+        "KeyMismatch",
+        "the private key does not belong to the certificate",
+        "store the matching pair in `tls.crt` and `tls.key`",
+    ),
+];
+
 /// What is wrong with a key of the Secret.
 pub fn unusable(key: &str, why: impl std::fmt::Display) -> Problem {
+    let error = why.to_string();
+    let known = CAUSES.iter().find(|(name, ..)| error.contains(name));
+    let why = known.map_or_else(
+        || error.clone(),
+        |(_, cause, _)| format!("{cause} ({error})"),
+    );
     Problem {
         object: FIELD.to_owned(),
         why: format!("key `{key}` of the Secret is invalid: {why}"),
-        remedy: remedy(key),
+        remedy: known.map_or_else(|| remedy(key), |(.., fix)| (*fix).to_owned()),
     }
 }
 
@@ -146,5 +201,24 @@ pub mod tests {
             std::fs::write(directory.path().join(key), content).unwrap();
         }
         directory
+    }
+
+    #[test]
+    fn a_refusal_names_the_cause_and_its_fix() {
+        let [ca, own, _] = secret();
+        let [other_ca, ..] = secret();
+        for (authority, certificate, fix) in [
+            (&ca.1, include_str!("version-1.crt"), "version 3"),
+            (&ca.1, &ca.1, "CA:FALSE"),
+            (&other_ca.1, &own.1, "the CA that issued it"),
+            (&include_str!("version-1.crt").to_owned(), &own.1, "root CA"),
+        ] {
+            let secret = directory(&[
+                (AUTHORITIES_KEY, authority.clone()),
+                (CERTIFICATE_KEY, certificate.to_owned()),
+            ]);
+            let problem = Presented::read(secret.path()).unwrap_err();
+            assert!(problem.remedy.contains(fix), "{fix}: {problem:?}");
+        }
     }
 }
