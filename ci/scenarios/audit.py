@@ -14,6 +14,7 @@ from .gitops import gitops_rocketmq
 from .helm_variants import no_hooks_rocketmq
 from .release import Release
 from .rocketmq_kills import kill_name_server_restarts, kill_restarts
+from .rocketmq_lost_master import both_versions
 from .rocketmq_recovery import SINGLE, recover, revert_without_hooks
 from .rocketmq_volumes import grow
 from .trial import Trial, scenario, until
@@ -55,6 +56,7 @@ WITNESSES = {
         kill_restarts,
         no_hooks_rocketmq,
         gitops_rocketmq,
+        both_versions,
     ),
     # The Job that a person asks for; a release of the operation chart has an account of its own.
     ("transfer",): (page_transfer,),

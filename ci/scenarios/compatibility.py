@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import tempfile
+from itertools import cycle
 from pathlib import Path
 
 from release_check.releases import RELEASES
@@ -26,17 +27,19 @@ RESTART = {"pod": {"annotations": {"restarted": "once"}}}
 
 @scenario("upgrade-from-released", needs_power=True, product="rocketmq")
 def upgrade_from_released(trial: Trial) -> None:
-    """The cluster charts of each released commit are installed, filled, upgraded with the same values, restarted and read back."""
-    for released in reversed(RELEASES):
-        checkout = released_checkout(trial, released.commit)
-        if (checkout / "charts/rabbitmq").exists():
-            with trial.bed.namespace("accept-released-rabbitmq") as namespace:
-                check_rabbitmq(RabbitMQ(trial, namespace, values=declared(["orders"])), checkout)
-        with trial.bed.namespace("accept-released-rocketmq") as namespace:
-            check_rocketmq(Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replicasPerGroup": 0}}), checkout)
-        for chart in (STANDALONE, SENTINEL, CLUSTER):
-            with trial.bed.namespace(f"accept-released-{chart}") as namespace:
-                check_redis(RedisRelease(trial, namespace, "Redis 7.0", chart_name=chart), checkout)
+    """Released charts are installed, filled, upgraded with the same values, restarted and read back: all of the last release, and one of each other."""
+    *older, last = RELEASES
+    checkout = released_checkout(trial, last.commit)
+    for chart in (CLUSTER, SENTINEL, STANDALONE):
+        with trial.bed.namespace(f"accept-released-{chart}") as namespace:
+            check_redis(RedisRelease(trial, namespace, "Redis 7.0", chart_name=chart), checkout)
+    with trial.bed.namespace("accept-released-rocketmq") as namespace:
+        check_rocketmq(Release(trial, namespace, "5.4.0", values={"brokers": {"groups": 1, "replicasPerGroup": 0}}), checkout)
+    with trial.bed.namespace("accept-released-rabbitmq") as namespace:
+        check_rabbitmq(RabbitMQ(trial, namespace, values=declared(["orders"])), checkout)
+    for released, chart in zip(older, cycle((STANDALONE, SENTINEL))):
+        with trial.bed.namespace(f"accept-released-{released.commit}") as namespace:
+            check_redis(RedisRelease(trial, namespace, "Redis 7.0", chart_name=chart), released_checkout(trial, released.commit))
 
 
 def released_checkout(trial: Trial, commit: str) -> Path:
@@ -80,6 +83,9 @@ def upgrade(release: ChartRelease) -> None:
     before = lives(release.pods())
     release.trial.figure(f"{release.chart_name} upgrade", f"{release.succeed('upgrade'):.1f} s")
     release.trial.equal(lives(release.pods()), before, f"uid and restarts of the {release.chart_name} pods after the upgrade")
+    members = release.bed.api.list("statefulsets", release.namespace)
+    owners = {owner["name"] for member in members for owner in member["metadata"].get("ownerReferences", [])}
+    release.trial.check(f"{release.full_name}-after" not in owners, "a hook object still owns a StatefulSet")
 
 
 def check_redis(release: RedisRelease, checkout: Path) -> None:

@@ -6,10 +6,11 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from release_check import commands
 from release_check.api import breaks
 from release_check.releases import ROOT, Release, version_problems
 from release_check.rustdoc import public_api
-from release_check.workloads import Change, differences
+from release_check.workloads import Change, differences, is_addition, services
 
 SOURCE = """
 pub const ALL: [u8; 2] = [0; 2];
@@ -94,3 +95,32 @@ class Version(unittest.TestCase):
             (root / "charts").write_text("changed")
             self.assertIn("raise the version", version_problems(root, [Release(tree, "1.0.0", root)])[0])
             self.assertEqual(version_problems(root, [Release(tree, "0.9.0", root)]), [])
+
+
+class Commands(unittest.TestCase):
+    def test_only_losses_and_new_requirements_break(self):
+        released = {"midships check": ["accepts --chart", "prints .valid", "requires FILE"]}
+        for facts, count in [
+            (["accepts --chart", "accepts --more", "prints .valid"], 0),
+            (["prints .valid", "requires FILE"], 1),
+            (["accepts --chart", "prints .ok"], 1),
+            ([*released["midships check"], "requires --chart"], 1),
+        ]:
+            self.assertEqual(len(list(commands.breaks(released, {"midships check": facts}))), count, facts)
+        self.assertEqual(list(commands.breaks(released, {})), ["`midships check` is gone"])
+
+
+class Services(unittest.TestCase):
+    def test_only_new_ports_are_compatible(self):
+        def service(**change):
+            spec = {"selector": {"app": "r"}, "ports": [{"name": "redis", "port": 6379}], **change}
+            return services([{"kind": "Service", "metadata": {"name": "r"}, "spec": spec}])
+
+        for change, is_break in [
+            ({"ports": [{"name": "redis", "port": 6379}, {"name": "tls", "port": 6380}]}, False),
+            ({"ports": [{"name": "redis", "port": 6380}]}, True),
+            ({"ports": []}, True),
+            ({"selector": {"app": "r", "role": "master"}}, True),
+        ]:
+            found = [path for path, old, _ in differences(service(), service(**change)) if not is_addition(path, old)]
+            self.assertEqual(bool(found), is_break, change)

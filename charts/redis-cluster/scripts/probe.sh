@@ -29,6 +29,9 @@ case "$answer" in
     if [ "$1" = alive ] && [ -d /config/users ]; then
       (. /scripts/users.sh && refresh_users) || true
     fi
+    if [ "$1" = alive ]; then
+      refresh_time_series || true
+    fi
     if [ "$1" = ready ]; then
       list="$(ask cluster nodes)"
       if lacks_data "$(ask info replication)" "$list" "$(ask time | sed -n 1p)"; then

@@ -897,6 +897,13 @@ rules:
     resourceNames: ["{{ $name }}-synced"]
     verbs: [patch]
   {{- end }}
+  {{- if or $.Values.haproxy.enabled (include "redis-sentinel.hasAgent" $) }}
+  {{- $_ := set $rendering "hasDeployments" true }}
+  # The Job succeeds only when these are ready too.
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [list]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

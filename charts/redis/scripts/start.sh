@@ -1,6 +1,7 @@
 # Starts the server: writes its configuration, sees that it can read what is on the volume, and becomes it.
 set -eu
 . /scripts/server.sh
+. /scripts/namespace.sh
 . /scripts/repair.sh
 . /scripts/data.sh
 . /scripts/modules.sh
@@ -11,10 +12,13 @@ set -eu
 # A shell that is the first process of its container passes over a signal that it has no answer to.
 trap 'exit 143' TERM
 
+# A single server runs on its own in any namespace, unless it would share the original's HostPath directory.
+[ -z "${MIDSHIPS_DATA_NODES:-}" ] || refuse_copy ''
+
 # With HostPath storage, the hook Job records the node of each pod's data. On another node the server would start empty.
 for entry in ${MIDSHIPS_DATA_NODES:-}; do
   if [ "${entry%%=*}" = "$MIDSHIPS_POD_NAME" ] && [ "${entry#*=}" != "$MIDSHIPS_NODE" ]; then
-    stop "the HostPath data of this pod is on node ${entry#*=}, not on $MIDSHIPS_NODE. Run helm upgrade to move the pod back. If that node \
+    stop "the HostPath data of this pod is on node ${entry#*=}, not on $MIDSHIPS_NODE. Run the hooks again (helm rollback to the current revision) to move the pod back. If that node \
 is gone for good, add it to persistence.storage.lostNodes"
   fi
 done

@@ -89,10 +89,13 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 data:
+  namespace: {{ .Release.Namespace | quote }}
   cli.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/cli.sh" | trimSuffix "\n") "    ${1}" }}
   modules.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/modules.sh" | trimSuffix "\n") "    ${1}" }}
+  namespace.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/namespace.sh" | trimSuffix "\n") "    ${1}" }}
   standby.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/standby.sh" | trimSuffix "\n") "    ${1}" }}
   users.sh: |

@@ -2,6 +2,8 @@
 . /scripts/java.sh
 . /scripts/store.sh
 require_data_node controllers
+require_own_volume
+record_namespace
 
 configuration=/var/rocketmq/controller.conf
 {

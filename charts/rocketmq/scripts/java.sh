@@ -1,5 +1,8 @@
 # Finds RocketMQ and Java in the image and starts Java with flags that it takes. Read by the other scripts.
 set -eu
+. /scripts/namespace.sh
+# With outside.advertise, MIDSHIPS_HOST is not a name in the cluster.
+refuse_copy "${MIDSHIPS_SERVICE_HOST:-${MIDSHIPS_HOST:-${MIDSHIPS_DOMAIN:-}}}"
 
 # The directory of RocketMQ. Older images do not name it.
 find_home() {
@@ -9,6 +12,11 @@ find_home() {
       return
     fi
   done
+  if [ -d /home/rocketmq ] && [ ! -x /home/rocketmq ]; then
+    echo "permission denied: user $(id -u) cannot enter /home/rocketmq. Official images before 5.3.1 run only as user 3000:" \
+      'set runAsUser to 3000, or use a later image' >&2
+    return 1
+  fi
   echo 'RocketMQ (lib and conf directories) not found in this image: set ROCKETMQ_HOME in pod.env' >&2
   return 1
 }
@@ -76,6 +84,15 @@ grave() {
   done
 }
 
+# Selects the logging configuration of a part of RocketMQ 5, which otherwise takes the proxy's from the class path.
+configure_logging() {
+  if [ -f "$home/conf/rmq.$1.logback.xml" ]; then
+    flags="$flags -Drmq.logback.configurationFile=$home/conf/rmq.$1.logback.xml"
+    # A deprecated element in these files would make Logback print hundreds of status lines.
+    flags="$flags -Dlogback.statusListenerClass=org.apache.rocketmq.logging.ch.qos.logback.core.status.NopStatusListener"
+  fi
+}
+
 # Becomes the server, so that signals reach it. What is grave in its files is in the container's log too.
 become() {
   memory="-Xms${MIDSHIPS_HEAP_MEGABYTES}m -Xmx${MIDSHIPS_HEAP_MEGABYTES}m"
@@ -98,6 +115,7 @@ become() {
   cd /var/rocketmq
   # Its own file is named as the part of RocketMQ that it is; the others only brokers have.
   part="${1#org.apache.rocketmq.}"
+  configure_logging "${part%%.*}"
   tail -q -n 0 -F "logs/rocketmqlogs/${part%%.*}.log" logs/rocketmqlogs/store.log logs/rocketmqlogs/storeerror.log 2>/dev/null | grave &
   # The flags are words without blanks, and a * in one of them is no file pattern.
   set -f
@@ -116,6 +134,7 @@ run_tool() {
   # A tool that knows no name server asks a host in the internet for one, even where it needs none.
   NAMESRV_ADDR="$(cat /config/*/name-servers 2>/dev/null || echo 127.0.0.1:9876)"
   export NAMESRV_ADDR
+  configure_logging tools
   # shellcheck disable=SC2086
   "$java" $flags -Xmx64m -cp "$home/conf:$home/lib/*" org.apache.rocketmq.tools.command.MQAdminStartup "$@"
 }

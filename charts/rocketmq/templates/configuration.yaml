@@ -4,7 +4,7 @@
 {{- define "rocketmq.brokerConfiguration" }}
 {{- $megabytes := int .Values.brokers.commitLogFileMegabytes }}
 {{- $left := ternary list ("accessMessageInMemoryMaxRatio autoCreateSubscriptionGroup cleanFileForciblyEnable consumerFallbehindThreshold deleteCommitLogFilesInterval deleteWhen disableConsumeIfConsumerReadSlowly diskMaxUsedSpaceRatio fileReservedTime flushCommitLogLeastPages flushIntervalCommitLog longPollingEnable maxTransferBytesOnMessageInDisk maxTransferBytesOnMessageInMemory maxTransferCountOnMessageInDisk maxTransferCountOnMessageInMemory osPageCacheBusyTimeOutMills slaveReadEnable transactionCheckMax transactionTimeOut" | splitList " ") .online }}
-{{- $defaults := dict "autoCreateTopicEnable" "false" "cleanFileForciblyEnable" "false" }}
+{{- $defaults := dict "autoCreateTopicEnable" "false" "cleanFileForciblyEnable" "false" "slaveReadEnable" "true" }}
 {{- if and (eq .Values.brokers.replication "Synchronous") (not .Values.controllers.enabled) }}
 {{- $_ := set $defaults "inSyncReplicas" "2" }}
 {{- end }}
@@ -63,6 +63,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 data:
+  namespace: {{ .Release.Namespace | quote }}
   asking.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/asking.sh" | trimSuffix "\n") "    ${1}" }}
   broker.sh: |
@@ -75,10 +76,14 @@ data:
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/credentials.sh" | trimSuffix "\n") "    ${1}" }}
   drain.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/drain.sh" | trimSuffix "\n") "    ${1}" }}
+  empty-master.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/empty-master.sh" | trimSuffix "\n") "    ${1}" }}
   java.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/java.sh" | trimSuffix "\n") "    ${1}" }}
   name-server.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/name-server.sh" | trimSuffix "\n") "    ${1}" }}
+  namespace.sh: |
+{{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/namespace.sh" | trimSuffix "\n") "    ${1}" }}
   opening.sh: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/opening.sh" | trimSuffix "\n") "    ${1}" }}
   proxy.sh: |
@@ -112,6 +117,16 @@ data:
     {{- $role := include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}
     {{ include "rocketmq.brokerHost" (dict "root" $ "group" $group "role" $role) }}
     {{- if $.Values.outside.nodePorts }}:{{ include "rocketmq.brokerPort" (dict "root" $ "group" $group "number" $number) }}{{ end }}
+    {{- end }}
+    {{- end }}
+  # The replicas that an empty master asks before it starts. A restart with EmptyDir is allowed to lose messages only by the explicit field.
+  replicas: |
+    {{- if not (or .Values.controllers.enabled (and (eq .Values.brokers.storage.mode "EmptyDir") .Values.brokers.discardUnreadMessages)) }}
+    {{- range $group := until (int .Values.brokers.groups) }}
+    {{- range $number := untilStep 1 (add (int $.Values.brokers.replicasPerGroup) 1 | int) 1 }}
+    {{- $role := include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}
+    {{ include "rocketmq.brokerHost" (dict "root" $ "group" $group "role" $role) }}:{{ include "rocketmq.brokerPort" (dict "root" $ "group" $group "number" $number) }}
+    {{- end }}
     {{- end }}
     {{- end }}
   broker.conf: |

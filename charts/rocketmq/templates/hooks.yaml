@@ -363,6 +363,18 @@ rules:
       {{- end }}
     verbs: [create]
   {{- end }}
+  {{- if and $.Values.brokers.enabled (int $.Values.brokers.replicasPerGroup) (not $.Values.controllers.enabled) }}
+  # A master that has lost its volume is restored by copying a replica's files. WebSocket requests need both verbs.
+  - apiGroups: [""]
+    resources: [pods/exec]
+    resourceNames:
+      {{- range $group := until (int $.Values.brokers.groups) }}
+      {{- range $number := until (add (int $.Values.brokers.replicasPerGroup) 1 | int) }}
+      - {{ $name }}-broker-{{ $group }}-{{ include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}-0
+      {{- end }}
+      {{- end }}
+    verbs: [get, create]
+  {{- end }}
   {{- if $.Values.controllers.enabled }}
   - apiGroups: [""]
     resources: [pods/eviction]
@@ -998,6 +1010,18 @@ rules:
       {{- end }}
     verbs: [create]
   {{- end }}
+  {{- if and $.Values.brokers.enabled (int $.Values.brokers.replicasPerGroup) (not $.Values.controllers.enabled) }}
+  # A master that has lost its volume is restored by copying a replica's files. WebSocket requests need both verbs.
+  - apiGroups: [""]
+    resources: [pods/exec]
+    resourceNames:
+      {{- range $group := until (int $.Values.brokers.groups) }}
+      {{- range $number := until (add (int $.Values.brokers.replicasPerGroup) 1 | int) }}
+      - {{ $name }}-broker-{{ $group }}-{{ include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}-0
+      {{- end }}
+      {{- end }}
+    verbs: [get, create]
+  {{- end }}
   {{- if $.Values.controllers.enabled }}
   - apiGroups: [""]
     resources: [pods/eviction]
@@ -1244,6 +1268,13 @@ rules:
     resources: [serviceaccounts]
     resourceNames: ["{{ $name }}-after"]
     verbs: [get]
+  {{- end }}
+  {{- if or $.Values.proxy.enabled $.Values.console.enabled }}
+  {{- $_ := set $rendering "hasDeployments" true }}
+  # The Job succeeds only when these are ready too.
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [list]
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -226,3 +226,24 @@ fn a_standby_starts_with_credentials_that_no_primary_accepts() {
         );
     }
 }
+
+#[test]
+fn the_probe_locks_a_standby_that_its_agent_left_unlocked() {
+    let script = include_str!("../src/templates/redis/scripts/standby.sh");
+    for (link, expected) in [
+        ("down", "config set masteruser midships-sync-locked"),
+        ("up", ""),
+    ] {
+        let program = format!(
+            r#"fake() {{ echo v=8.8; }}; ask() {{ if [ "$1" = info ]; then printf 'master_link_status:{link}\nmaster_repl_offset:7\n'; else echo "$*" >>sent; fi; }}
+            server=fake password=secret; probe_standby; cat sent"#
+        );
+        let files = [
+            ("agent", ""),
+            ("secret", ""),
+            ("sent", ""),
+            ("running.conf", ""),
+        ];
+        assert_eq!(in_pod(script, &files, &program), expected);
+    }
+}

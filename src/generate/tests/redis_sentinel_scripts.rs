@@ -89,6 +89,7 @@ impl Pod {
             ("redis-sentinel", "this-sentinel.sh"),
             ("redis-sentinel", "watch.sh"),
             ("redis", "haproxy.sh"),
+            ("shared", "namespace.sh"),
         ] {
             let script = fs::read_to_string(templates.join(chart).join("scripts").join(name));
             let places = [

@@ -4,14 +4,19 @@ use std::pin::pin;
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1 as core;
-use kube::api::{Api, AttachParams};
-use tokio::io::{AsyncRead, AsyncReadExt};
+use kube::api::{Api, AttachParams, AttachedProcess};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::time::timeout;
 
 use crate::client::Client;
 use crate::error::{Error, Result};
 
 /// How many bytes of each output stream are kept.
-const OUTPUT_LIMIT: usize = 1 << 20;
+const OUTPUT_LIMIT: usize = 8 << 20;
+/// The size of the buffers of a pipe.
+const PIPE_BUFFER: usize = 256 << 10;
+/// How long a pipe may carry nothing, and how long its receiver may take to exit.
+const PIPE_STALL: Duration = Duration::from_mins(5);
 
 /// The result of a program that has exited.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -22,6 +27,15 @@ pub struct Output {
     pub stdout: String,
     /// Its standard error.
     pub stderr: String,
+}
+
+impl Output {
+    /// Why the program failed, in its own words if it has any.
+    #[must_use]
+    pub fn complaint(&self) -> Option<String> {
+        let failure = self.failure.as_deref()?;
+        Some(self.stderr.lines().next().unwrap_or(failure).to_owned())
+    }
 }
 
 impl Client {
@@ -36,45 +50,153 @@ impl Client {
         command: &[String],
         timeout: Duration,
     ) -> Result<Output> {
-        let api: Api<core::Pod> = Api::namespaced(self.api.clone(), &self.namespace);
-        let object = || format!("pod {pod}");
         let run = async {
-            let parameters = AttachParams::default().container(container);
-            let process = api.exec(pod, command, &parameters).await;
-            let mut process = process.map_err(|error| Error::of_call(object(), &error))?;
-            let (mut stdout, mut stderr) = (Vec::new(), Vec::new());
-            let status = {
-                let streams = (
-                    read(process.stdout(), &mut stdout),
-                    read(process.stderr(), &mut stderr),
-                );
-                let mut reading = pin!(async { tokio::join!(streams.0, streams.1) });
-                let mut status = pin!(async { process.take_status()?.await });
-                // The streams may stay open after the exit status, which follows all output.
-                tokio::select! {
-                    _ = &mut reading => status.await,
-                    status = &mut status => {
-                        let _ = tokio::time::timeout(Duration::from_millis(20), reading).await;
-                        status
-                    }
-                }
-            };
-            let status = status.ok_or_else(|| Error::Unreached {
-                object: object(),
-                why: "the connection closed before the command exited".to_owned(),
-            })?;
-            let has_failed = status.status.as_deref() != Some("Success");
-            Ok(Output {
-                failure: has_failed.then(|| status.message.unwrap_or_default()),
-                stdout: String::from_utf8_lossy(&stdout).into_owned(),
-                stderr: String::from_utf8_lossy(&stderr).into_owned(),
-            })
+            finish(
+                pod,
+                self.start(pod, command, &AttachParams::default().container(container))
+                    .await?,
+            )
+            .await
         };
-        let result = tokio::time::timeout(timeout, Box::pin(run)).await;
-        result.map_err(|_| Error::Late {
-            object: object(),
-            seconds: timeout.as_secs(),
-        })?
+        tokio::time::timeout(timeout, Box::pin(run))
+            .await
+            .map_err(|_| late(pod, timeout))?
+    }
+
+    /// Streams the output of a program in one pod into a program in another, and returns how the sender and the receiver ended.
+    /// The receiver may end without a status if it reads until the end of its input, which before Kubernetes 1.30 closes the connection.
+    ///
+    /// # Errors
+    /// When a request is refused, or a connection breaks or stalls.
+    pub async fn pipe(
+        &self,
+        from: (&str, &[String]),
+        to: (&str, &[String]),
+        container: &str,
+    ) -> Result<(Output, Option<Output>)> {
+        let parameters = || {
+            AttachParams::default()
+                .container(container)
+                .max_stdout_buf_size(PIPE_BUFFER)
+                .max_stdin_buf_size(PIPE_BUFFER)
+        };
+        let (sending, receiving) = (parameters(), parameters().stdin(true));
+        let mut receiver = timeout(PIPE_STALL, Box::pin(self.start(to.0, to.1, &receiving)))
+            .await
+            .map_err(|_| late(to.0, PIPE_STALL))??;
+        let mut sender = timeout(PIPE_STALL, Box::pin(self.start(from.0, from.1, &sending)))
+            .await
+            .map_err(|_| late(from.0, PIPE_STALL))??;
+        let (mut input, output) = (receiver.stdin(), sender.stdout());
+        let mut outcome = Box::pin(finish(to.0, receiver));
+        let (early, (sent, ())) = {
+            let mut sent = Box::pin(async {
+                tokio::try_join!(
+                    finish(from.0, sender),
+                    forward(from.0, output, input.as_mut())
+                )
+            });
+            tokio::select! {
+                sent = &mut sent => (None, sent?),
+                ended = &mut outcome => match ended? {
+                    failed @ Output { failure: Some(_), .. } => return Err(Error::Unreached { object: format!("pod {}", to.0), why: failed.complaint().unwrap_or_default() }),
+                    ended => (Some(ended), timeout(PIPE_STALL, &mut sent).await.map_err(|_| late(from.0, PIPE_STALL))??),
+                },
+            }
+        };
+        if early.is_some() {
+            return Ok((sent, early));
+        }
+        if let Ok(ended) = timeout(Duration::from_secs(10), &mut outcome).await {
+            return Ok((sent, Some(ended?)));
+        }
+        if let Some(input) = &mut input {
+            let _ = input.shutdown().await;
+        }
+        Ok((
+            sent,
+            timeout(PIPE_STALL, outcome)
+                .await
+                .map_err(|_| late(to.0, PIPE_STALL))?
+                .ok(),
+        ))
+    }
+
+    async fn start(
+        &self,
+        pod: &str,
+        command: &[String],
+        parameters: &AttachParams,
+    ) -> Result<AttachedProcess> {
+        let api: Api<core::Pod> = Api::namespaced(self.api.clone(), &self.namespace);
+        api.exec(pod, command, parameters)
+            .await
+            .map_err(|error| Error::of_call(format!("pod {pod}"), &error))
+    }
+}
+
+fn late(pod: &str, limit: Duration) -> Error {
+    Error::Late {
+        object: format!("pod {pod}"),
+        seconds: limit.as_secs(),
+    }
+}
+
+/// Collects the streams that have not been taken, and the exit status.
+async fn finish(pod: &str, mut process: AttachedProcess) -> Result<Output> {
+    let (mut stdout, mut stderr) = (Vec::new(), Vec::new());
+    let status = {
+        let streams = (
+            read(process.stdout(), &mut stdout),
+            read(process.stderr(), &mut stderr),
+        );
+        let mut reading = pin!(async { tokio::join!(streams.0, streams.1) });
+        let mut status = pin!(async { process.take_status()?.await });
+        // The streams may stay open after the exit status, which follows all output.
+        tokio::select! {
+            _ = &mut reading => status.await,
+            status = &mut status => {
+                let _ = timeout(Duration::from_millis(20), reading).await;
+                status
+            }
+        }
+    };
+    let status = status.ok_or_else(|| Error::Unreached {
+        object: format!("pod {pod}"),
+        why: "the connection closed before the command exited".to_owned(),
+    })?;
+    let has_failed = status.status.as_deref() != Some("Success");
+    Ok(Output {
+        failure: has_failed.then(|| status.message.unwrap_or_default()),
+        stdout: String::from_utf8_lossy(&stdout).into_owned(),
+        stderr: String::from_utf8_lossy(&stderr).into_owned(),
+    })
+}
+
+/// Copies until the input ends. A receiver that has stopped reading reports why in its exit status.
+async fn forward(
+    pod: &str,
+    from: Option<impl AsyncRead + Unpin>,
+    to: Option<impl AsyncWrite + Unpin>,
+) -> Result<()> {
+    let (Some(mut from), Some(mut to)) = (from, to) else {
+        return Ok(());
+    };
+    let mut buffer = Vec::with_capacity(PIPE_BUFFER);
+    loop {
+        buffer.clear();
+        let chunk = async {
+            let length = from.read_buf(&mut buffer).await.unwrap_or_default();
+            let _ = to.write_all(&buffer).await;
+            length
+        };
+        if timeout(PIPE_STALL, chunk)
+            .await
+            .map_err(|_| late(pod, PIPE_STALL))?
+            == 0
+        {
+            return Ok(());
+        }
     }
 }
 

@@ -236,6 +236,23 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_current_chart_tells_of_gitops_in_its_rendering() {
+        for is_gitops in [false, true] {
+            let data = [(
+                "rendering.json".to_owned(),
+                format!(r#"{{"gitOps": {is_gitops}}}"#),
+            )]
+            .into();
+            let applied = ConfigMap {
+                name: String::new(),
+                version: String::new(),
+                data,
+            };
+            assert_eq!(allows_smaller_size(Some(3), Some(&applied)), is_gitops);
+        }
+    }
+
+    #[test]
     fn a_smaller_size_needs_a_rollback_or_gitops() {
         for (revision, gitops, expected) in [
             (3, "false", false),

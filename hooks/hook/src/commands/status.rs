@@ -6,7 +6,7 @@ use midships_engine::journal;
 use midships_engine::world::LeaseRecord;
 
 use crate::kubernetes::connection::run_command;
-use crate::kubernetes::lookup::{self, GUARD_JOURNAL, absent, read};
+use crate::kubernetes::lookup::{self, GUARD_JOURNAL, RESTORE_JOURNAL, absent, read};
 use crate::output::exit::Exit;
 use crate::output::log;
 
@@ -44,15 +44,19 @@ async fn describe(arguments: &Status) -> Result<Option<String>, Box<dyn std::err
             held(&lease),
             journal::describe(&stored).trim_end()
         ));
-        let guards = Store::new(client.clone(), full_name)
-            .section(GUARD_JOURNAL)
-            .read_journal()
-            .await
-            .ok();
-        let guards = guards.filter(|stored| !stored.data.is_empty());
-        parts.extend(
-            guards.map(|stored| format!("guards:\n{}", journal::describe(&stored).trim_end())),
-        );
+        for section in [GUARD_JOURNAL, RESTORE_JOURNAL] {
+            let stored = Store::new(client.clone(), full_name)
+                .section(section)
+                .read_journal()
+                .await
+                .ok();
+            let title = section.trim_end_matches('.');
+            parts.extend(
+                stored
+                    .filter(|stored| !stored.data.is_empty())
+                    .map(|stored| format!("{title}:\n{}", journal::describe(&stored).trim_end())),
+            );
+        }
         let maps = client.config_maps_of_cluster(full_name).await?;
         parts.extend(
             maps.iter()

@@ -48,7 +48,7 @@ impl Stall {
 }
 
 /// Volumes that are being provisioned or attached, and nodes that are down, can recover on their own.
-fn needs_a_fix(
+pub fn needs_a_fix(
     Finding {
         reason, message, ..
     }: &Finding,

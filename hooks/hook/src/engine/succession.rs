@@ -19,6 +19,9 @@ const UPGRADE_PENDING: &str = "upgradePending";
 /// Lease key: the last epoch whose holder yields without being forced.
 const YIELDING_EPOCH: &str = "yieldingEpoch";
 
+/// A digest of the values that the last change of values replaced.
+const REPLACED_VALUES: &str = "replacedValues";
+
 const MINUTE: u64 = 60_000;
 /// Jobs created this close together belong to one revision: `kubectl apply` creates both at once.
 const SAME_REVISION: u64 = 2_000;
@@ -89,6 +92,13 @@ pub struct Succession {
     pub trigger: Trigger,
     full_name: String,
     created: Moment,
+    /// A digest of the applied values, if this Job's revision changes them.
+    pub replaces: Option<String>,
+}
+
+/// A digest of the values that the last change of values replaced, from a lease that has been read.
+pub fn replaced_values(store: &Store) -> Option<&str> {
+    store.lease_mark(REPLACED_VALUES)
 }
 
 impl Succession {
@@ -98,6 +108,7 @@ impl Succession {
             trigger,
             full_name: full_name.to_owned(),
             created,
+            replaces: None,
         }
     }
 
@@ -124,6 +135,7 @@ impl Succession {
             trigger,
             full_name: full_name.to_owned(),
             created: job.map_or(now, |job| job.created),
+            replaces: None,
         }))
     }
 
@@ -183,6 +195,9 @@ impl Succession {
         );
         if is_pre_upgrade {
             store.mark_lease(UPGRADE_STARTED, self.created.to_string());
+        }
+        if let Some(digest) = self.replaces.clone().filter(|_| announces_apply) {
+            store.mark_lease(REPLACED_VALUES, digest);
         }
     }
 }

@@ -12,6 +12,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use snafu::{ResultExt, Snafu, ensure};
 
+use super::namespace;
 use crate::output::failure::Failure;
 
 /// Why a desired state cannot be used.
@@ -81,6 +82,12 @@ pub enum Error {
         /// Why.
         source: midships_model::description::DescriptionError,
     },
+    /// It was copied from another namespace.
+    #[snafu(display("{}: {}; {}", problem.object, problem.why, problem.remedy))]
+    Copied {
+        /// The refusal.
+        problem: Problem,
+    },
     /// Its values break rules between fields.
     #[snafu(display("{path}: {findings}"))]
     Broken {
@@ -96,6 +103,7 @@ impl Error {
     pub fn problem(&self) -> Option<Problem> {
         let remedy = match self {
             Self::Unread { .. } => return None,
+            Self::Copied { problem } => return Some(problem.clone()),
             Self::Absent { .. } => {
                 "start the transfer from the console, or install the rocketmq-topic-transfer chart"
             }
@@ -139,9 +147,18 @@ impl File {
     pub fn read(path: &Path) -> Result<Self, Error> {
         let name = path.display().to_string();
         let text = std::fs::read(path).context(UnreadSnafu { path: &name })?;
-        Self::parse(&name, &text, |key| {
+        let file = Self::parse(&name, &text, |key| {
             std::fs::read_to_string(path.with_file_name(key)).ok()
-        })
+        })?;
+        // The kubelet creates this link in the volumes that it projects, which come from the pod's own namespace.
+        if let Some(rendered) = file.document["namespace"]
+            .as_str()
+            .filter(|_| path.with_file_name("..data").exists())
+        {
+            namespace::check(rendered, namespace::own().as_deref())
+                .map_err(|problem| Error::Copied { problem })?;
+        }
+        Ok(file)
     }
 
     /// Parses `desired.json` and the other keys of its ConfigMap. `path` is only used in messages.

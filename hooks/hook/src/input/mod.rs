@@ -4,4 +4,5 @@ pub mod arguments;
 pub mod certificates;
 pub mod desired;
 pub mod late_secrets;
+pub mod namespace;
 pub mod secrets;

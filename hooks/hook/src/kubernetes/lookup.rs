@@ -15,6 +15,8 @@ use crate::output::log;
 
 /// The prefix of the journal keys under which the guards record their plans.
 pub const GUARD_JOURNAL: &str = "guards.";
+/// The same for the restore of RocketMQ masters.
+pub const RESTORE_JOURNAL: &str = "restore.";
 /// What the name of a journal's `ConfigMap` ends with, after the cluster's full name.
 const JOURNAL: &str = "-journal";
 

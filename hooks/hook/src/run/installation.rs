@@ -4,8 +4,9 @@ use std::path::Path;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
-use midships_client_kubernetes::Client;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
+use midships_client_kubernetes::{Client, Store};
+use midships_engine::journal::hash;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::remedy::{Deployer, Deployment};
 use midships_engine::step::{Moment, Problem};
@@ -19,7 +20,7 @@ use serde_json::{Value, json};
 
 use super::guards;
 use crate::engine::reporter::SYNC_ADVICE;
-use crate::engine::succession::{Succession, Trigger};
+use crate::engine::succession::{Succession, Trigger, replaced_values};
 use crate::families;
 use crate::input::arguments::Phase;
 use crate::input::desired::{File, is_offline};
@@ -41,6 +42,8 @@ pub struct Installation {
     revision: Option<u64>,
     /// Before the apply, the number of the revision whose manifests are in the cluster.
     applied_revision: Option<u64>,
+    /// Whether the revision has the values that the applied one replaced.
+    is_return: bool,
 }
 
 /// Replaces defaults with stored values, which may lack newer fields.
@@ -118,7 +121,21 @@ impl Installation {
         Deployment::by(deployer)
             .of(release, namespace, applied_revision.or(revision))
             .make_current();
-        let succession = Succession::discover(client, full_name, now).await?;
+        let mut succession = Succession::discover(client, full_name, now).await?;
+        let digest = |desired: &Desired<Value>| hash(&desired.values.to_string());
+        let applied = rollout
+            .applied
+            .as_ref()
+            .and_then(|applied| applied.desired.as_ref())
+            .map(digest);
+        let mut is_return = false;
+        if let Some(job) = &mut succession {
+            job.replaces = applied.filter(|applied| *applied != digest(&rollout.desired));
+            let mut store = Store::new(client.clone(), full_name);
+            is_return = job.replaces.is_some()
+                && store.read_lease().await.is_ok()
+                && replaced_values(&store) == Some(&digest(&rollout.desired));
+        }
         Ok(Self {
             rollout,
             live,
@@ -126,6 +143,7 @@ impl Installation {
             lacks_store,
             revision,
             applied_revision,
+            is_return,
         })
     }
 
@@ -219,6 +237,29 @@ impl Installation {
             .ok_or_else(unknown)
     }
 
+    /// A warning if an upgrade undoes the last change. When Helm has timed out on that change, reusing values does so unasked.
+    pub fn describe_return(&self) -> Option<String> {
+        let applied = self.applied_revision.filter(|_| {
+            self.is_return && !self.is_rollback() && Deployer::current() == Deployer::Helm
+        })?;
+        // Only numbers and switches are shown: text may be long.
+        let describe = |change: &Change| match change.new {
+            Value::Number(_) | Value::Bool(_) => {
+                format!("{} from {} to {}", change.path, change.old, change.new)
+            }
+            _ => change.path.clone(),
+        };
+        let changes: Vec<_> = self.changes().ok()?.iter().map(describe).collect();
+        let Desired {
+            release, namespace, ..
+        } = &self.rollout.desired;
+        Some(format!(
+            "this upgrade returns to the values from before revision {applied} and undoes its change: {}. Helm reuses the values of the last \
+             successful revision. To keep the change, run `helm rollback {release} {applied} -n {namespace}`",
+            changes.join(", ")
+        ))
+    }
+
     /// Refuses new violations of advisory rules, which the templates can tell from existing ones only with `lookup`.
     pub fn check_advisories(&self) -> Result<(), Problem> {
         let findings: Vec<_> = self
@@ -296,6 +337,7 @@ mod tests {
             lacks_store: running.is_none(),
             revision: Some(2),
             applied_revision: running.map(|(revision, _)| revision),
+            is_return: false,
         };
         let directory = tempfile::tempdir().unwrap();
         if let Some(password) = password {

@@ -1,5 +1,6 @@
 //! `run`: the work of a hook Job.
 
+mod components;
 mod connection_secret;
 mod guards;
 mod installation;

@@ -123,12 +123,7 @@ impl Probe<'_> {
         let mut pod = json!(pod);
         pod["metadata"]["name"] = json!(self.name);
         pod["metadata"]["ownerReferences"] = json!(self.owners);
-        match self
-            .client
-            .objects(Kind::POD)
-            .apply(&pod, dry_run)
-            .await
-        {
+        match self.client.objects(Kind::POD).apply(&pod, dry_run).await {
             Err(Error::Refused { message, .. }) => Ok(Err(message)),
             result => Ok(serde_json::from_value(result?).map_err(|error| error.to_string())),
         }

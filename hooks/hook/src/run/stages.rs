@@ -7,7 +7,7 @@ use midships_operations_guards::{Rollout, Snapshot, Stage as Guard, undrained};
 
 use super::connection_secret::{self, Stage as Secret};
 use super::installation::Installation;
-use super::{guards, probe, zones};
+use super::{components, guards, probe, zones};
 use crate::engine::execution::Execution;
 use crate::engine::reporter::Reporter;
 use crate::engine::session::Session;
@@ -50,6 +50,7 @@ const PRE_UPGRADE: &[Stage] = &[
     preflight,
     check_zones,
     check_replacements,
+    announce_return,
     |run| run.guard(Guard::Prepare),
     operate,
     |run| run.connection_secret(Secret::Pending),
@@ -87,6 +88,7 @@ const POST_UPGRADE: &[Stage] = &[
     admit_clients,
     |run| run.guard(Guard::Finish),
     |run| run.release.clean_up(run.access, run.phase),
+    await_components,
     record_success,
     check_zones,
 ];
@@ -399,6 +401,31 @@ fn admit_clients(run: &Run<'_>) -> Result<(), Failure> {
     abandoned.map_or(Ok(()), |_| {
         backup::upgrade::abandon_restore(&run.file, run.access)
     })
+}
+
+/// Argo CD checks the health of Deployments itself, and may create them in a later wave.
+fn await_components(run: &Run<'_>) -> Result<(), Failure> {
+    let succession = run
+        .installation
+        .as_ref()
+        .and_then(|it| it.succession.as_ref());
+    run.request(
+        |it| it.rollout.rendering.has_deployments && !is_offline(),
+        async |client, rollout, _| {
+            components::wait(client, &rollout.desired.full_name, succession).await
+        },
+    )
+}
+
+#[allow(clippy::unnecessary_wraps, reason = "it is a stage")]
+fn announce_return(run: &Run<'_>) -> Result<(), Failure> {
+    run.warn(
+        run.installation
+            .as_ref()
+            .and_then(Installation::describe_return)
+            .as_slice(),
+    );
+    Ok(())
 }
 
 /// The alert `HooksSkipped` compares the `resourceVersion` of a ConfigMap with that of the applied values.

@@ -42,6 +42,8 @@ pub struct Rendering {
     pub owns_hook_objects: bool,
     /// Whether the Role lets the Job create a journal and a lease of its own before a first install.
     pub has_install_store: bool,
+    /// Whether the release has Deployments, which the Role of the post-upgrade Job then lets it list.
+    pub has_deployments: bool,
     /// Whether an alert watches for skipped hooks.
     pub records_success: bool,
 }

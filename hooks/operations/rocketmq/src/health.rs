@@ -33,6 +33,12 @@ pub(crate) fn is_rollback(desired: &Desired, view: View<'_>) -> bool {
 #[derive(Clone, Copy)]
 pub(crate) struct Health<'a>(Option<&'a Inventory>);
 
+impl<'a> From<&'a Inventory> for Health<'a> {
+    fn from(inventory: &'a Inventory) -> Self {
+        Self(Some(inventory))
+    }
+}
+
 impl<'a> Health<'a> {
     pub(crate) fn of(cluster: &str, view: View<'a>) -> Self {
         Self(view.inventory(cluster).ok())

@@ -22,6 +22,7 @@ pub mod renew_pods;
 pub mod restart_brokers;
 pub mod restart_name_servers;
 mod restart_targets;
+pub mod restore_masters;
 mod scene;
 pub mod simulation;
 pub mod steps;

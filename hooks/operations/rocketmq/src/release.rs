@@ -39,10 +39,7 @@ where
 #[must_use]
 pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
     let removal = operation(desired, phase, RemoveBrokers::new);
-    let mut operations: Vec<OnRelease> = Vec::new();
-    // Before any pod is replaced, so that it returns to its node.
-    operations.extend(pinning(Task::PinKnownPods, desired, phase));
-    operations.push(Box::new(RenewPods::new(desired.clone(), phase)));
+    let mut operations = renewal(desired, phase);
     if phase == Phase::After {
         operations.push(recovery(Task::DeleteLeftovers, desired, phase));
     } else {
@@ -90,12 +87,20 @@ pub fn repairs(desired: &Desired) -> Vec<OnRelease> {
     let mut desired = desired.clone();
     desired.drain.discard_unread = false;
     let desired = &desired;
-    let mut repairs = Vec::from_iter(pinning(Task::PinKnownPods, desired, phase));
-    repairs.push(Box::new(RenewPods::new(desired.clone(), phase)));
+    let mut repairs = renewal(desired, phase);
     repairs.push(recovery(Task::RestoreKeyValues, desired, phase));
     repairs.push(operation(desired, phase, AddBrokers::repairing));
     repairs.push(recovery(Task::ReopenBrokers, desired, phase));
     repairs
+}
+
+/// The operations that give failing pods the template that lets them start.
+#[must_use]
+pub fn renewal(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
+    // Before any pod is replaced, so that it returns to its node.
+    let mut operations = Vec::from_iter(pinning(Task::PinKnownPods, desired, phase));
+    operations.push(Box::new(RenewPods::new(desired.clone(), phase)));
+    operations
 }
 
 fn recovery(task: Task, desired: &Desired, phase: Phase) -> OnRelease {

@@ -30,6 +30,7 @@ pub(super) const ENTRY: Entry = Entry {
     ],
     icon: include_str!("../templates/redis/icon.svg"),
     sources: sources!(
+        "shared": "scripts/namespace.sh";
         "servers":
         "templates/connection.yaml",
         "templates/extra-services.yaml";
@@ -89,7 +90,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": false,
         "isSentinel": false,
         "scripts": [
-            "cli.sh", "modules.sh", "standby.sh", "users.sh",
+            "cli.sh", "modules.sh", "namespace.sh", "standby.sh", "users.sh",
             "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
     })))

@@ -24,6 +24,7 @@ pub(super) const ENTRY: Entry = Entry {
     ],
     icon: include_str!("../templates/redis/icon.svg"),
     sources: sources!(
+        "shared": "scripts/namespace.sh";
         "servers":
         "templates/connection.yaml",
         "templates/extra-services.yaml";
@@ -84,7 +85,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": true,
         "isSentinel": false,
         "scripts": [
-            "cli.sh", "modules.sh", "users.sh",
+            "cli.sh", "modules.sh", "namespace.sh", "users.sh",
             "certificates.sh", "cluster.sh", "data.sh", "exporter.sh", "gate.sh", "leave.sh", "meet.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
         "busAbove": redis_cluster::BUS_ABOVE,

@@ -27,6 +27,7 @@ pub(super) const ENTRY: Entry = Entry {
     ],
     icon: include_str!("../templates/redis/icon.svg"),
     sources: sources!(
+        "shared": "scripts/namespace.sh";
         "servers":
         "templates/connection.yaml",
         "templates/extra-services.yaml";
@@ -105,7 +106,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": false,
         "isSentinel": true,
         "scripts": [
-            "cli.sh", "modules.sh", "standby.sh", "users.sh",
+            "cli.sh", "modules.sh", "namespace.sh", "standby.sh", "users.sh",
             "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "join.sh", "leave.sh", "probe.sh", "repair.sh", "sentinel-probe.sh",
             "sentinel.sh", "sentinels.sh",
             "server-of-set.sh", "server.sh", "start.sh", "this-sentinel.sh", "watch.sh",

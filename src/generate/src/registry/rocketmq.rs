@@ -27,6 +27,7 @@ pub(super) const ENTRY: Entry = Entry {
     ],
     icon: include_str!("../templates/rocketmq/icon.svg"),
     sources: sources!(
+        "shared": "scripts/namespace.sh";
         "servers":
         "templates/connection.yaml",
         "templates/extra-services.yaml";
@@ -40,6 +41,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/controller.sh",
         "scripts/credentials.sh",
         "scripts/drain.sh",
+        "scripts/empty-master.sh",
         "scripts/java.sh",
         "scripts/name-server.sh",
         "scripts/opening.sh",

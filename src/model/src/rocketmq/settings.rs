@@ -27,7 +27,7 @@ pub const ONLINE: [(&str, &str); 20] = [
     ("maxTransferCountOnMessageInDisk", "8"),
     ("maxTransferCountOnMessageInMemory", "32"),
     ("osPageCacheBusyTimeOutMills", "1000"),
-    ("slaveReadEnable", "false"),
+    ("slaveReadEnable", "true"),
     ("transactionCheckMax", "15"),
     ("transactionTimeOut", "6000"),
 ];

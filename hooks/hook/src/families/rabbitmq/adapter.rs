@@ -14,9 +14,9 @@ use midships_engine::world::CommandFault;
 use midships_operations_rabbitmq::cli::Cli;
 use midships_operations_rabbitmq::{Activity, Answer, Command, Inspection, Query, Read, Write};
 
-use super::background::Background;
 use super::nodes::Nodes;
 use crate::engine::adapter::Adapter;
+use crate::engine::background::Background;
 
 /// How long the result of a slow read is reused, so that one observation can combine several of them.
 const SLOW_READ_LIFETIME: Duration = Duration::from_secs(15);

@@ -31,6 +31,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use super::credentials::{self, ADMIN_PASSWORD, COOKIE, HOOK_PASSWORD, cookie_digest};
 use super::nodes::{self, READ_TIMEOUT};
 use super::volume::{self, Volume};
+use crate::input::namespace;
 use crate::kubernetes::connection::runtime;
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
@@ -53,6 +54,11 @@ pub fn run() -> Exit {
         log::complain("RABBITMQ_NODENAME must have the form rabbit@STATEFULSET-ORDINAL.DOMAIN");
         return Exit::Usage;
     };
+    let rendered = names.domain.split('.').nth(1).unwrap_or_default();
+    if let Err(problem) = namespace::check(rendered, namespace::own().as_deref()) {
+        log::complain(&format!("refusing to start: {}", log::told(&problem)));
+        return Exit::Failed;
+    }
     match runtime()
         .map_err(io::Error::other)
         .and_then(|runtime| runtime.block_on(serve(names, ordinal)))

@@ -2,7 +2,6 @@
 
 mod adapter;
 mod agent;
-mod background;
 mod backup;
 mod check;
 mod credentials;

@@ -1,5 +1,7 @@
 //! Connects the engine to Kubernetes, the brokers and the name servers.
 
+use std::sync::Arc;
+
 use midships_client_kubernetes as kubernetes;
 use midships_client_rocketmq as client;
 use midships_engine::step::Unanswered;
@@ -15,9 +17,9 @@ pub fn addresses(desired: &Desired) -> Vec<String> {
 }
 
 /// The way to brokers and name servers.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Rocketmq {
-    client: client::Client,
+    client: Arc<client::Client>,
     credentials: Option<client::Credentials>,
 }
 
@@ -28,9 +30,11 @@ impl Rocketmq {
         encryption: Option<client::Encryption>,
     ) -> Self {
         Self {
-            client: client::Client::new(client::Timeouts::default())
-                .signing_with(credentials.clone())
-                .encrypting_with(encryption),
+            client: Arc::new(
+                client::Client::new(client::Timeouts::default())
+                    .signing_with(credentials.clone())
+                    .encrypting_with(encryption),
+            ),
             credentials,
         }
     }

@@ -8,6 +8,7 @@ mod credentials;
 mod preflight;
 mod queries;
 mod release;
+mod restore;
 mod scripts;
 mod service_address;
 mod tls;

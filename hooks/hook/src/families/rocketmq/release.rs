@@ -4,6 +4,7 @@ use midships_engine::runner::Surveys;
 use midships_engine::step::Problem;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
 use midships_operations_guards::Workload;
+use midships_operations_rocketmq::restore_masters::restorable;
 use midships_operations_rocketmq::steps::RocketmqStep;
 use midships_operations_rocketmq::transfer_topic::TransferTopic;
 use midships_operations_rocketmq::transfer_topic::wish::Wish;
@@ -11,6 +12,7 @@ use midships_operations_rocketmq::{Desired, release};
 use serde_json::Value;
 
 use super::adapter::{Rocketmq, addresses};
+use super::restore::Restoring;
 use super::wanted::Wanted;
 use super::{backup, credentials, preflight, tls};
 use crate::backup::subject::Subject;
@@ -122,8 +124,22 @@ impl Release for Wanted {
         }
         let place = desired.place();
         let (namespace, full_name) = (place.0.to_owned(), place.1.to_owned());
-        context.session((&namespace, &full_name), family, move |phase| {
+        let replicated = match &desired {
+            Self::Rocketmq { file, revision } => Some(Desired::of(file, *revision))
+                .filter(|desired| restorable(desired).next().is_some()),
+            Self::TopicTransfer(_) => None,
+        };
+        let session = context.session((&namespace, &full_name), family.clone(), move |phase| {
             work(&desired, phase)
+        })?;
+        Ok(match replicated {
+            Some(desired) => Box::new(Restoring {
+                session,
+                desired,
+                namespace,
+                servers: family,
+            }),
+            None => session,
         })
     }
 }

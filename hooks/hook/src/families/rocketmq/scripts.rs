@@ -61,6 +61,9 @@ pub enum Command {
     /// Get a broker's configuration
     #[value(name = "26")]
     BrokerConfiguration,
+    /// Get a broker's runtime information
+    #[value(name = "28")]
+    RuntimeInformation,
     /// List the brokers registered with a name server
     #[value(name = "106")]
     ClusterInfo,
@@ -175,6 +178,7 @@ fn request(command: Command) -> Request {
         Command::Close => permit(READ_ONLY),
         Command::Open => permit(OPEN),
         Command::BrokerConfiguration => Request::BrokerConfiguration,
+        Command::RuntimeInformation => Request::RuntimeInformation,
         Command::ClusterInfo => Request::ClusterInfo,
     }
 }

@@ -1,23 +1,18 @@
 //! `check_lost_volumes`: a master that came back empty must not hide the messages that its replica still has.
 //!
-//! Without controllers, RocketMQ replicates in one direction only. The master gets no topics until a person has decided, so that the
-//! replica's store can still be copied back without overwriting anything.
+//! The start script keeps an empty master from starting, and `restore_masters` rebuilds it. This check covers a master that an older chart
+//! has started: it gets no topics, so that its volume can still be replaced without losing anything.
 
+use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::step::{Planning, Problem};
 
 use crate::desired::{Broker, Desired};
 use crate::health::Health;
+use crate::restore_masters::replicas;
 use crate::steps::RocketmqStep;
 use crate::survey::nothing;
 use crate::view::{View, ask_inventory, ask_log_end};
 use crate::vocabulary::Query;
-
-fn replicas<'a>(master: &'a Broker, desired: &'a Desired) -> impl Iterator<Item = &'a Broker> {
-    desired
-        .brokers
-        .iter()
-        .filter(|other| other.name == master.name && other.pod != master.pod)
-}
 
 pub(crate) fn queries(desired: &Desired, view: View<'_>) -> Vec<Query> {
     let health = Health::of(&desired.full_name, view);
@@ -49,11 +44,14 @@ pub(super) fn plan(desired: &Desired, view: View<'_>) -> Planning<RocketmqStep> 
         if let Some(replica) = only_copy(master, desired, view) {
             return Planning::Refused(Problem {
                 object: format!("broker {}", master.pod),
-                why: format!("it lost its volume and is empty; replica {} holds the only copy of its messages", replica.pod),
-                remedy: "copy /data/store from the replica's volume to the master's while the master is stopped, or set \
-                         `brokers.discardUnreadMessages: true` to continue without these messages and then delete the \
-                         replica's PVC and pod so that it replicates again"
-                    .to_owned(),
+                why: format!(
+                    "it lost its volume and is empty; replica {} holds the only copy of its messages",
+                    replica.pod
+                ),
+                remedy: format!(
+                    "delete the master's PVC and pod, then {Reapply} to restore it from the replica. To give up these messages, also set \
+                     `brokers.discardUnreadMessages: true`"
+                ),
             });
         }
     }

@@ -11,6 +11,7 @@ mod faults;
 mod groups;
 mod removals;
 mod restarts;
+mod restores;
 mod transfers;
 mod trying;
 mod upgrade;

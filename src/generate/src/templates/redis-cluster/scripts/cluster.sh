@@ -6,6 +6,8 @@
 nodes=/data/nodes.conf
 # There when the others had forgotten the server as it stopped.
 forgotten=/data/midships-forgotten
+# The masters and slots that the time series module was last told of, as a digest.
+refreshed="$run/time-series-topology"
 
 # The pods of the release's servers, a line each. The file follows the release while the server runs.
 pods=/config/server/servers
@@ -89,6 +91,35 @@ begin_anew() {
     fi
     rm -f "$snapshot" "$forgotten"
   fi
+}
+
+# On a volume that was copied from another release, nodes.conf has the original's addresses and node IDs. The original would take this
+# server for its own node at a new address. The addresses are therefore replaced, and meet.sh finds this release's servers by name.
+forget_foreign_addresses() {
+  [ "$(cat /data/midships-domain 2>/dev/null)" != "$MIDSHIPS_SERVERS" ] || return 0
+  if [ -s "$nodes" ]; then
+    # In memory first, since the volume may be full.
+    sed '/^[^ ]* [^ ]* [^ ]*myself/!s/^\([0-9a-f]\{40\}\) [^ ,]*:[0-9]*@[0-9]*/\1 127.0.0.1:1@1/' "$nodes" >"$run/nodes.conf"
+    if cp "$run/nodes.conf" "$nodes.part"; then
+      sync
+      mv "$nodes.part" "$nodes"
+    else
+      cat "$run/nodes.conf" >"$nodes"
+    fi
+  fi
+  echo "$MIDSHIPS_SERVERS" >/data/midships-domain || true
+}
+
+# Before Redis 8.10, the time series module learns of other shards only by this command. Without it, queries across keys silently
+# return the results of one shard.
+refresh_time_series() {
+  grep -q -s timeseries "$run/modules.conf" || return 0
+  masters="$(ask cluster nodes | sed -n 's/^\([^ ]* [^ ]*\) [^ ]*master[^ ]* [^ ]* [^ ]* [^ ]* [^ ]* [^ ]*\(.*\)$/\1\2/p' | sort | sha256sum)"
+  [ "$masters" != "$(cat "$refreshed" 2>/dev/null)" ] || return 0
+  case "$("$server" --version)" in
+    *v=[5-7].* | *v=8.[0-9].*) [ "$(ask timeseries.REFRESHCLUSTER)" = OK ] || return 0 ;;
+  esac
+  echo "$masters" >"$refreshed"
 }
 
 # Whether this server was one of a cluster. If not, it is for the hook program to make it one.

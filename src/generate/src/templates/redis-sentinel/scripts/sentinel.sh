@@ -4,9 +4,11 @@
 # is told from one that cannot be asked.
 set -eu
 . /scripts/server.sh
+. /scripts/namespace.sh
 . /scripts/sentinels.sh
 
 trap 'exit 143' TERM
+refuse_copy "$MIDSHIPS_DOMAIN"
 
 configuration=/data/sentinel.conf
 places=/data/midships-places
@@ -25,6 +27,11 @@ identity() {
 # What it remembers: the lines of the last time, with pods as they are known now.
 remembered="$run/remembered"
 : >"$remembered"
+# A volume that was copied from another namespace remembers the original's servers.
+if [ "$(cat /data/midships-domain 2>/dev/null || echo "$MIDSHIPS_DOMAIN")" != "$MIDSHIPS_DOMAIN" ]; then
+  rm -f "$configuration" "$places"
+fi
+echo "$MIDSHIPS_DOMAIN" >/data/midships-domain.part && mv /data/midships-domain.part /data/midships-domain
 if [ -s "$configuration" ]; then
   grep -E "^sentinel (current-epoch |(monitor|config-epoch|leader-epoch|known-replica|known-slave) $master_name )" "$configuration" >"$remembered" || true
 fi

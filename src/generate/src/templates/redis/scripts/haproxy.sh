@@ -1,6 +1,8 @@
 # Starts HAProxy with what it says to servers before it asks them what they are: the password, spelt so that no character of it has a
 # meaning of its own. It is told of a new one while it runs.
 set -eu
+. /scripts/namespace.sh
+refuse_copy ''
 
 secrets=/config/password
 login=/run/haproxy/login

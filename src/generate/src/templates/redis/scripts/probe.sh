@@ -39,6 +39,9 @@ case "$answer" in
       (. /scripts/users.sh && refresh_users) || true
     fi
 <% if isCluster %>
+    if [ "$1" = alive ]; then
+      refresh_time_series || true
+    fi
     if [ "$1" = ready ]; then
       list="$(ask cluster nodes)"
       if lacks_data "$(ask info replication)" "$list" "$(ask time | sed -n 1p)"; then

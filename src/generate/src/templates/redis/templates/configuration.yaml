@@ -123,6 +123,7 @@ apiVersion: v1
 kind: ConfigMap
 << metadata(full_name ~ "-scripts") >>
 data:
+  namespace: {{ .Release.Namespace | quote }}
 <# Indented by hand: of an empty line, nindent would make one of spaces. #>
 <% for script in scripts %>
   << script >>: |

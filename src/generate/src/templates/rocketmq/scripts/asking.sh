@@ -8,22 +8,28 @@ MIDSHIPS_HOST="${MIDSHIPS_SERVICE_HOST:-$advertised_host}"
 # Sends a command and its body to the broker of a host, with its port unless that is the usual one; prints the answer. The
 # administration tool, which stands in where there is no bash, ends well whatever happens: its words count.
 ask() {
-  if [ -n "${MIDSHIPS_TLS:-}" ] || command -v bash >/dev/null; then
+  if [ -n "${MIDSHIPS_TLS:-}" ] && [ "$2" = 28 ] && ! /midships/midships-hook send --help | grep -q ' 28:'; then
+    # The hook image is older than 0.3.0.
+    ask_with_tool "$@"
+  elif [ -n "${MIDSHIPS_TLS:-}" ] || command -v bash >/dev/null; then
     sh /scripts/remoting.sh "$1" "$2" "$3"
   else
-    (
-      . /scripts/java.sh
-      case "$1" in
-        *:*) address="$1" ;;
-        *) address="$1:<< brokerPort >>" ;;
-      esac
-      case "$2" in
-        26) run_tool getBrokerConfig -b "$address" | sed 's/ *= */=/' ;;
-        25) run_tool updateBrokerConfig -b "$address" -k "${3%=*}" -v "${3#*=}" | grep -q success && echo '"code":0' ;;
-      esac
-    )
+    ask_with_tool "$@"
   fi
 }
+
+ask_with_tool() (
+  . /scripts/java.sh
+  case "$1" in
+    *:*) address="$1" ;;
+    *) address="$1:<< brokerPort >>" ;;
+  esac
+  case "$2" in
+    28) run_tool brokerStatus -b "$address" | sed -n 's/^\(commitLogMaxOffset\) *: *\([0-9]*\).*/"\1":"\2"/p' ;;
+    26) run_tool getBrokerConfig -b "$address" | sed 's/ *= */=/' ;;
+    25) run_tool updateBrokerConfig -b "$address" -k "${3%=*}" -v "${3#*=}" | grep -q success && echo '"code":0' ;;
+  esac
+)
 
 # Tells this pod's broker what it may do: 6 to take and to give messages, 4 to give them only.
 permit() {

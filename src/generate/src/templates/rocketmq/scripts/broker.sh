@@ -4,7 +4,17 @@
 . /scripts/credentials.sh
 . /scripts/asking.sh
 . /scripts/store.sh
+. /scripts/empty-master.sh
+# As process 1, the shell would ignore the signal while it waits.
+trap 'exit 143' TERM
 require_data_node brokers
+discard_marked_store
+await_restore
+# Controllers know a broker by its address, and shared name servers would route the original's clients to the copy.
+if [ -z "${MIDSHIPS_BROKER_ID:-}" ] || ! grep -q -F "${MIDSHIPS_HOST%-broker-*}-name-server" /config/brokers/name-servers; then
+  require_own_volume
+fi
+record_namespace
 broker_version="$(echo "$home"/lib/rocketmq-broker-*.jar | sed -n 's/.*rocketmq-broker-\([0-9]*\.[0-9]*\.[0-9]*\).*/\1/p')"
 require_compatible_store "$broker_version"
 # The init container writes the address of a load balancer.

@@ -13,6 +13,24 @@ require_data_node() {
   done
 }
 
+# Exits if the volume was copied from another namespace.
+require_own_volume() {
+  written_in="$(cat /data/midships-namespace 2>/dev/null || true)"
+  if [ -n "$written_in" ] && [ "$written_in" != "$(cat /scripts/namespace)" ] && [ "${MIDSHIPS_ORIGINAL_IS_GONE:-}" != true ]; then
+    echo "refusing to start: this volume was copied from namespace $written_in. With controllers or shared name servers, the copy would" \
+      "interfere with the original. Install with nameServers.source=Own and without controllers. If the original no longer exists," \
+      "you can instead set the variable MIDSHIPS_ORIGINAL_IS_GONE to \"true\" in brokers.pod.env." >&2
+    exit 1
+  fi
+}
+
+# A server must also start on a full volume.
+record_namespace() {
+  if [ "$(cat /data/midships-namespace 2>/dev/null)" != "$(cat /scripts/namespace 2>/dev/null)" ]; then
+    cat /scripts/namespace >/data/midships-namespace || true
+  fi
+}
+
 # Prints the size in bytes of the first of these files that is not empty.
 file_size() {
   for file in "$@"; do

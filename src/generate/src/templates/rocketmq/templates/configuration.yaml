@@ -5,7 +5,7 @@
 {{- $megabytes := int .Values.brokers.commitLogFileMegabytes }}
 {{- $left := ternary list ("<< onlineConfiguration >>" | splitList " ") .online }}
 <# Else a broker whose disk is almost full deletes messages that nobody has read yet. #>
-{{- $defaults := dict "autoCreateTopicEnable" "false" "cleanFileForciblyEnable" "false" }}
+{{- $defaults := dict "autoCreateTopicEnable" "false" "cleanFileForciblyEnable" "false" "slaveReadEnable" "true" }}
 {{- if and (eq .Values.brokers.replication "Synchronous") (not .Values.controllers.enabled) }}
 <# Since 5.0 a master acknowledges without its replicas unless told how many copies there must be, its own among them. #>
 {{- $_ := set $defaults "inSyncReplicas" "2" }}
@@ -61,8 +61,9 @@ apiVersion: v1
 kind: ConfigMap
 << metadata('{{ include "rocketmq.fullName" $ }}-scripts') >>
 data:
+  namespace: {{ .Release.Namespace | quote }}
 <# Indented by hand: of an empty line, nindent would make one of spaces. #>
-<% for script in ["asking.sh", "broker.sh", "cli.sh", "controller.sh", "credentials.sh", "drain.sh", "java.sh", "name-server.sh", "opening.sh", "proxy.sh", "remoting.bash", "remoting.sh", "store.sh"] %>
+<% for script in ["asking.sh", "broker.sh", "cli.sh", "controller.sh", "credentials.sh", "drain.sh", "empty-master.sh", "java.sh", "name-server.sh", "namespace.sh", "opening.sh", "proxy.sh", "remoting.bash", "remoting.sh", "store.sh"] %>
   << script >>: |
 {{ regexReplaceAll "(?m)^(.+)$" (.Files.Get "scripts/<< script >>" | trimSuffix "\n") "    ${1}" }}
 <% endfor %>
@@ -81,6 +82,16 @@ data:
     {{- $role := include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}
     {{ include "rocketmq.brokerHost" (dict "root" $ "group" $group "role" $role) }}
     {{- if $.Values.outside.nodePorts }}:{{ include "rocketmq.brokerPort" (dict "root" $ "group" $group "number" $number) }}{{ end }}
+    {{- end }}
+    {{- end }}
+  # The replicas that an empty master asks before it starts. A restart with EmptyDir is allowed to lose messages only by the explicit field.
+  replicas: |
+    {{- if not (or .Values.controllers.enabled (and (eq .Values.brokers.storage.mode "EmptyDir") .Values.brokers.discardUnreadMessages)) }}
+    {{- range $group := until (int .Values.brokers.groups) }}
+    {{- range $number := untilStep 1 (add (int $.Values.brokers.replicasPerGroup) 1 | int) 1 }}
+    {{- $role := include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}
+    {{ include "rocketmq.brokerHost" (dict "root" $ "group" $group "role" $role) }}:{{ include "rocketmq.brokerPort" (dict "root" $ "group" $group "number" $number) }}
+    {{- end }}
     {{- end }}
     {{- end }}
   broker.conf: |

@@ -76,6 +76,18 @@ rules:
 << brokers("", "-0") >>
     verbs: [create]
   {{- end }}
+  {{- if and $.Values.brokers.enabled (int $.Values.brokers.replicasPerGroup) (not $.Values.controllers.enabled) }}
+  # A master that has lost its volume is restored by copying a replica's files. WebSocket requests need both verbs.
+  - apiGroups: [""]
+    resources: [pods/exec]
+    resourceNames:
+      {{- range $group := until (int $.Values.brokers.groups) }}
+      {{- range $number := until (add (int $.Values.brokers.replicasPerGroup) 1 | int) }}
+      - {{ $name }}-broker-{{ $group }}-{{ include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}-0
+      {{- end }}
+      {{- end }}
+    verbs: [get, create]
+  {{- end }}
   {{- if $.Values.controllers.enabled }}
   - apiGroups: [""]
     resources: [pods/eviction]

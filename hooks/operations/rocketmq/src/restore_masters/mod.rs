@@ -1,0 +1,266 @@
+//! `restore_masters`: rebuilds a master that has lost its volume from the most advanced replica of its group.
+//!
+//! Without controllers, RocketMQ replicates in one direction only, and a replica adopts the topics of whichever master it finds. The
+//! start script therefore keeps an empty master from starting while a replica has messages. Until it starts, the replica's store does
+//! not grow, so a file copy is consistent. The copy is staged beside the store and activated by one rename.
+
+pub mod steps;
+pub mod vocabulary;
+
+use midships_client_kubernetes::inventory::Inventory;
+use midships_engine::remedy::Remedy::Reapply;
+use midships_engine::step::{Limits, Operation, Planning, Problem};
+
+use self::steps::{RestoreStep, Source};
+use self::vocabulary::{Facts, Observation, Query, Unready};
+use crate::desired::{Broker, Desired, Phase};
+use crate::health::Health;
+use crate::survey;
+
+/// The operation for one release.
+#[derive(Clone, Debug)]
+pub struct RestoreMasters {
+    desired: Desired,
+    phase: Phase,
+    is_patient: bool,
+}
+
+/// The masters that are not ready. Controllers elect another master instead, and a master without replicas has no other copy.
+#[must_use]
+pub fn unready_masters(desired: &Desired, inventory: &Inventory) -> Vec<Unready> {
+    let is_ready = |master: &&Broker| {
+        inventory
+            .member(&master.pod)
+            .is_some_and(|member| member.pod.ready)
+    };
+    let unready = |master: &Broker| Unready {
+        pod: master.pod.clone(),
+        has_new_volume: Health::from(inventory).lost_volume(master, desired),
+    };
+    restorable(desired)
+        .filter(|master| !is_ready(master) && inventory.workload(master.stateful_set()).is_some())
+        .map(unready)
+        .collect()
+}
+
+/// The masters that have replicas and are not elected.
+pub fn restorable(desired: &Desired) -> impl Iterator<Item = &Broker> {
+    desired
+        .masters()
+        .filter(|master| !desired.is_elected() && replicas(master, desired).next().is_some())
+}
+
+pub(crate) fn replicas<'a>(
+    master: &'a Broker,
+    desired: &'a Desired,
+) -> impl Iterator<Item = &'a Broker> {
+    desired
+        .brokers
+        .iter()
+        .filter(|other| other.name == master.name && other.pod != master.pod)
+}
+
+impl RestoreMasters {
+    /// Restores the masters that can be restored now, and ignores the others: new values may be what their pods need.
+    #[must_use]
+    pub fn now(desired: Desired, phase: Phase) -> Self {
+        Self {
+            desired,
+            phase,
+            is_patient: false,
+        }
+    }
+
+    /// Also waits for the pods that a restore needs, and fails if they do not start.
+    #[must_use]
+    pub fn patiently(desired: Desired) -> Self {
+        Self {
+            desired,
+            phase: Phase::After,
+            is_patient: true,
+        }
+    }
+
+    /// The unready masters that may be waiting for a restore, each with whether its volume is newer than the group.
+    fn suspects<'a>(&'a self, facts: Facts<'a>) -> impl Iterator<Item = (&'a Broker, bool)> {
+        facts
+            .unready()
+            .unwrap_or_default()
+            .iter()
+            .filter_map(move |unready| {
+                let master = self
+                    .desired
+                    .masters()
+                    .find(|master| master.pod == unready.pod)?;
+                // During an install the replicas do not respond yet either, and there is nothing to restore.
+                let doubts = unready.has_new_volume || self.desired.drain.discard_unread;
+                let may_have_messages = replicas(master, &self.desired)
+                    .any(|replica| facts.log_end(replica).map_or(doubts, |end| end > 0));
+                may_have_messages.then_some((master, unready.has_new_volume))
+            })
+    }
+
+    fn steps(
+        &self,
+        master: &Broker,
+        has_new_volume: bool,
+        facts: Facts<'_>,
+    ) -> Result<Vec<RestoreStep>, Problem> {
+        match facts.is_empty(master) {
+            Ok(true) => {}
+            Err(unanswered) if has_new_volume => {
+                return Err(Problem::new(
+                    format!("broker {}", master.pod),
+                    format!(
+                        "it has a new volume, and its container is not available for a restore from a replica: {}",
+                        unanswered.why
+                    ),
+                    format!(
+                        "see why with `kubectl describe pod {}`, fix it, then {Reapply}",
+                        master.pod
+                    ),
+                ));
+            }
+            Ok(false) | Err(_) => return Ok(Vec::new()),
+        }
+        let replicas = || replicas(master, &self.desired);
+        let started = |log_end| RestoreStep::MasterStarted {
+            master: master.clone(),
+            log_end,
+            seconds: self.desired.patience_seconds,
+        };
+        if self.desired.drain.discard_unread {
+            // A replica that is ahead of its master would never replicate again.
+            let ahead =
+                replicas().filter(|replica| facts.log_end(replica).is_ok_and(|end| end > 0));
+            let cleared = ahead.map(|replica| RestoreStep::ReplicaCleared {
+                master: master.clone(),
+                replica: replica.clone(),
+            });
+            return Ok(cleared
+                .chain([
+                    RestoreStep::MasterReleased {
+                        master: master.clone(),
+                    },
+                    started(0),
+                ])
+                .collect());
+        }
+        let mut sources = Vec::new();
+        for replica in replicas() {
+            let unavailable = |why: String| {
+                Problem::new(
+                    format!("broker {}", master.pod),
+                    format!(
+                        "it lost its volume, and replica {}, which may have the most messages, does not respond: {why}",
+                        replica.pod
+                    ),
+                    format!(
+                        "fix that replica, or delete its PVC and pod if its volume is lost too, then {Reapply}. To give up the \
+                         group's messages, upgrade with `brokers.discardUnreadMessages: true`"
+                    ),
+                )
+            };
+            let log_end = facts
+                .log_end(replica)
+                .map_err(|unanswered| unavailable(unanswered.why))?;
+            let parts = facts
+                .parts(replica)
+                .map_err(|unanswered| unavailable(unanswered.why))?;
+            // A replica that joined later lacks the older commit log files.
+            sources.push((log_end, parts.len(), replica));
+        }
+        let Some((log_end, _, replica)) = sources
+            .into_iter()
+            .max_by_key(|(log_end, parts, _)| (*log_end, *parts))
+        else {
+            return Ok(Vec::new());
+        };
+        let source = Source {
+            replica: replica.clone(),
+            log_end,
+        };
+        Ok(vec![
+            RestoreStep::StoreCopied {
+                master: master.clone(),
+                source,
+            },
+            started(log_end),
+        ])
+    }
+}
+
+impl Operation for RestoreMasters {
+    type Step = RestoreStep;
+
+    fn name(&self) -> &'static str {
+        "restore_masters"
+    }
+
+    fn phase(&self) -> &'static str {
+        self.phase.as_str()
+    }
+
+    fn fingerprint(&self) -> String {
+        self.desired.digest.clone()
+    }
+
+    fn limits(&self) -> Limits {
+        Limits {
+            rounds: 5,
+            ..survey::limits(&self.desired, self.phase)
+        }
+    }
+
+    fn observe(&self, seen: &Observation) -> Vec<Query> {
+        let facts = Facts(seen);
+        let Ok(unready) = facts.unready() else {
+            return seen.unasked([Query::UnreadyMasters]);
+        };
+        let masters = self
+            .desired
+            .masters()
+            .filter(|master| unready.iter().any(|unready| unready.pod == master.pod));
+        let log_ends = seen.unasked(
+            masters
+                .flat_map(|master| replicas(master, &self.desired))
+                .cloned()
+                .map(Query::LogEnd),
+        );
+        if !log_ends.is_empty() {
+            return log_ends;
+        }
+        seen.unasked(self.suspects(facts).flat_map(|(master, _)| {
+            let sources =
+                replicas(master, &self.desired).filter(move |_| facts.is_empty(master) == Ok(true));
+            sources
+                .cloned()
+                .map(Query::Parts)
+                .chain([Query::IsEmpty(master.clone())])
+        }))
+    }
+
+    fn plan(&self, seen: &Observation) -> Planning<RestoreStep> {
+        let facts = Facts(seen);
+        let mut steps = Vec::new();
+        for (master, has_new_volume) in self.suspects(facts) {
+            match self.steps(master, has_new_volume, facts) {
+                Ok(own) => steps.extend(own),
+                Err(problem) if self.is_patient => {
+                    return Planning::Wait {
+                        why: format!("{}: {}", problem.object, problem.why),
+                        otherwise: problem,
+                    };
+                }
+                Err(_) => {}
+            }
+        }
+        if steps.is_empty() {
+            Planning::Nothing {
+                why: "no master is waiting for a restore".to_owned(),
+            }
+        } else {
+            Planning::Steps(steps)
+        }
+    }
+}

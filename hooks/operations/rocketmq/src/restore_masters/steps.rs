@@ -1,0 +1,217 @@
+//! The journaled steps of a restore.
+
+use midships_engine::remedy::Remedy::Reapply;
+use midships_engine::step::{Direction, Limits, Problem, Step, Unanswered, Verdict};
+use midships_operations_workloads::verdict::{act, wait};
+use serde::{Deserialize, Serialize};
+
+use super::vocabulary::{Answer, Command, Facts, Observation, Query};
+use crate::desired::Broker;
+
+/// How many topics share one copy. Commit log and index files are large, and are copied one at a time.
+const TOPICS_PER_COPY: usize = 200;
+/// A copy is bounded by the Job's deadline.
+const COPY_SECONDS: u64 = 24 * 3600;
+
+/// A replica in the state in which it is copied.
+#[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Source {
+    /// The replica.
+    pub replica: Broker,
+    /// Where its commit log ends.
+    pub log_end: i64,
+}
+
+/// A condition that a restore establishes.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[serde(
+    tag = "step",
+    rename_all = "snake_case",
+    rename_all_fields = "camelCase"
+)]
+#[non_exhaustive]
+pub enum RestoreStep {
+    /// The master's store is a copy of a replica's.
+    StoreCopied {
+        /// The empty master.
+        master: Broker,
+        /// The most advanced replica.
+        source: Source,
+    },
+    /// A replica has deleted its messages, as `brokers.discardUnreadMessages` demands.
+    ReplicaCleared {
+        /// The empty master.
+        master: Broker,
+        /// The replica.
+        replica: Broker,
+    },
+    /// The master no longer waits for a restore, as `brokers.discardUnreadMessages` demands.
+    MasterReleased {
+        /// The empty master.
+        master: Broker,
+    },
+    /// The master has loaded its store.
+    MasterStarted {
+        /// The master.
+        master: Broker,
+        /// The least offset at which its commit log must end.
+        log_end: i64,
+        /// How long it may take.
+        seconds: u64,
+    },
+}
+
+type Assessment = Result<Verdict<Command>, Unanswered>;
+
+fn copy(master: &Broker, source: &Source, facts: Facts<'_>) -> Assessment {
+    let replica = &source.replica;
+    if facts.log_end(replica)? != source.log_end {
+        return Ok(Verdict::Fail(Problem::new(
+            format!("broker {}", replica.pod),
+            "its commit log changed while it was being copied",
+            format!("{Reapply} to choose the most advanced replica again"),
+        )));
+    }
+    let (parts, staged) = (
+        facts.parts(replica)?,
+        facts.paths(&Query::Staged(master.clone(), source.clone()))?,
+    );
+    let missing: Vec<_> = parts.difference(staged).cloned().collect();
+    let (master, source) = (master.clone(), source.clone());
+    let why = format!(
+        "restoring {} from {}: {} of {} parts copied",
+        master.pod,
+        replica.pod,
+        parts.len() - missing.len(),
+        parts.len()
+    );
+    if missing.is_empty() {
+        let (expired, topics) = (
+            staged.difference(parts).cloned().collect(),
+            facts.unsynced_topics(replica)?.clone(),
+        );
+        return Ok(act(
+            [Command::Activate {
+                master,
+                source,
+                expired,
+                topics,
+            }],
+            why,
+        ));
+    }
+    let topics = missing
+        .iter()
+        .take(TOPICS_PER_COPY)
+        .take_while(|part| part.starts_with("consumequeue/"))
+        .count();
+    Ok(act(
+        [Command::Copy {
+            master,
+            source,
+            parts: missing.into_iter().take(topics.max(1)).collect(),
+        }],
+        why,
+    ))
+}
+
+impl RestoreStep {
+    fn judge(&self, facts: Facts<'_>) -> Assessment {
+        Ok(match self {
+            Self::MasterStarted {
+                master, log_end, ..
+            } => match facts.log_end(master)? {
+                found if found >= *log_end => Verdict::Done,
+                found => Verdict::Fail(Problem::new(
+                    format!("broker {}", master.pod),
+                    format!(
+                        "its commit log ends at offset {found}, but the replica's ends at {log_end}"
+                    ),
+                    format!("delete the master's PVC and pod, then {Reapply} to restore it again"),
+                )),
+            },
+            Self::StoreCopied { master, .. }
+            | Self::ReplicaCleared { master, .. }
+            | Self::MasterReleased { master }
+                if !facts.is_empty(master)? =>
+            {
+                Verdict::Done
+            }
+            Self::StoreCopied { master, source } => copy(master, source, facts)?,
+            Self::ReplicaCleared { replica, .. } => match facts.log_end(replica)? {
+                0 => Verdict::Done,
+                log_end => act(
+                    [Command::Clear(Source {
+                        replica: replica.clone(),
+                        log_end,
+                    })],
+                    format!("discarding the messages of {}", replica.pod),
+                ),
+            },
+            Self::MasterReleased { master } => act(
+                [Command::Release(master.clone())],
+                format!("starting {} without its messages", master.pod),
+            ),
+        })
+    }
+}
+
+impl Step for RestoreStep {
+    type Query = Query;
+    type Answer = Answer;
+    type Command = Command;
+
+    fn name(&self) -> String {
+        match self {
+            Self::StoreCopied { master, .. } => format!("store_copied/{}", master.pod),
+            Self::ReplicaCleared { replica, .. } => format!("replica_cleared/{}", replica.pod),
+            Self::MasterReleased { master } => format!("master_released/{}", master.pod),
+            Self::MasterStarted { master, .. } => format!("master_started/{}", master.pod),
+        }
+    }
+
+    fn limits(&self) -> Limits {
+        let (seconds, attempts) = match self {
+            Self::StoreCopied { .. } => (COPY_SECONDS, u32::MAX),
+            Self::ReplicaCleared { .. } | Self::MasterReleased { .. } => (600, 100),
+            Self::MasterStarted { seconds, .. } => (*seconds, 1),
+        };
+        Limits {
+            seconds,
+            attempts,
+            failures: 5,
+            ..Limits::default()
+        }
+    }
+
+    fn observe(&self, direction: Direction, seen: &Observation) -> Vec<Query> {
+        let facts = Facts(seen);
+        seen.unasked(match self.clone() {
+            _ if direction == Direction::Undoing => Vec::new(),
+            Self::StoreCopied { master, source } => {
+                let (replica, staged) = (source.replica.clone(), Query::Staged(master.clone(), source));
+                let is_complete = matches!((facts.parts(&replica), facts.paths(&staged)), (Ok(parts), Ok(staged)) if parts.is_subset(staged));
+                let topics = is_complete.then(|| Query::UnsyncedTopics(replica.clone()));
+                [Query::IsEmpty(master), Query::LogEnd(replica.clone()), Query::Parts(replica), staged].into_iter().chain(topics).collect()
+            }
+            Self::ReplicaCleared { master, replica } => vec![Query::IsEmpty(master), Query::LogEnd(replica)],
+            Self::MasterReleased { master } => vec![Query::IsEmpty(master)],
+            Self::MasterStarted { master, .. } => vec![Query::LogEnd(master)],
+        })
+    }
+
+    /// Undoing changes nothing: staged parts are kept for the next plan, and no server reads them.
+    fn assess(&self, direction: Direction, seen: &Observation) -> Verdict<Command> {
+        match direction {
+            Direction::Undoing => Verdict::Done,
+            Direction::Doing => self.judge(Facts(seen)).unwrap_or_else(|unanswered| {
+                wait(format!("{}: {}", unanswered.object, unanswered.why))
+            }),
+        }
+    }
+
+    fn severable(&self) -> bool {
+        true
+    }
+}

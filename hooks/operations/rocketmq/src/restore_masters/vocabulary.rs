@@ -1,0 +1,160 @@
+//! The queries and commands of a restore. They are carried out through `pods/exec`, since an empty master has no server to ask.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use midships_engine::step::{Seen, Unanswered};
+
+use super::steps::Source;
+use crate::desired::Broker;
+
+/// What a restore asks.
+#[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]
+pub enum Query {
+    /// The masters that have replicas and are not ready.
+    UnreadyMasters,
+    /// Where a broker's commit log ends.
+    LogEnd(Broker),
+    /// Whether no server has started on a broker's volume.
+    IsEmpty(Broker),
+    /// The parts of a broker's store: its commit log files, its index files and the consume queues of each topic.
+    Parts(Broker),
+    /// The parts that a master has completely received from a source.
+    Staged(Broker, Source),
+    /// The topics whose messages reached a replica before their configuration did.
+    UnsyncedTopics(Broker),
+}
+
+/// The response to a [`Query`].
+#[derive(Clone, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Answer {
+    /// To [`Query::UnreadyMasters`].
+    Unready(Vec<Unready>),
+    /// To [`Query::LogEnd`], in bytes.
+    LogEnd(i64),
+    /// To [`Query::IsEmpty`].
+    IsEmpty(bool),
+    /// To [`Query::Parts`] and [`Query::Staged`], as paths in the store.
+    Parts(BTreeSet<String>),
+    /// To [`Query::UnsyncedTopics`], each with its number of queues.
+    Topics(BTreeMap<String, u32>),
+}
+
+/// A master that is not ready.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Unready {
+    /// The name of its pod.
+    pub pod: String,
+    /// Whether its volume was created after its group.
+    pub has_new_volume: bool,
+}
+
+/// What a restore does. A copy may outlast its command; the same command then waits for it again.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Command {
+    /// Stages parts of the source's store on the master's volume, and drops what was staged from any other source.
+    Copy {
+        /// The receiver.
+        master: Broker,
+        /// The sender.
+        source: Source,
+        /// The paths in the store.
+        parts: Vec<String>,
+    },
+    /// Copies the metadata, which changes until the last moment, and makes the staged copy the master's store if it has none.
+    Activate {
+        /// The receiver.
+        master: Broker,
+        /// The sender.
+        source: Source,
+        /// Staged parts that the source has deleted since. They could leave a gap in the commit log.
+        expired: Vec<String>,
+        /// The topics to add to the copied configuration.
+        topics: BTreeMap<String, u32>,
+    },
+    /// Restarts a replica with an empty store, if its commit log still ends at this offset.
+    Clear(Source),
+    /// Lets a master start empty.
+    Release(Broker),
+}
+
+pub(super) type Observation = Seen<Query, Answer>;
+
+/// Typed access to an observation.
+#[derive(Clone, Copy)]
+pub(super) struct Facts<'a>(pub &'a Observation);
+
+impl<'a> Facts<'a> {
+    fn read<T>(
+        self,
+        query: &Query,
+        payload: impl FnOnce(&'a Answer) -> Option<T>,
+    ) -> Result<T, Unanswered> {
+        let missing = || Unanswered {
+            object: format!("{query:?}"),
+            why: "was not queried".to_owned(),
+        };
+        payload(
+            self.0
+                .answer(query)
+                .ok_or_else(missing)?
+                .as_ref()
+                .map_err(Clone::clone)?,
+        )
+        .ok_or_else(missing)
+    }
+
+    pub fn unready(self) -> Result<&'a [Unready], Unanswered> {
+        self.read(&Query::UnreadyMasters, |answer| {
+            if let Answer::Unready(masters) = answer {
+                Some(masters.as_slice())
+            } else {
+                None
+            }
+        })
+    }
+
+    pub fn log_end(self, broker: &Broker) -> Result<i64, Unanswered> {
+        self.read(&Query::LogEnd(broker.clone()), |answer| {
+            if let Answer::LogEnd(end) = answer {
+                Some(*end)
+            } else {
+                None
+            }
+        })
+    }
+
+    pub fn is_empty(self, broker: &Broker) -> Result<bool, Unanswered> {
+        self.read(&Query::IsEmpty(broker.clone()), |answer| {
+            if let Answer::IsEmpty(is_empty) = answer {
+                Some(*is_empty)
+            } else {
+                None
+            }
+        })
+    }
+
+    pub fn parts(self, broker: &Broker) -> Result<&'a BTreeSet<String>, Unanswered> {
+        self.paths(&Query::Parts(broker.clone()))
+    }
+
+    pub fn paths(self, query: &Query) -> Result<&'a BTreeSet<String>, Unanswered> {
+        self.read(query, |answer| {
+            if let Answer::Parts(parts) = answer {
+                Some(parts)
+            } else {
+                None
+            }
+        })
+    }
+
+    pub fn unsynced_topics(self, broker: &Broker) -> Result<&'a BTreeMap<String, u32>, Unanswered> {
+        self.read(&Query::UnsyncedTopics(broker.clone()), |answer| {
+            if let Answer::Topics(topics) = answer {
+                Some(topics)
+            } else {
+                None
+            }
+        })
+    }
+}

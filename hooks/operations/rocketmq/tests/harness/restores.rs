@@ -1,0 +1,311 @@
+//! The restore of a master that has lost its volume, on a model of its group's files.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+
+use midships_engine::harness::{Scenario, exercise_sampled};
+use midships_engine::report::Outcome;
+use midships_engine::runner;
+use midships_engine::simulation::{Ground, SimulatedWorld, Simulation, locked};
+use midships_engine::step::{Moment, Unanswered};
+use midships_engine::world::CommandFault;
+use midships_model::rocketmq::Values;
+use midships_operations_rocketmq::restore_masters::RestoreMasters;
+use midships_operations_rocketmq::restore_masters::steps::Source;
+use midships_operations_rocketmq::restore_masters::vocabulary::{Answer, Command, Query, Unready};
+use midships_operations_rocketmq::{Broker, Desired, Phase};
+use serde_json::json;
+
+const MASTER: &str = "r-broker-0-master-0";
+const BEHIND: &str = "r-broker-0-replica-1-0";
+const AHEAD: &str = "r-broker-0-replica-2-0";
+
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Store {
+    log_end: i64,
+    parts: BTreeSet<String>,
+    topics: BTreeMap<String, u32>,
+}
+
+fn store(log_end: i64, parts: &[&str]) -> Store {
+    Store {
+        log_end,
+        parts: parts.iter().map(|part| (*part).to_owned()).collect(),
+        topics: [("late".to_owned(), 4)].into(),
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+struct Group {
+    /// A master without an entry has an empty volume.
+    stores: BTreeMap<String, Store>,
+    staged: Option<(Source, BTreeSet<String>)>,
+    down: Option<&'static str>,
+    /// What the master must start with, and the replicas must keep. Absent if the messages are given up.
+    precious: Option<(Store, Store)>,
+}
+
+impl Group {
+    fn lost() -> Self {
+        let ahead = store(
+            900,
+            &[
+                "commitlog/1",
+                "commitlog/2",
+                "consumequeue/a",
+                "consumequeue/b",
+                "index/1",
+            ],
+        );
+        let behind = store(
+            700,
+            &[
+                "commitlog/0",
+                "commitlog/1",
+                "commitlog/2",
+                "consumequeue/a",
+                "consumequeue/b",
+                "index/1",
+            ],
+        );
+        let stores = [
+            (BEHIND.to_owned(), behind.clone()),
+            (AHEAD.to_owned(), ahead.clone()),
+        ]
+        .into();
+        Self {
+            stores,
+            precious: Some((ahead, behind)),
+            ..Self::default()
+        }
+    }
+
+    fn store(&self, broker: &Broker) -> Result<&Store, Unanswered> {
+        let found = self
+            .stores
+            .get(&broker.pod)
+            .filter(|_| self.down != Some(&broker.pod));
+        found.ok_or_else(|| Unanswered {
+            object: broker.pod.clone(),
+            why: "connection refused".to_owned(),
+        })
+    }
+
+    fn staged(&self, source: &Source) -> BTreeSet<String> {
+        self.staged
+            .iter()
+            .filter(|(from, _)| from == source)
+            .flat_map(|(_, parts)| parts.clone())
+            .collect()
+    }
+}
+
+impl Simulation for Group {
+    type Query = Query;
+    type Answer = Answer;
+    type Command = Command;
+
+    fn ask(&mut self, _: Moment, query: &Query) -> Result<Answer, Unanswered> {
+        let is_empty = !self.stores.contains_key(MASTER);
+        Ok(match query {
+            Query::UnreadyMasters => Answer::Unready(Vec::from_iter(is_empty.then(|| Unready {
+                pod: MASTER.to_owned(),
+                has_new_volume: true,
+            }))),
+            Query::LogEnd(broker) => Answer::LogEnd(self.store(broker)?.log_end),
+            Query::IsEmpty(_) => Answer::IsEmpty(is_empty),
+            Query::Parts(broker) => Answer::Parts(self.store(broker)?.parts.clone()),
+            Query::Staged(_, source) => Answer::Parts(self.staged(source)),
+            Query::UnsyncedTopics(broker) => Answer::Topics(self.store(broker)?.topics.clone()),
+        })
+    }
+
+    fn perform(&mut self, _: Moment, command: &Command) -> Result<(), CommandFault> {
+        match command.clone() {
+            Command::Copy { source, parts, .. } => {
+                let staged = self.staged(&source).into_iter().chain(parts).collect();
+                self.staged = Some((source, staged));
+            }
+            Command::Activate {
+                master,
+                source,
+                expired,
+                topics,
+            } => {
+                let parts = self
+                    .staged(&source)
+                    .into_iter()
+                    .filter(|part| !expired.contains(part))
+                    .collect();
+                self.stores.entry(master.pod).or_insert(Store {
+                    log_end: source.log_end,
+                    parts,
+                    topics,
+                });
+            }
+            Command::Clear(source) => {
+                drop(self.stores.insert(source.replica.pod, Store::default()))
+            }
+            Command::Release(master) => drop(self.stores.entry(master.pod).or_default()),
+        }
+        Ok(())
+    }
+
+    fn advance(&mut self, _: Moment) {}
+
+    /// What is staged has no effect on any server.
+    fn fingerprint(&self) -> String {
+        format!("{:?}", self.stores)
+    }
+
+    fn appearance(&self) -> String {
+        format!("{:?} {:?}", self.stores, self.staged)
+    }
+
+    fn invariant(&self) -> Result<(), String> {
+        let Some((ahead, behind)) = &self.precious else {
+            return Ok(());
+        };
+        if (&self.stores[AHEAD], &self.stores[BEHIND]) != (ahead, behind) {
+            return Err("a replica was modified".to_owned());
+        }
+        match self.stores.get(MASTER) {
+            Some(master) if master != ahead => Err(format!("the master started with {master:?}")),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn desired(discards: bool) -> Desired {
+    let mut values = Values::default();
+    (
+        values.brokers.groups,
+        values.brokers.replicas_per_group,
+        values.brokers.discard_unread_messages,
+    ) = (1, 2, discards);
+    let file = json!({"format": 1, "chart": "rocketmq", "chartVersion": "0.3.0", "release": "r", "namespace": "shop", "fullName": "r", "templates": {}, "values": values});
+    Desired::of(&serde_json::from_value(file).unwrap(), None)
+}
+
+fn run(start: Group, operation: &RestoreMasters) -> (Outcome, Group) {
+    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    let outcome = runner::run(&mut SimulatedWorld::new(&ground, "run"), operation, "run").unwrap();
+    let end = locked(&ground).simulation.clone();
+    assert_eq!(end.invariant(), Ok(()));
+    (outcome, end)
+}
+
+fn survives_crashes(start: Group, discards: bool, steps: &[&str]) -> Group {
+    let operation = RestoreMasters::patiently(desired(discards));
+    let scenario = Scenario {
+        name: steps[0],
+        start: start.clone(),
+        operation: &operation,
+        cannot_act: &["master_started/r-broker-0-master-0"],
+        cannot_undo: steps,
+        schedules: 8,
+        only: None,
+    };
+    if let Err(failure) = exercise_sampled(scenario) {
+        panic!("{failure}");
+    }
+    let (outcome, end) = run(start, &operation);
+    assert_eq!(outcome, Outcome::Done { changed: true });
+    end
+}
+
+#[test]
+fn a_master_is_restored_from_the_most_advanced_replica() {
+    let end = survives_crashes(
+        Group::lost(),
+        false,
+        &[
+            "store_copied/r-broker-0-master-0",
+            "master_started/r-broker-0-master-0",
+        ],
+    );
+    assert_eq!(end.stores[MASTER], end.stores[AHEAD]);
+}
+
+#[test]
+fn a_resumed_restore_drops_the_files_that_have_expired_since() {
+    let (mut start, desired) = (Group::lost(), desired(false));
+    let replica = desired
+        .brokers
+        .iter()
+        .find(|broker| broker.pod == AHEAD)
+        .unwrap()
+        .clone();
+    start.staged = Some((
+        Source {
+            replica,
+            log_end: 900,
+        },
+        ["commitlog/0".to_owned(), "commitlog/1".to_owned()].into(),
+    ));
+    let (_, end) = run(start, &RestoreMasters::patiently(desired));
+    assert_eq!(end.stores[MASTER], end.stores[AHEAD]);
+}
+
+#[test]
+fn nothing_is_restored_while_a_replica_that_may_be_ahead_is_down() {
+    let start = Group {
+        down: Some(AHEAD),
+        ..Group::lost()
+    };
+    let (outcome, end) = run(start.clone(), &RestoreMasters::patiently(desired(false)));
+    assert!(
+        outcome
+            .problem()
+            .is_some_and(|problem| problem.why.contains(AHEAD)
+                && problem.remedy.contains("discardUnreadMessages")),
+        "{outcome}"
+    );
+    assert!(!end.stores.contains_key(MASTER));
+    let (outcome, _) = run(start, &RestoreMasters::now(desired(false), Phase::Before));
+    assert_eq!(
+        outcome,
+        Outcome::Done { changed: false },
+        "an upgrade may be what the replica needs"
+    );
+}
+
+#[test]
+fn the_explicit_field_gives_up_the_messages_on_every_broker() {
+    let steps = [
+        "replica_cleared/r-broker-0-replica-1-0",
+        "replica_cleared/r-broker-0-replica-2-0",
+        "master_released/r-broker-0-master-0",
+        "master_started/r-broker-0-master-0",
+    ];
+    let end = survives_crashes(
+        Group {
+            precious: None,
+            ..Group::lost()
+        },
+        true,
+        &steps,
+    );
+    assert_eq!(
+        end.stores
+            .values()
+            .map(|store| store.log_end)
+            .collect::<Vec<_>>(),
+        [0, 0, 0]
+    );
+}
+
+#[test]
+fn a_new_group_is_left_to_start_by_itself() {
+    let stores = [BEHIND, AHEAD]
+        .map(|pod| (pod.to_owned(), Store::default()))
+        .into();
+    let (outcome, _) = run(
+        Group {
+            stores,
+            ..Group::default()
+        },
+        &RestoreMasters::patiently(desired(false)),
+    );
+    assert_eq!(outcome, Outcome::Done { changed: false });
+}

@@ -1,0 +1,48 @@
+# Keeps a master with an empty volume from starting while a replica has the group's messages. Sourced by broker.sh.
+#
+# A replica adopts the topics of whichever master it finds, so an empty master would hide all messages. The hook restores the store.
+# shellcheck shell=sh
+
+# Prints where the commit log of the broker at $1 ends, or nothing if it does not respond.
+log_end() {
+  ask "$1" 28 '' 2>/dev/null | sed -n 's/.*"commitLogMaxOffset":"\([0-9]*\)".*/\1/p'
+}
+
+# Prints why an empty master must wait, if it must. A new group starts as soon as its replicas respond.
+reason_to_wait() {
+  grep -s "^${MIDSHIPS_HOST%%-master.*}-replica-" /config/brokers/replicas | while read -r replica; do
+    case "$(log_end "$replica")" in
+      0) ;;
+      '') echo "the volume is empty: waiting for replica ${replica%%.*} to report whether it has messages" ;;
+      *)
+        echo "the volume is empty, but replica ${replica%%.*} has this group's messages: waiting for a restore." \
+          "Self-healing, an Argo CD sync, or helm rollback to the current revision starts it." \
+          "To give up the messages instead, upgrade with brokers.discardUnreadMessages=true."
+        ;;
+    esac
+  done
+}
+
+await_restore() {
+  reported=
+  while [ "${MIDSHIPS_BROKER_ID:-}" = 0 ] && [ -z "$(ls -A /data/store 2>/dev/null)" ]; do
+    reason="$(reason_to_wait)"
+    [ -n "$reason" ] || break
+    if [ "$reason" != "$reported" ]; then
+      echo "$reason"
+      echo "$reason" 2>/dev/null >/dev/termination-log || true
+      reported="$reason"
+    fi
+    sleep 1
+  done
+  [ -z "$reported" ] || true 2>/dev/null >/dev/termination-log || true
+}
+
+# Deletes a replica's store if the hook has marked it, which only brokers.discardUnreadMessages allows.
+discard_marked_store() {
+  if [ -e /data/discard-store ]; then
+    echo 'deleting the messages of this replica, as brokers.discardUnreadMessages demands'
+    rm -rf /data/store
+    rm /data/discard-store
+  fi
+}

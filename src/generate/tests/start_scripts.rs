@@ -1,0 +1,263 @@
+//! The start-up decisions about empty and copied volumes, and the restore's file operations, run with this machine's shell.
+#![cfg(test)]
+
+use std::fs;
+use std::path::Path;
+use std::process::{Command, Output};
+
+/// A pod's file system in a directory.
+struct Pod(tempfile::TempDir);
+
+impl Pod {
+    fn new(files: &[(&str, &str)]) -> Self {
+        let pod = Self(tempfile::tempdir().unwrap());
+        for (name, text) in files {
+            let path = pod.0.path().join(name);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, text).unwrap();
+        }
+        pod
+    }
+
+    /// Runs commands after a file of the repository. With `function`, only that function is read.
+    fn run(&self, file: &str, function: Option<&str>, commands: &str) -> Output {
+        let mut script = fs::read_to_string(
+            Path::new(env!("CARGO_MANIFEST_DIR"))
+                .join("../..")
+                .join(file),
+        )
+        .unwrap();
+        if let Some(name) = function {
+            let rest = &script[script.find(&format!("{name}() {{")).unwrap()..];
+            script = rest[..rest.find("\n}\n").unwrap() + 3].to_owned();
+        }
+        for place in [
+            "/data",
+            "/config/",
+            "/scripts/",
+            "/etc/",
+            "/dev/termination-log",
+        ] {
+            script = script.replace(place, &format!(".{place}"));
+        }
+        Command::new("sh")
+            .args(["-euc", &format!("{script}\n{commands}")])
+            .current_dir(self.0.path())
+            .output()
+            .unwrap()
+    }
+
+    fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.0.path().join(name)).unwrap_or_default()
+    }
+}
+
+fn printed(output: &Output) -> String {
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
+#[test]
+fn an_empty_master_starts_only_when_all_its_replicas_are_empty() {
+    let replicas = (
+        "config/brokers/replicas",
+        "r-broker-1-replica-1.ns:1\nr-broker-1-replica-2.ns:1\nr-broker-10-replica-1.ns:1\n",
+    );
+    for (store, id, offsets, expected) in [
+        (None, 0, ["0", "0"], "started"),
+        (
+            None,
+            0,
+            ["0", "75"],
+            "replica r-broker-1-replica-2 has this group's messages",
+        ),
+        (
+            None,
+            0,
+            ["", "0"],
+            "waiting for replica r-broker-1-replica-1",
+        ),
+        (Some(("data/store/lock", "")), 0, ["", "75"], "started"),
+        (None, 1, ["", "75"], "started"),
+    ] {
+        let [first, second] = offsets.map(|offset| {
+            if offset.is_empty() {
+                "false".to_owned()
+            } else {
+                format!(r#"echo '{{"commitLogMaxOffset":"{offset}"}}'"#)
+            }
+        });
+        let commands = format!(
+            "ask() {{ case $1 in *-1-replica-1.*) {first};; *-1-replica-2.*) {second};; esac; }}; sleep() {{ exit; }}
+             MIDSHIPS_BROKER_ID={id} MIDSHIPS_HOST=r-broker-1-master.ns; await_restore; echo started"
+        );
+        let pod = Pod::new(&[replicas, store.unwrap_or(replicas)]);
+        let said = printed(&pod.run("charts/rocketmq/scripts/empty-master.sh", None, &commands));
+        assert!(
+            said.contains(expected) && said.contains("started") == (expected == "started"),
+            "{expected}: {said}"
+        );
+    }
+}
+
+#[test]
+fn a_pod_that_was_copied_from_another_namespace_is_refused() {
+    for (search, rendered, name, is_refused) in [
+        (
+            "shop.svc.cluster.local",
+            "shop",
+            "r-0.r.shop.svc.cluster.local",
+            false,
+        ),
+        ("staging.svc.cluster.local", "shop", "", true),
+        (
+            "staging.svc.cluster.local",
+            "staging",
+            "shop.svc.cluster.local",
+            true,
+        ),
+        ("shop.svc.cluster.local", "shop", "mq.example.com", false),
+        ("example.com", "shop", "shop.svc.cluster.local", false),
+    ] {
+        let pod = Pod::new(&[
+            (
+                "etc/resolv.conf",
+                &format!("search {search} svc.cluster.local\n"),
+            ),
+            ("scripts/namespace", rendered),
+        ]);
+        let output = pod.run(
+            "charts/redis/scripts/namespace.sh",
+            None,
+            &format!("refuse_copy '{name}'"),
+        );
+        let is_explained =
+            String::from_utf8_lossy(&output.stderr).contains("run helm install in staging");
+        assert_eq!(
+            (!output.status.success(), is_explained),
+            (is_refused, is_refused),
+            "{search} {name}: {output:?}"
+        );
+    }
+}
+
+#[test]
+fn a_copied_cluster_volume_forgets_the_addresses_of_its_original() {
+    let [own, other] = ["1", "2"].map(|digit| digit.repeat(40));
+    let nodes = |address| {
+        format!(
+            "{own} 10.0.0.1:6379@16379 myself,master - 0 0 1 connected 0-9\n{other} {address},host master - 0 0 2 connected 10\n"
+        )
+    };
+    for (recorded, address) in [
+        ("r.staging.svc", "10.0.0.2:6379@16379"),
+        ("r.shop.svc", "127.0.0.1:1@1"),
+    ] {
+        let pod = Pod::new(&[
+            ("data/nodes.conf", &nodes("10.0.0.2:6379@16379")),
+            ("data/midships-domain", recorded),
+        ]);
+        let commands = "sync() { :; }; run=. nodes=data/nodes.conf MIDSHIPS_SERVERS=r.staging.svc; forget_foreign_addresses";
+        printed(&pod.run(
+            "charts/redis-cluster/scripts/cluster.sh",
+            Some("forget_foreign_addresses"),
+            commands,
+        ));
+        assert_eq!(pod.read("data/nodes.conf"), nodes(address));
+        assert_eq!(pod.read("data/midships-domain").trim(), "r.staging.svc");
+    }
+}
+
+#[test]
+fn the_time_series_module_is_told_of_each_new_topology_before_8_10() {
+    for (version, refreshes) in [("8.8.0", 2), ("8.10.1", 0)] {
+        let pod = Pod::new(&[("modules.conf", "loadmodule /modules/redistimeseries.so\n")]);
+        let commands = format!(
+            r#"run=. refreshed=refreshed server=version; version() {{ echo 'Redis server v={version} sha=0'; }}
+            ask() {{ if [ "$1" = cluster ]; then echo "a 10.0.0.1:1@2 myself,master - 0 $pong 1 connected $slots"; else echo "$1" >>sent; echo OK; fi; }}
+            pong=1 slots=0-9; refresh_time_series; pong=2; refresh_time_series; slots=0-5; refresh_time_series"#
+        );
+        printed(&pod.run(
+            "charts/redis-cluster/scripts/cluster.sh",
+            Some("refresh_time_series"),
+            &commands,
+        ));
+        assert_eq!(
+            pod.read("sent"),
+            "timeseries.REFRESHCLUSTER\n".repeat(refreshes)
+        );
+    }
+}
+
+/// Runs commands in which `replica` and `master` are the restore's script on two volumes.
+fn restore(pod: &Pod, commands: &str) -> Output {
+    let script = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../../hooks/hook/src/families/rocketmq/restore/store.sh");
+    let script = fs::read_to_string(script)
+        .unwrap()
+        .replace("data=/data", "data=$PWD/$volume")
+        .replace("sleep 1", ":")
+        .replace(" sync\n", "\n");
+    fs::write(pod.0.path().join("store.sh"), script).unwrap();
+    let prelude = r#"replica() { volume=replica sh store.sh "$@"; }; master() { volume=master sh store.sh "$@"; }"#;
+    Command::new("sh")
+        .args(["-euc", &format!("{prelude}\n{commands}")])
+        .current_dir(pod.0.path())
+        .output()
+        .unwrap()
+}
+
+fn group() -> Pod {
+    let topics = r#"{"dataVersion":{"timestamp":1},"topicConfigTable":{"a":{}}}"#;
+    Pod::new(&[
+        ("replica/store/commitlog/1", "messages"),
+        ("replica/store/consumequeue/%RETRY%a|b/0/0", "queue"),
+        ("replica/store/config/topics.json", topics),
+        ("replica/store/lock", ""),
+        ("master/restore/source/commitlog/0", "expired"),
+    ])
+}
+
+#[test]
+fn a_restore_activates_only_a_complete_copy() {
+    let pod = group();
+    let copy = "replica send $(replica parts store) | master receive one restore/source; master stage one restore/source";
+    assert_eq!(
+        printed(&restore(&pod, &format!("{copy}; master is-empty"))),
+        "empty\n"
+    );
+    let activate = r#"replica send-metadata | master receive two restore/source; master activate two restore/source '"late":{}' commitlog/0"#;
+    assert_eq!(
+        printed(&restore(
+            &pod,
+            &format!("{activate}; master is-empty; master parts store")
+        )),
+        "commitlog/1\nconsumequeue/%RETRY%a|b\n"
+    );
+    assert_eq!(pod.read("master/store/commitlog/1"), "messages");
+    let table: serde_json::Value =
+        serde_json::from_str(&pod.read("master/store/config/topics.json")).unwrap();
+    assert_eq!(
+        table["topicConfigTable"],
+        serde_json::json!({"a": {}, "late": {}})
+    );
+    assert_ne!(table["dataVersion"]["timestamp"], 1);
+}
+
+#[test]
+fn a_restore_stages_no_truncated_archive_and_replaces_no_store() {
+    let pod = group();
+    let truncated = "replica send commitlog/1 | head -c 1024 | master receive one restore/source || true; master stage one restore/source";
+    assert!(!restore(&pod, truncated).status.success());
+    assert_eq!(pod.read("master/restore/source/commitlog/1"), "");
+    let started = "mkdir master/store; echo new >master/store/lock; replica send-metadata | master receive two restore/source";
+    assert!(
+        !restore(
+            &pod,
+            &format!("{started}; master activate two restore/source ''")
+        )
+        .status
+        .success()
+    );
+    assert_eq!(pod.read("master/store/lock"), "new\n");
+}
