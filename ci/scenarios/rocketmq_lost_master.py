@@ -46,10 +46,12 @@ def send_to_new_topic(release: Release, topic: str, properties: str = "") -> Non
 def lose_volume(release: Release) -> None:
     """Deletes the master's PVC and pod, and waits until the new pod refuses to serve."""
     api, name = release.bed.api, f"{release.full_name}-{MASTER}"
+    old = release.broker_lives()[name][0]
     api.delete("persistentvolumeclaims", release.namespace, f"data-{name}")
     for process in pod_processes(release, "midships/role=master", "java"):
         process.signal(signal.SIGKILL)
     api.delete("pods", release.namespace, name, seconds_of_grace=1)
+    until("the pod is replaced", lambda: release.broker_lives().get(name, (old,))[0] != old, 120)
     logs: list[object] = [*release.bed.kubectl, "logs", "-n", release.namespace, name, "-c", "broker"]
     until("the empty master waits for a restore", lambda: "waiting for a restore" in command_result(logs).stdout, 180, every=1)
     pod: Any = api.get("pods", release.namespace, name)

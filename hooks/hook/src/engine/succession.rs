@@ -218,6 +218,7 @@ mod tests {
             renewal: "2026-01-01T00:00:00Z".to_owned(),
         };
         let job = Succession {
+            replaces: None,
             trigger,
             full_name: "r".to_owned(),
             created,

@@ -1,123 +1,126 @@
-//! Which hook Jobs a chart runs and the input that it gives them, for what `lookup` finds in the cluster.
+//! The annotations and the schedule of the hook Jobs, in every chart that has them.
 
-use std::fs;
-
-use serde_json::{Value, json};
-
-use super::ordinary_values::{parse, stored};
 use super::{checkout, helms, made};
 
-const CHARTS: [&str; 5] = [
-    "rocketmq",
+const CLUSTERS: [&str; 5] = [
     "rabbitmq",
     "redis",
     "redis-sentinel",
     "redis-cluster",
+    "rocketmq",
 ];
 
-/// A chart that serves `lookup` from `global`, by kind, namespace and name. The empty name is the list.
-struct Chart {
-    name: &'static str,
-    root: tempfile::TempDir,
+fn of_kind<'a>(rendered: &'a str, kind: &str) -> Vec<&'a str> {
+    let line = format!("\nkind: {kind}\n");
+    rendered
+        .split("\n---")
+        .filter(|object| object.contains(&line))
+        .collect()
 }
 
-impl Chart {
-    fn new(name: &'static str) -> Self {
-        let root = checkout();
-        for file in ["_platform.tpl", "hooks.yaml"] {
-            let path = root.path().join(format!("charts/{name}/templates/{file}"));
-            let source = fs::read_to_string(&path).unwrap();
-            fs::write(
-                path,
-                source.replace("lookup \"v1\"", "index $.Values.global"),
-            )
-            .unwrap();
-        }
-        Self { name, root }
-    }
+fn values_of<'a>(object: &'a str, key: &str) -> Vec<&'a str> {
+    let values = object
+        .lines()
+        .filter_map(|line| line.trim().strip_prefix(key)?.strip_prefix(": "));
+    values
+        .map(|value| value.trim_matches(['"', '\'']))
+        .collect()
+}
 
-    /// Renders the release `orders` in a namespace that has these PVCs and nothing else.
-    fn render(&self, mut values: Value, claims: &[Value], flags: &[&str]) -> Vec<Value> {
-        values["hook"]["image"]["pullPolicy"] = json!("Never");
-        for (kind, items) in [
-            ("ConfigMap", &[][..]),
-            ("Service", &[]),
-            ("PersistentVolumeClaim", claims),
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn every_hook_follows_output_logs() {
+    let (root, helm) = (checkout(), &helms()[1]);
+    let transfer = (
+        "rocketmq-topic-transfer",
+        "{topic: a, source: {release: b}, target: {release: c}}",
+    );
+    let flux = "helm.toolkit.fluxcd.io/v2";
+    for (chart, values) in CLUSTERS
+        .map(|chart| (chart, "{}"))
+        .into_iter()
+        .chain([transfer])
+    {
+        for (choice, api, expected) in [
+            ("null", "v1", &["hook-failed"][..]),
+            ("Auto", flux, &[]),
+            ("OnFailure", flux, &["hook-failed"]),
+            ("Always", "v1", &["hook-succeeded,hook-failed"]),
+            ("Never", "v1", &[]),
         ] {
-            values["global"][kind]["default"][""]["items"] = json!(items);
+            let set = format!("hook.outputLogs={choice}");
+            let rendered = made(
+                chart,
+                helm,
+                root.path(),
+                values,
+                &["--set", &set, "--api-versions", api],
+            );
+            let hooks = [of_kind(&rendered, "Job"), of_kind(&rendered, "Pod")].concat();
+            assert!(hooks.len() >= 2, "{chart}");
+            for hook in hooks {
+                assert_eq!(
+                    values_of(hook, "helm.sh/hook-output-log-policy"),
+                    expected,
+                    "{chart}: {choice}"
+                );
+            }
         }
-        parse(&made(
-            self.name,
-            &helms()[1],
-            self.root.path(),
-            &values.to_string(),
-            flags,
-        ))
-    }
-
-    /// The hook events of the objects of a kind whose name has this suffix.
-    fn events(&self, objects: &[Value], kind: &str, suffix: &str) -> String {
-        let name = format!("orders-{}-{suffix}", self.name);
-        let named = objects
-            .iter()
-            .filter(|object| object["kind"] == kind && object["metadata"]["name"] == name);
-        named
-            .filter_map(|object| object["metadata"]["annotations"]["helm.sh/hook"].as_str())
-            .collect()
     }
 }
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
-fn the_pre_install_job_runs_for_a_connection_secret_and_for_unbound_claims() {
-    for chart in CHARTS.map(Chart::new) {
-        let claim = |spec| json!({"metadata": {"labels": {"midships/cluster": format!("orders-{}", chart.name)}}, "spec": spec});
-        let prepares = |objects: &[Value]| {
-            chart
-                .events(objects, "Job", "before")
-                .contains("pre-install")
-        };
-        let kept = chart.render(json!({}), &[claim(json!({"volumeName": "pv"}))], &[]);
-        assert_eq!(prepares(&kept), chart.name == "rabbitmq", "{}", chart.name);
-        assert!(
-            chart
-                .events(&kept, "Job", "before")
-                .ends_with("pre-upgrade,pre-rollback"),
-            "{}",
-            chart.name
-        );
-        let undone = chart.render(
-            json!({}),
-            &[claim(json!({"storageClassName": "typo"}))],
-            &[],
-        );
-        assert!(
-            prepares(&undone) && stored(&undone, "rendering.json")["hasInstallStore"] == true,
-            "{}",
-            chart.name
-        );
-        let connected = chart.render(json!({"connectionSecret": {"enabled": true}}), &[], &[]);
-        assert!(prepares(&connected), "{}", chart.name);
-        assert_eq!(
-            chart.events(&connected, "ConfigMap", "connection-owner"),
-            "post-delete"
-        );
+fn self_healing_schedules_only_the_reconcile_cronjob() {
+    let (root, helm) = (checkout(), &helms()[1]);
+    for chart in CLUSTERS {
+        for (values, expected) in [
+            ("selfHealing: null", &[][..]),
+            (
+                "selfHealing: {enabled: true, schedule: '7 * * * *'}",
+                &["7 * * * *"],
+            ),
+        ] {
+            let rendered = made(chart, helm, root.path(), values, &[]);
+            let mut active = of_kind(&rendered, "CronJob");
+            active.retain(|job| values_of(job, "suspend") != ["true"]);
+            assert!(
+                active
+                    .iter()
+                    .all(|job| values_of(job, "name")[0].ends_with("-after"))
+            );
+            assert_eq!(values_of(&active.concat(), "schedule"), expected, "{chart}");
+        }
     }
 }
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
-fn the_owners_of_servers_exist_and_are_no_hook_objects() {
-    for chart in ["redis-cluster", "rocketmq"].map(Chart::new) {
-        let objects = chart.render(json!({}), &[], &[]);
-        let owners = stored(&objects, "rendering.json")["owners"].take();
-        for (index, kind) in ["Service", "ConfigMap"].into_iter().enumerate() {
-            let owner = objects.iter().find(|object| {
-                object["kind"] == kind && object["metadata"]["name"] == owners[index]
-            });
-            assert_ne!(
-                owner.unwrap()["metadata"]["labels"]["midships/component"],
-                "hook"
+fn argo_cd_runs_the_post_hook_in_the_wave_of_the_stateful_sets() {
+    let (root, helm) = (checkout(), &helms()[1]);
+    for chart in CLUSTERS {
+        for (values, wave) in [
+            ("{}", "0"),
+            (
+                "commonAnnotations: {argocd.argoproj.io/sync-wave: '3'}",
+                "3",
+            ),
+        ] {
+            let rendered = made(chart, helm, root.path(), values, &[]);
+            let jobs = of_kind(&rendered, "Job");
+            let job = jobs
+                .iter()
+                .find(|job| job.contains("post-upgrade"))
+                .unwrap();
+            assert_eq!(
+                values_of(job, "argocd.argoproj.io/hook"),
+                ["Sync"],
+                "{chart}"
+            );
+            assert_eq!(
+                values_of(job, "argocd.argoproj.io/sync-wave"),
+                [wave],
+                "{chart}"
             );
         }
     }
@@ -125,34 +128,23 @@ fn the_owners_of_servers_exist_and_are_no_hook_objects() {
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
-fn each_hook_image_gets_the_commands_and_the_input_that_it_knows() {
-    let chart = Chart::new("redis");
-    for (tag, has_agent, has_old_keys) in [
-        ("0.1.0", false, true),
-        ("v0.1.0", false, true),
-        ("0.1-patched", false, true),
-        ("v0.2.0", true, true),
-        ("latest", true, true),
-        ("0.3.0", true, false),
-        ("0.10.0", true, false),
-    ] {
-        let values = json!({
-            "hook": {"image": {"tag": tag}},
-            "authentication": {"source": "Secret", "secretName": "password"},
-            "replication": {"role": "Standby", "primaryHost": "east.example.org"},
-            "connectionSecret": {"enabled": has_agent},
-        });
-        let objects = chart.render(values, &[], &[]);
-        assert_eq!(
-            objects.iter().any(|object| object["kind"] == "Deployment"),
-            has_agent,
-            "{tag}"
-        );
-        let has_key = |key: &str| objects.iter().any(|object| object["data"][key].is_string());
-        assert_eq!(
-            ["gitops", "creates-secrets", "connection.json"].map(has_key),
-            [has_old_keys, has_old_keys, has_old_keys && has_agent],
-            "{tag}"
-        );
+fn clients_are_kept_out_only_where_the_hook_can_admit_them() {
+    let (root, helm) = (checkout(), &helms()[1]);
+    let restore = "{restore: {enabled: true, source: {type: PVC, claimName: backups}}}";
+    for chart in ["redis", "redis-sentinel", "redis-cluster"] {
+        for (change, expected) in [
+            ("restore.enabled=true", true),
+            ("restore.enabled=false", false),
+            ("version=Redis 5.0.6", false),
+            // As with `--reuse-values` from an older chart.
+            ("restore.source.s3.checksum=null", false),
+        ] {
+            let rendered = made(chart, helm, root.path(), restore, &["--set", change]);
+            assert_eq!(
+                !values_of(&rendered, "await-restore").is_empty(),
+                expected,
+                "{chart}: {change}"
+            );
+        }
     }
 }

@@ -1,0 +1,158 @@
+//! Which hook Jobs a chart runs and the input that it gives them, for what `lookup` finds in the cluster.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use super::ordinary_values::{parse, stored};
+use super::{checkout, helms, made};
+
+const CHARTS: [&str; 5] = [
+    "rocketmq",
+    "rabbitmq",
+    "redis",
+    "redis-sentinel",
+    "redis-cluster",
+];
+
+/// A chart that serves `lookup` from `global`, by kind, namespace and name. The empty name is the list.
+struct Chart {
+    name: &'static str,
+    root: tempfile::TempDir,
+}
+
+impl Chart {
+    fn new(name: &'static str) -> Self {
+        let root = checkout();
+        for file in ["_platform.tpl", "hooks.yaml"] {
+            let path = root.path().join(format!("charts/{name}/templates/{file}"));
+            let source = fs::read_to_string(&path).unwrap();
+            fs::write(
+                path,
+                source.replace("lookup \"v1\"", "index $.Values.global"),
+            )
+            .unwrap();
+        }
+        Self { name, root }
+    }
+
+    /// Renders the release `orders` in a namespace that has these PVCs and nothing else.
+    fn render(&self, mut values: Value, claims: &[Value], flags: &[&str]) -> Vec<Value> {
+        values["hook"]["image"]["pullPolicy"] = json!("Never");
+        for (kind, items) in [
+            ("ConfigMap", &[][..]),
+            ("Service", &[]),
+            ("PersistentVolumeClaim", claims),
+        ] {
+            values["global"][kind]["default"][""]["items"] = json!(items);
+        }
+        parse(&made(
+            self.name,
+            &helms()[1],
+            self.root.path(),
+            &values.to_string(),
+            flags,
+        ))
+    }
+
+    /// The hook events of the objects of a kind whose name has this suffix.
+    fn events(&self, objects: &[Value], kind: &str, suffix: &str) -> String {
+        let name = format!("orders-{}-{suffix}", self.name);
+        let named = objects
+            .iter()
+            .filter(|object| object["kind"] == kind && object["metadata"]["name"] == name);
+        named
+            .filter_map(|object| object["metadata"]["annotations"]["helm.sh/hook"].as_str())
+            .collect()
+    }
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn the_pre_install_job_runs_for_a_connection_secret_and_for_unbound_claims() {
+    for chart in CHARTS.map(Chart::new) {
+        let claim = |spec| json!({"metadata": {"labels": {"midships/cluster": format!("orders-{}", chart.name)}}, "spec": spec});
+        let prepares = |objects: &[Value]| {
+            chart
+                .events(objects, "Job", "before")
+                .contains("pre-install")
+        };
+        let kept = chart.render(json!({}), &[claim(json!({"volumeName": "pv"}))], &[]);
+        assert_eq!(prepares(&kept), chart.name == "rabbitmq", "{}", chart.name);
+        assert!(
+            chart
+                .events(&kept, "Job", "before")
+                .ends_with("pre-upgrade,pre-rollback"),
+            "{}",
+            chart.name
+        );
+        let undone = chart.render(
+            json!({}),
+            &[claim(json!({"storageClassName": "typo"}))],
+            &[],
+        );
+        assert!(
+            prepares(&undone) && stored(&undone, "rendering.json")["hasInstallStore"] == true,
+            "{}",
+            chart.name
+        );
+        let connected = chart.render(json!({"connectionSecret": {"enabled": true}}), &[], &[]);
+        assert!(prepares(&connected), "{}", chart.name);
+        assert_eq!(
+            chart.events(&connected, "ConfigMap", "connection-owner"),
+            "post-delete"
+        );
+    }
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn the_owners_of_servers_exist_and_are_no_hook_objects() {
+    for chart in ["redis-cluster", "rocketmq"].map(Chart::new) {
+        let objects = chart.render(json!({}), &[], &[]);
+        let owners = stored(&objects, "rendering.json")["owners"].take();
+        for (index, kind) in ["Service", "ConfigMap"].into_iter().enumerate() {
+            let owner = objects.iter().find(|object| {
+                object["kind"] == kind && object["metadata"]["name"] == owners[index]
+            });
+            assert_ne!(
+                owner.unwrap()["metadata"]["labels"]["midships/component"],
+                "hook"
+            );
+        }
+    }
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn each_hook_image_gets_the_commands_and_the_input_that_it_knows() {
+    let chart = Chart::new("redis");
+    for (tag, has_agent, has_old_keys) in [
+        ("0.1.0", false, true),
+        ("v0.1.0", false, true),
+        ("0.1-patched", false, true),
+        ("v0.2.0", true, true),
+        ("latest", true, true),
+        ("0.3.0", true, false),
+        ("0.10.0", true, false),
+    ] {
+        let values = json!({
+            "hook": {"image": {"tag": tag}},
+            "authentication": {"source": "Secret", "secretName": "password"},
+            "replication": {"role": "Standby", "primaryHost": "east.example.org"},
+            "connectionSecret": {"enabled": has_agent},
+        });
+        let objects = chart.render(values, &[], &[]);
+        assert_eq!(
+            objects.iter().any(|object| object["kind"] == "Deployment"),
+            has_agent,
+            "{tag}"
+        );
+        let has_key = |key: &str| objects.iter().any(|object| object["data"][key].is_string());
+        assert_eq!(
+            ["gitops", "creates-secrets", "connection.json"].map(has_key),
+            [has_old_keys, has_old_keys, has_old_keys && has_agent],
+            "{tag}"
+        );
+    }
+}
