@@ -28,7 +28,8 @@ FILES = {
     "policy.yaml": "noSuchEntry: 1",
 }
 # SERVER is a Redis server on loopback, and BACKUPS has the backups of an older release. Nothing listens on port 1.
-REDIS_QUERIES = ["topology", "slots", "keys", "value name", "big-keys", "slow-log", "clients", "delete name", "expire name --seconds 100 --write"]
+REDIS_WRITES = ["delete name", "expire name --seconds 100 --write"]
+REDIS_QUERIES = ["topology", "slots", "keys", "value name", "big-keys", "slow-log", "clients", *REDIS_WRITES]
 INVOCATIONS = [
     *(f"{binary} {arguments}" for binary in BINARIES for arguments in ("--help", "--version", "--no-such-flag", "completions bash")),
     *(f"midships check {name}.yaml --chart redis-cluster --format json" for name in ("valid", "invalid", "missing")),
@@ -54,9 +55,11 @@ def options(text: str) -> Iterator[str]:
         yield f"{name} {'takes a value' if value else 'is a switch'}"
         if short:
             yield f"{name} is also {short}"
-        # A default with a space is prose.
-        yield from (f"{name} defaults to {default}" for default in re.findall(r"\[default: (\S+)\]", details))
-        listed = "".join(re.findall(r"\[possible values: ([^]]+)\]", details)).split(", ") + re.findall(r"^ +- ([\w-]+)(?::|$)", details, re.M)
+        # A default with a space is prose. An image tag follows the version.
+        defaults = re.findall(r"\[default: (\S+)\]", re.sub(r":\d+\.\d+\.\d+\]", ":VERSION]", details))
+        yield from (f"{name} defaults to {default}" for default in defaults)
+        listed = "".join(re.findall(r"\[possible values: ([^]]+)\]", details)).split(", ")
+        listed += re.findall(r"^ +- ([\w-]+)(?::|$)", details, re.M)
         yield from (f"{name} accepts {choice}" for choice in listed if choice)
 
 
@@ -81,7 +84,8 @@ def redis_server(directory: Path) -> Iterator[str]:
     command = ["redis-server", "--bind", "127.0.0.1", "--port", port, "--save", "", "--slowlog-log-slower-than", "0"]
     with subprocess.Popen(command, cwd=directory, stdout=subprocess.DEVNULL) as server:
         try:
-            while server.poll() is None and subprocess.run(["redis-cli", "-p", port, "set", "name", "a"], capture_output=True, check=False).returncode:
+            write = ["redis-cli", "-p", port, "set", "name", "a"]
+            while server.poll() is None and subprocess.run(write, capture_output=True, check=False).returncode:
                 time.sleep(0.1)
             yield f"127.0.0.1:{port}"
         finally:
@@ -98,12 +102,14 @@ def describe(binaries: Path) -> Facts:
         def run(line: str) -> subprocess.CompletedProcess[str]:
             binary, *words = shlex.split(line.replace("SERVER", server).replace("BACKUPS", str(RELEASES[1].fixtures / "backups")))
             environment = {**os.environ, "KUBECONFIG": "missing", "NO_COLOR": "1"}
-            return subprocess.run([binaries / binary, *words], cwd=name, env=environment, input="", capture_output=True, text=True, check=False)
+            command = [binaries / binary, *words]
+            return subprocess.run(command, cwd=name, env=environment, input="", capture_output=True, text=True, check=False)
 
         for binary in BINARIES:
             # Unlike the help, the completions list the hidden commands, which the charts run.
             names: dict[str, str] = {}
-            for parent, command, own in re.findall(r'^ +"?(\w*),([\w$-]+)"?\)\n +cmd="(\w+)"', run(f"{binary} completions bash").stdout, re.M):
+            completions = run(f"{binary} completions bash").stdout
+            for parent, command, own in re.findall(r'^ +"?(\w*),([\w$-]+)"?\)\n +cmd="(\w+)"', completions, re.M):
                 names[own] = f"{names[parent]} {command}" if parent else binary
             for line in sorted(line for line in names.values() if " help" not in line):
                 facts[line] = sorted(set(options(run(f"{line} --help").stdout)))

@@ -1,4 +1,4 @@
-"""Compares the parts of workloads whose change restarts pods or is rejected by Kubernetes, and the parts of Services that clients rely on."""
+"""Compares the parts of workloads whose change restarts pods or is rejected by Kubernetes, and what clients need of Services."""
 
 import re
 from collections.abc import Iterator

@@ -27,7 +27,7 @@ RESTART = {"pod": {"annotations": {"restarted": "once"}}}
 
 @scenario("upgrade-from-released", needs_power=True, product="rocketmq")
 def upgrade_from_released(trial: Trial) -> None:
-    """Released charts are installed, filled, upgraded with the same values, restarted and read back: all of the last release, and one of each other."""
+    """All charts of the last release, and one of each older one, are installed, filled, upgraded, restarted and read back."""
     *older, last = RELEASES
     checkout = released_checkout(trial, last.commit)
     for chart in (CLUSTER, SENTINEL, STANDALONE):

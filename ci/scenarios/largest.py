@@ -18,6 +18,7 @@ SHARDS, TOPICS, TOPICS_PER_REQUEST = 64, 10_000, 500
 PUT_TOPICS = 18
 # Probes of so many servers would leave a small machine no time for anything else.
 RARE = {"periodSeconds": 60, "timeoutSeconds": 30}
+TINY_VOLUME = {"storage": {"mode": "EmptyDir"}}
 TINY_SERVER = {
     "resources": {"requests": {"cpu": "10m", "memory": "32Mi"}, "limits": {"memory": "128Mi"}},
     "pod": {"livenessProbe": RARE, "readinessProbe": {**RARE, "periodSeconds": 20}},
@@ -28,7 +29,7 @@ TINY_SERVER = {
 def redis_large(trial: Trial) -> None:
     """A cluster of 64 shards is installed with the default resources of the Jobs."""
     with trial.bed.namespace("accept-redis-large") as namespace:
-        values = {"shards": {"count": SHARDS, "replicasPerShard": 0}, "server": TINY_SERVER, "persistence": {"storage": {"mode": "EmptyDir"}}}
+        values = {"shards": {"count": SHARDS, "replicasPerShard": 0}, "server": TINY_SERVER, "persistence": TINY_VOLUME}
         release = RedisRelease(trial, namespace, "Redis 7.0", chart_name=CLUSTER, values=values)
         trial.figure("peak MB of the install Jobs", peak_megabytes(release, release.install))
         check_slots(release, SHARDS)
@@ -46,7 +47,8 @@ def rocketmq_large(trial: Trial) -> None:
             numbers = range(first, first + TOPICS_PER_REQUEST)
             topics = [{"topicName": f"meter-{number}", "readQueueNums": 4, "writeQueueNums": 4, "perm": 6} for number in numbers]
             trial.equal(release.tell("broker-0-master-0", 10911, PUT_TOPICS, {}, json.dumps({"topicConfigList": topics})), 0, "response")
-        trial.figure("peak MB of the scale-out Jobs", peak_megabytes(release, lambda: release.succeed("upgrade", {"brokers": {"groups": 2}})))
+        release.change({"brokers": {"groups": 2}})
+        trial.figure("peak MB of the scale-out Jobs", peak_megabytes(release, lambda: release.succeed("upgrade")))
         count = ["exec", "-n", namespace, f"{release.full_name}-broker-1-master-0", "--", "grep", "-c", '"meter-[0-9]*":']
         trial.equal(int(output([*trial.bed.kubectl, *count, "/data/store/config/topics.json"])), TOPICS, "topics of the new group")
         trial.figure("peak MB of the backup Job", peak_megabytes(release, lambda: backup_command(release, "create")))

@@ -104,7 +104,7 @@ def check_discard(release: Release) -> None:
     release.await_ready()
     # A synchronous send succeeds only if the replica acknowledges it.
     send_to_new_topic(release, "afterwards")
-    until("the replica has the message", lambda: "afterwards" in shell(release, REPLICA, "ls /data/store/consumequeue || true"), 30, every=2)
+    until("the replica has it", lambda: "afterwards" in shell(release, REPLICA, "ls /data/store/consumequeue || true"), 30, every=2)
 
 
 def lost_master(trial: Trial, version: str) -> Release:

@@ -10,8 +10,9 @@
 {{- include "redis-cluster.normalize" (dict "value" .Values "shape" $fields.shape "path" "" "state" .midships) }}
 {{- /* A tag that names no version may be any hook, so it gets the current commands and the input of older versions. */}}
 {{- $hook := regexFind `^v?[0-9]+\.[0-9]+` (toString .Values.hook.image.tag) | trimPrefix "v" }}
-{{- $_ := set .midships "hasFirstHook" (or .midships.hasOldValues (eq $hook "0.1")) }}
-{{- $_ := set .midships "mayHaveOlderHook" (or .midships.hasFirstHook (has $hook (list "" "0.0" "0.2"))) }}
+{{- $_ := set .midships "hasFirstTag" (eq $hook "0.1") }}
+{{- $_ := set .midships "hasFirstHook" (or .midships.hasOldValues .midships.hasFirstTag) }}
+{{- $_ := set .midships "mayHaveOlderHook" (has $hook (list "" "0.0" "0.1" "0.2")) }}
 {{- if eq $hook "0.2" }}
 {{- $_ := set .midships "warnings" (append .midships.warnings "hook.image.tag is older than this chart, so its fixes do not apply. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it.") }}
 {{- end }}

@@ -1,6 +1,6 @@
 {{- include "redis-cluster.prepare" . -}}
 {{/* The pod of `helm test`. The hook image of version 0.1 does not have its command. */}}
-{{- if not .midships.hasFirstHook }}
+{{- if not .midships.hasFirstTag }}
 apiVersion: v1
 kind: Pod
 metadata:

@@ -44,7 +44,7 @@ impl Chart {
             ("Service", &[]),
             ("PersistentVolumeClaim", claims),
         ] {
-            values["global"][kind]["default"][""]["items"] = json!(items);
+            values["global"][kind]["shop"][""]["items"] = json!(items);
         }
         parse(&made(
             self.name,
@@ -92,7 +92,11 @@ fn the_pre_install_job_runs_for_a_connection_secret_and_for_unbound_claims() {
             &[],
         );
         assert!(
-            prepares(&undone) && stored(&undone, "rendering.json")["hasInstallStore"] == true,
+            prepares(&undone)
+                && undone
+                    .iter()
+                    .filter_map(|object| object["data"]["rendering.json"].as_str())
+                    .any(|text| text.contains(r#""hasInstallStore":true"#)),
             "{}",
             chart.name
         );

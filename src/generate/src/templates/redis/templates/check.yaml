@@ -1,7 +1,7 @@
 {{/* The pod of `helm test`. The hook image of version 0.1 does not have its command. */}}
 <% from "shared/hooks" import log_policy %>
 <% from "shared/macros" import hook_pod %>
-{{- if not .midships.hasFirstHook }}
+{{- if not .midships.hasFirstTag }}
 apiVersion: v1
 kind: Pod
 metadata:
