@@ -94,6 +94,11 @@ fn checksum(bytes: &[u8]) -> u16 {
     })
 }
 
+thread_local! {
+    /// The sets that [`Slots::shared`] has seen recently.
+    static KNOWN: RefCell<BTreeSet<Slots>> = const { RefCell::new(BTreeSet::new()) };
+}
+
 /// A set of slots. A copy is cheap: it is the same set until one of the two changes.
 #[derive(Clone, Deserialize, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(try_from = "String", into = "String")]
@@ -179,7 +184,6 @@ impl Slots {
     /// An equal set that shares its memory with others. Every server reports the slots of every master.
     pub(crate) fn shared(self) -> Self {
         const MOST_SETS: usize = 256;
-        thread_local!(static KNOWN: RefCell<BTreeSet<Slots>> = const { RefCell::new(BTreeSet::new()) });
         KNOWN.with_borrow_mut(|known| {
             if let Some(equal) = known.get(&self) {
                 return equal.clone();

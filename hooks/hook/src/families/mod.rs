@@ -4,6 +4,8 @@ mod rabbitmq;
 pub mod redis;
 pub mod registration;
 mod rocketmq;
+#[cfg(test)]
+mod secret_tests;
 
 use clap::{ArgMatches, Command};
 use midships_model::desired::Desired;

@@ -17,7 +17,7 @@ use crate::output::log;
 
 const POLL: Duration = Duration::from_secs(1);
 /// How long a rollout may make no progress, as in the default `progressDeadlineSeconds`.
-const LIMIT: Duration = Duration::from_secs(600);
+const LIMIT: Duration = Duration::from_mins(10);
 /// How long a pod may be unable to start. It allows for several container restarts or image pulls.
 const STALL_LIMIT: Duration = Duration::from_secs(90);
 

@@ -11,8 +11,8 @@ use midships_client_kubernetes::inventory::Inventory;
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::step::{Limits, Operation, Planning, Problem};
 
-use self::steps::{RestoreStep, Source};
-use self::vocabulary::{Facts, Observation, Query, Unready};
+use self::steps::RestoreStep;
+use self::vocabulary::{Facts, Observation, Query, Source, Unready};
 use crate::desired::{Broker, Desired, Phase};
 use crate::health::Health;
 use crate::survey;

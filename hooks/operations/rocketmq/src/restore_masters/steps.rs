@@ -5,23 +5,13 @@ use midships_engine::step::{Direction, Limits, Problem, Step, Unanswered, Verdic
 use midships_operations_workloads::verdict::{act, wait};
 use serde::{Deserialize, Serialize};
 
-use super::vocabulary::{Answer, Command, Facts, Observation, Query};
+use super::vocabulary::{Answer, Command, Facts, Observation, Query, Source};
 use crate::desired::Broker;
 
 /// How many topics share one copy. Commit log and index files are large, and are copied one at a time.
 const TOPICS_PER_COPY: usize = 200;
 /// A copy is bounded by the Job's deadline.
 const COPY_SECONDS: u64 = 24 * 3600;
-
-/// A replica in the state in which it is copied.
-#[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Source {
-    /// The replica.
-    pub replica: Broker,
-    /// Where its commit log ends.
-    pub log_end: i64,
-}
 
 /// A condition that a restore establishes.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]

@@ -3,9 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use midships_engine::step::{Seen, Unanswered};
+use serde::{Deserialize, Serialize};
 
-use super::steps::Source;
 use crate::desired::Broker;
+
+/// A replica in the state in which it is copied.
+#[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Source {
+    /// The replica.
+    pub replica: Broker,
+    /// Where its commit log ends.
+    pub log_end: i64,
+}
 
 /// What a restore asks.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd)]

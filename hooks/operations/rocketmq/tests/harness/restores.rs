@@ -1,4 +1,5 @@
 //! The restore of a master that has lost its volume, on a model of its group's files.
+#![cfg(test)]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -11,8 +12,9 @@ use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
 use midships_model::rocketmq::Values;
 use midships_operations_rocketmq::restore_masters::RestoreMasters;
-use midships_operations_rocketmq::restore_masters::steps::Source;
-use midships_operations_rocketmq::restore_masters::vocabulary::{Answer, Command, Query, Unready};
+use midships_operations_rocketmq::restore_masters::vocabulary::{
+    Answer, Command, Query, Source, Unready,
+};
 use midships_operations_rocketmq::{Broker, Desired, Phase};
 use serde_json::json;
 
@@ -144,7 +146,7 @@ impl Simulation for Group {
                 });
             }
             Command::Clear(source) => {
-                drop(self.stores.insert(source.replica.pod, Store::default()))
+                self.stores.insert(source.replica.pod, Store::default());
             }
             Command::Release(master) => drop(self.stores.entry(master.pod).or_default()),
         }

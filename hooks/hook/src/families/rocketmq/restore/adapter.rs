@@ -8,8 +8,7 @@ use midships_client_kubernetes::{self as kubernetes, Client, TIMEOUT};
 use midships_client_rocketmq::{self as rocketmq, Reply, Request};
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
-use midships_operations_rocketmq::restore_masters::steps::Source;
-use midships_operations_rocketmq::restore_masters::vocabulary::{Answer, Command, Query};
+use midships_operations_rocketmq::restore_masters::vocabulary::{Answer, Command, Query, Source};
 use midships_operations_rocketmq::restore_masters::{restorable, unready_masters};
 use midships_operations_rocketmq::{Broker, Desired};
 
@@ -20,7 +19,7 @@ use crate::families::rocketmq::adapter::Rocketmq;
 const SCRIPT: &str = include_str!("store.sh");
 const CONTAINER: &str = "broker";
 /// Moving parts into place includes a `sync`.
-const COMMIT_TIMEOUT: Duration = Duration::from_secs(600);
+const COMMIT_TIMEOUT: Duration = Duration::from_mins(10);
 /// How often a copy is started before its failure is final. The engine cannot count these, since each outlasts its command.
 const TRIES: u32 = 5;
 
