@@ -102,7 +102,7 @@ def describe(binaries: Path) -> Facts:
         def run(line: str) -> subprocess.CompletedProcess[str]:
             binary, *words = shlex.split(line.replace("SERVER", server).replace("BACKUPS", str(RELEASES[1].fixtures / "backups")))
             environment = {**os.environ, "KUBECONFIG": "missing", "NO_COLOR": "1"}
-            command = [binaries / binary, *words]
+            command = [str(binaries / binary), *words]
             return subprocess.run(command, cwd=name, env=environment, input="", capture_output=True, text=True, check=False)
 
         for binary in BINARIES:
