@@ -2,7 +2,7 @@
 
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::step::{Direction, Limits, Problem, Step, Unanswered, Verdict};
-use midships_operations_workloads::verdict::{act, wait};
+use midships_operations_workloads::verdict::{act, remembering};
 use serde::{Deserialize, Serialize};
 
 use super::vocabulary::{Answer, Command, Facts, Observation, Query, Source};
@@ -12,6 +12,9 @@ use crate::desired::Broker;
 const TOPICS_PER_COPY: usize = 200;
 /// A copy is bounded by the Job's deadline.
 const COPY_SECONDS: u64 = 24 * 3600;
+/// How long a pod may be unavailable during a copy. Kubernetes restarts a container within five minutes.
+const SILENCE_MILLISECONDS: i64 = 15 * 60 * 1000;
+const SILENT_SINCE: &str = "silentSince";
 
 /// A condition that a restore establishes.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -191,16 +194,30 @@ impl Step for RestoreStep {
         })
     }
 
-    /// Undoing changes nothing: staged parts are kept for the next plan, and no server reads them.
     fn assess(&self, direction: Direction, seen: &Observation) -> Verdict<Command> {
-        match direction {
-            Direction::Undoing => Verdict::Done,
-            Direction::Doing => self.judge(Facts(seen)).unwrap_or_else(|unanswered| {
-                wait(format!("{}: {}", unanswered.object, unanswered.why))
-            }),
+        if direction == Direction::Undoing {
+            return Verdict::Done;
         }
+        self.judge(Facts(seen))
+            .unwrap_or_else(|Unanswered { object, why }| {
+                let now = i64::try_from(seen.now).unwrap_or(i64::MAX);
+                let since = seen.memory.get(SILENT_SINCE).copied().unwrap_or(now);
+                if matches!(self, Self::StoreCopied { .. }) && now - since > SILENCE_MILLISECONDS {
+                    return Verdict::Fail(Problem::new(
+                        object,
+                        why,
+                        format!("get the pod running, then {Reapply} to resume the copy"),
+                    ));
+                }
+                remembering(format!("{object}: {why}"), SILENT_SINCE, since)
+            })
     }
 
+    fn undoable(&self) -> bool {
+        false
+    }
+
+    /// Staged parts are kept for the next plan, and no server reads them.
     fn severable(&self) -> bool {
         true
     }

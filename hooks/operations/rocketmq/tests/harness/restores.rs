@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
-use midships_engine::harness::{Scenario, exercise_sampled};
+use midships_engine::harness::{Scenario, exercise};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::simulation::{Ground, SimulatedWorld, Simulation, locked};
@@ -203,12 +203,12 @@ fn survives_crashes(start: Group, discards: bool, steps: &[&str]) -> Group {
         name: steps[0],
         start: start.clone(),
         operation: &operation,
-        cannot_act: &["master_started/r-broker-0-master-0"],
+        cannot_act: &["master_started"],
         cannot_undo: steps,
         schedules: 8,
         only: None,
     };
-    if let Err(failure) = exercise_sampled(scenario) {
+    if let Err(failure) = exercise(scenario) {
         panic!("{failure}");
     }
     let (outcome, end) = run(start, &operation);
@@ -218,14 +218,7 @@ fn survives_crashes(start: Group, discards: bool, steps: &[&str]) -> Group {
 
 #[test]
 fn a_master_is_restored_from_the_most_advanced_replica() {
-    let end = survives_crashes(
-        Group::lost(),
-        false,
-        &[
-            "store_copied/r-broker-0-master-0",
-            "master_started/r-broker-0-master-0",
-        ],
-    );
+    let end = survives_crashes(Group::lost(), false, &["store_copied", "master_started"]);
     assert_eq!(end.stores[MASTER], end.stores[AHEAD]);
 }
 
@@ -274,12 +267,7 @@ fn nothing_is_restored_while_a_replica_that_may_be_ahead_is_down() {
 
 #[test]
 fn the_explicit_field_gives_up_the_messages_on_every_broker() {
-    let steps = [
-        "replica_cleared/r-broker-0-replica-1-0",
-        "replica_cleared/r-broker-0-replica-2-0",
-        "master_released/r-broker-0-master-0",
-        "master_started/r-broker-0-master-0",
-    ];
+    let steps = ["replica_cleared", "master_released", "master_started"];
     let end = survives_crashes(
         Group {
             precious: None,

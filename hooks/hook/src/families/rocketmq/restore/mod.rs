@@ -17,6 +17,7 @@ use crate::engine::execution::Execution;
 use crate::engine::session::Session;
 use crate::engine::world::RealWorld;
 use crate::input::arguments;
+use crate::kubernetes::connection::identity;
 use crate::kubernetes::lookup::RESTORE_JOURNAL;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
@@ -90,6 +91,8 @@ impl Session for Restoring {
         let mut desired = self.desired.clone();
         // A discard field that was left set applies to Helm runs only.
         desired.drain.discard_unread &= !execution.is_scheduled;
+        // Each run plans again, since the replicas may have changed. What is staged stays usable.
+        desired.digest = identity(execution.clock);
         let patient = RestoreMasters::patiently(desired.clone());
         if let Some(phase) = execution
             .phase
