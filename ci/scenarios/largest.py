@@ -18,7 +18,6 @@ SHARDS, TOPICS, TOPICS_PER_REQUEST = 64, 10_000, 500
 PUT_TOPICS = 18
 # Probes of so many servers would leave a small machine no time for anything else.
 RARE = {"periodSeconds": 60, "timeoutSeconds": 30}
-TINY_VOLUME = {"storage": {"mode": "EmptyDir"}}
 TINY_SERVER = {
     "resources": {"requests": {"cpu": "10m", "memory": "32Mi"}, "limits": {"memory": "128Mi"}},
     "pod": {"livenessProbe": RARE, "readinessProbe": {**RARE, "periodSeconds": 20}},
@@ -29,7 +28,7 @@ TINY_SERVER = {
 def redis_large(trial: Trial) -> None:
     """A cluster of 64 shards is installed with the default resources of the Jobs."""
     with trial.bed.namespace("accept-redis-large") as namespace:
-        values = {"shards": {"count": SHARDS, "replicasPerShard": 0}, "server": TINY_SERVER, "persistence": TINY_VOLUME}
+        values = {"shards": {"count": SHARDS, "replicasPerShard": 0}, "server": TINY_SERVER}
         release = RedisRelease(trial, namespace, "Redis 7.0", chart_name=CLUSTER, values=values)
         trial.figure("peak MB of the install Jobs", peak_megabytes(release, release.install))
         check_slots(release, SHARDS)
