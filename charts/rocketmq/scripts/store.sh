@@ -19,7 +19,7 @@ require_own_volume() {
   if [ -n "$written_in" ] && [ "$written_in" != "$(cat /scripts/namespace)" ] && [ "${MIDSHIPS_ORIGINAL_IS_GONE:-}" != true ]; then
     echo "refusing to start: this volume was copied from namespace $written_in. With controllers or shared name servers, the copy would" \
       "interfere with the original. Install with nameServers.source=Own and without controllers. If the original no longer exists," \
-      "you can instead set the variable MIDSHIPS_ORIGINAL_IS_GONE to \"true\" in brokers.pod.env." >&2
+      "you can instead set the variable MIDSHIPS_ORIGINAL_IS_GONE to \"true\" in brokers.pod.env and, with controllers, controllers.pod.env." >&2
     exit 1
   fi
 }
