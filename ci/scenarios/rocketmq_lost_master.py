@@ -29,9 +29,9 @@ def shell(release: Release, pod: str, script: str) -> str:
     return output([*command, "--", "sh", "-c", script])
 
 
-def count_messages(release: Release, pod: str, topic: str) -> int:
+def count_messages(release: Release, topic: str) -> int:
     """Reads a topic from its beginning with the Java client."""
-    printed = shell(release, pod, f". /scripts/java.sh; run_tool printMsg -t {topic} -d false")
+    printed = shell(release, MASTER, f". /scripts/java.sh; run_tool printMsg -t {topic} -d false")
     return len(set(re.findall(r"MSGID: (\w+)", printed)))
 
 
@@ -90,9 +90,9 @@ def check_restore(release: Release) -> None:
 
     figures = load.finish(send_errors=None)
     replicated = figures["acknowledged"] - figures["notReplicated"]
-    trial.check(count_messages(release, MASTER, TOPIC) >= replicated, f"the master has fewer than {replicated} messages")
-    trial.equal(count_messages(release, MASTER, "recent"), 1, "messages of the topic that was created last")
-    until("the delayed message is delivered", lambda: count_messages(release, MASTER, "delayed") == 1, 90, every=5)
+    trial.check(count_messages(release, TOPIC) >= replicated, f"the master has fewer than {replicated} messages")
+    trial.equal(count_messages(release, "recent"), 1, "messages of the topic that was created last")
+    until("the delayed message is delivered", lambda: count_messages(release, "delayed") == 1, 90, every=5)
     load.remove()
 
 
@@ -124,6 +124,6 @@ def both_versions(trial: Trial) -> None:
         lose_volume(release)
         result = Helm.rollback(release, 2).finish()
         trial.equal(result.returncode, 0, f"exit code of helm rollback ({result.stderr[-3000:]})")
-        trial.equal(count_messages(release, MASTER, "recent"), 1, "messages after the second restore")
+        trial.equal(count_messages(release, "recent"), 1, "messages after the second restore")
     with trial.bed.namespace("accept-lost-master-4"):
         check_discard(lost_master(trial, "4.9.7"))

@@ -21,7 +21,7 @@ pub const NO_TOPIC: i32 = 17;
 pub const NO_MESSAGE: i32 = 19;
 /// Response code: nothing found under this name.
 pub const NOT_FOUND: i32 = 22;
-/// Response code: nobody of the group is connected.
+/// Response code: the group has no connected client.
 pub const NOT_ONLINE: i32 = 206;
 /// Response code: the controller is not the one that leads.
 pub const NOT_LEADER: i32 = 2007;

@@ -174,7 +174,7 @@ impl SubscriptionGroup {
     }
 }
 
-/// Requests are told apart and sorted; the order of fields that were only passed on makes no difference.
+/// Requests are compared and sorted regardless of the order of their pass-through fields.
 macro_rules! ordered_by_value {
     ($name:ty) => {
         impl Ord for $name {

@@ -53,7 +53,7 @@ pub struct TopologyOf {
     pub output: Drawing,
 }
 
-/// How many of the operations that ended are told of each release.
+/// How many finished operations are shown for each release.
 const ENDED: usize = 3;
 
 /// The releases that were found.

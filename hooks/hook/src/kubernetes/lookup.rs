@@ -93,7 +93,7 @@ pub fn unread(what: &str, fault: &StoreFault) -> String {
     }
 }
 
-/// The API server with the rights of whoever runs this program.
+/// The API server with the caller's permissions.
 pub struct Person(pub Client);
 
 impl Api for Person {
