@@ -1,5 +1,7 @@
 //! TLS to servers: whose certificates are trusted, whatever names are in them, and with which certificate one asks.
 
+mod validity;
+
 use std::fmt;
 use std::io;
 use std::sync::Arc;
@@ -17,6 +19,8 @@ use snafu::{ResultExt, Snafu};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
+
+pub use crate::validity::expiry;
 
 /// Why certificates cannot be used.
 #[derive(Debug, Snafu)]
