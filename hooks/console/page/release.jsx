@@ -5,6 +5,7 @@ import { ask, order } from "./api.js";
 import { Backups } from "./backups.jsx";
 import { Events } from "./events.jsx";
 import { familyOf } from "./families.js";
+import { Findings } from "./findings.jsx";
 import { Logs } from "./logs.jsx";
 import { Monitoring } from "./monitoring.jsx";
 import { Operations } from "./operations.jsx";
@@ -66,6 +67,7 @@ function Overview({ release, family, place, onView }) {
   return (
     <>
       <Wrong problem={problem} />
+      {family && <Findings place={place} trigger={JSON.stringify([release.revision, release.workloads, release.jobs])} />}
       {release.pods && <Nodes pods={release.pods} onRestart={restart} />}
       <Box sx={{ display: "flex", flexWrap: "wrap", gap: 1 }}>
         {family && release.operations && (

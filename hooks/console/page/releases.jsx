@@ -6,6 +6,7 @@ import { Health, Missing, Rows, Wrong } from "./parts.jsx";
 import { useWords } from "./words.js";
 
 const RENEWED_EVERY = 5000;
+const CHECKED_EVERY = 30_000;
 const A_PAGE = 50;
 
 /**
@@ -39,14 +40,25 @@ export function useRenewed(path, every, trigger) {
   return found;
 }
 
+/** The fast list, with the last result from the servers where Kubernetes still reports the same state. */
+function confirmed(releases, checked) {
+  const key = ({ namespace, fullName, pods }) => JSON.stringify([namespace, fullName, pods]);
+  const results = new Map(checked.map((release) => [key(release), release]));
+  return releases.map((release) => {
+    const result = results.get(key(release));
+    return result && (result.health === release.health || (release.health === "Serving" && result.health === "Degraded")) ? result : release;
+  });
+}
+
 export function Releases() {
   const word = useWords();
   const { answer, seen, problem } = useRenewed("releases", RENEWED_EVERY);
+  const { answer: checked } = useRenewed("releases?check=true", CHECKED_EVERY);
   const [search, setSearch] = useState("");
   const [page, setPage] = useState(0);
   const wanted = search.toLowerCase().split(" ").filter(Boolean);
   const text = (release) => `${release.namespace} ${release.name} ${release.chart} ${release.health}`.toLowerCase();
-  const releases = (answer?.releases ?? []).filter((release) => wanted.every((part) => text(release).includes(part)));
+  const releases = confirmed(answer?.releases ?? [], checked?.releases ?? []).filter((release) => wanted.every((part) => text(release).includes(part)));
   const first = Math.min(page, Math.floor(Math.max(releases.length - 1, 0) / A_PAGE)) * A_PAGE;
   const address = ({ namespace, fullName }) => `#/${namespace}/${fullName}`;
   return (
@@ -70,6 +82,9 @@ export function Releases() {
             [word("chart"), (release) => release.chart],
             [word("health"), (release) => <Health health={release.health} />],
             [word("pods"), ({ pods }) => (pods ? `${pods.ready}/${pods.wanted}` : "–")],
+            [word("healthDetails"), ({ cause, pending, source, pods }) => (
+              [cause, ...pending, pods && source === "Kubernetes" && word("fromObjects")].filter(Boolean).join("; ")
+            )],
           ]}
         />
       )}

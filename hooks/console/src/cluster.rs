@@ -11,6 +11,7 @@ use k8s_openapi::api::authorization::v1::SelfSubjectRulesReview;
 use kube::api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions, PropagationPolicy};
 use kube::client::{Body, Connection};
 use kube::config::Config;
+use midships_client_kubernetes::Client;
 use midships_questions_releases::{Api, Refusal};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
@@ -306,6 +307,21 @@ impl Api for Asking<'_> {
     ) -> Result<T, Refusal> {
         let answer = self.cluster.ask(self.caller, object, request).await;
         answer.map_err(|Problem { status, detail, .. }| Refusal { status, detail })
+    }
+
+    fn client(&self, namespace: &str) -> Option<Client> {
+        let (shared, authorization) = (self.cluster.client.clone(), self.caller.authorization());
+        let signed = tower::service_fn(move |mut request: Request<Body>| {
+            request
+                .headers_mut()
+                .insert(header::AUTHORIZATION, authorization.clone());
+            let shared = shared.clone();
+            async move { shared.send(request).await }
+        });
+        Some(Client::over(
+            kube::Client::new(signed, namespace),
+            namespace,
+        ))
     }
 }
 

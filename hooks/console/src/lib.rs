@@ -16,6 +16,7 @@ mod event_list;
 pub mod events;
 mod features;
 mod floods;
+mod health;
 mod jobs;
 mod listener;
 pub mod live;

@@ -79,7 +79,7 @@ async fn apart<T: Serialize, F: Future<Output = T>>(
 }
 
 /// Waits for an answer on a thread of its own: questions share what they know between their calls, which stays on one thread.
-async fn on_own_thread<T: Send + 'static, F: Future<Output = T>>(
+pub(crate) async fn on_own_thread<T: Send + 'static, F: Future<Output = T>>(
     question: impl FnOnce() -> F + Send + 'static,
 ) -> Result<T> {
     let runtime = tokio::runtime::Handle::current();

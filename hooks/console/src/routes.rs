@@ -12,8 +12,8 @@ use crate::releases::{self, Which};
 use crate::request::At;
 use crate::state::Shared;
 use crate::{
-    archive, backups, charts, events, features, live, logs, monitoring, pods, policies, products,
-    review, rotated, starting, terminal,
+    archive, backups, charts, events, features, health, live, logs, monitoring, pods, policies,
+    products, review, rotated, starting, terminal,
 };
 
 const RELEASE: &str = "/api/v1/namespaces/{namespace}/releases/{release}";
@@ -60,6 +60,16 @@ fn written(
 pub(crate) fn endpoints() -> ApiRouter<Shared> {
     of_releases()
         .merge(of_pods())
+        .api_route(
+            &format!("{RELEASE}/diagnosis"),
+            get_with(
+                health::diagnosis,
+                told(
+                    "getDiagnosis",
+                    "List what is wrong with a release, worst first.",
+                ),
+            ),
+        )
         .merge(of_products())
         .merge(of_families())
         .merge(optional())
@@ -100,7 +110,7 @@ pub(crate) fn endpoints() -> ApiRouter<Shared> {
         .api_route(
             "/api/v1/releases",
             get_with(
-                releases::releases,
+                health::releases,
                 told(
                     "listReleases",
                     "List the releases that the caller can read.",

@@ -20,6 +20,7 @@ use secrecy::{ExposeSecret, SecretString};
 use serde::de::DeserializeOwned;
 
 use crate::error::{Error, Result};
+use crate::kubeconfig::Selection;
 use crate::objects::{Answer, CLUSTER_LABEL, Command, ConfigMap, Query};
 
 /// How long a request may take, connecting included. The engine counts on it: a command that was
@@ -97,8 +98,7 @@ impl Client {
     /// # Errors
     /// As [`Client::in_cluster`] and [`Client::from_kubeconfig`].
     pub async fn connect(namespace: Option<&str>) -> Result<Self> {
-        let chosen = std::env::var_os("KUBECONFIG").is_some_and(|path| !path.is_empty());
-        if !chosen && std::env::var_os("KUBERNETES_SERVICE_HOST").is_some() {
+        if Self::is_in_cluster() {
             let configuration =
                 Config::incluster_env().map_err(|error| Error::NoConfiguration {
                     why: format!("in-cluster configuration: {error}"),
@@ -106,6 +106,29 @@ impl Client {
             return Self::new(configuration, namespace);
         }
         Self::from_kubeconfig(namespace).await
+    }
+
+    /// Whether [`Client::connect`] uses the token of the pod that this process runs in.
+    #[must_use]
+    pub fn is_in_cluster() -> bool {
+        std::env::var_os("KUBECONFIG").is_none_or(|path| path.is_empty())
+            && Selection::current() == Selection::default()
+            && std::env::var_os("KUBERNETES_SERVICE_HOST").is_some()
+    }
+
+    /// A client over an existing connection.
+    #[must_use]
+    pub fn over(api: kube::Client, namespace: &str) -> Self {
+        Self {
+            api,
+            namespace: namespace.to_owned(),
+        }
+    }
+
+    /// The same connection for another namespace.
+    #[must_use]
+    pub fn in_namespace(&self, namespace: &str) -> Self {
+        Self::over(self.api.clone(), namespace)
     }
 
     fn new(mut configuration: Config, namespace: Option<&str>) -> Result<Self> {

@@ -14,6 +14,9 @@ pub const ANNOTATION: &str = "midships/degraded";
 /// The prefix of the ConfigMap keys that describe the last data loss of a pod.
 pub const LOSS_PREFIX: &str = "loss-";
 
+/// The lease key with a hash of the last `desired.json` whose post-upgrade Job succeeded.
+pub const RECONCILED: &str = "reconciled";
+
 impl Client {
     /// Stores the description of a pod's data loss in a ConfigMap.
     ///

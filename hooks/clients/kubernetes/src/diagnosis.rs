@@ -8,7 +8,7 @@ use std::fmt;
 use k8s_openapi::api::apps::v1 as apps;
 use k8s_openapi::api::core::v1 as core;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use kube::api::{Api, ListParams};
+use kube::api::{Api, ListParams, LogParams};
 
 use crate::client::{Client, TIMEOUT};
 
@@ -295,6 +295,20 @@ impl Client {
         let mut findings = Vec::new();
         let _ = tokio::time::timeout(TIMEOUT, self.collect_findings(cluster, &mut findings)).await;
         findings
+    }
+
+    /// Whether one of the last lines of a container's log has one of `phrases`. A log that cannot be read has none.
+    pub async fn log_mentions(&self, pod: &str, container: &str, phrases: &[&str]) -> bool {
+        let api: Api<core::Pod> = Api::namespaced(self.api.clone(), &self.namespace);
+        let parameters = LogParams {
+            container: Some(container.to_owned()),
+            tail_lines: Some(3),
+            ..LogParams::default()
+        };
+        let log = self
+            .bounded(format!("Pod {pod}"), api.logs(pod, &parameters))
+            .await;
+        log.is_ok_and(|log| phrases.iter().any(|phrase| log.contains(phrase)))
     }
 
     async fn collect_findings(&self, cluster: &str, findings: &mut Vec<Finding>) {

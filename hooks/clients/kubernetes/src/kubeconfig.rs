@@ -1,14 +1,71 @@
 //! Loads the user's kubeconfig and selects a proxy as kubectl does.
 
 use std::net::IpAddr;
+use std::path::PathBuf;
+use std::sync::OnceLock;
 
 use http::Uri;
 use hyper_util::client::proxy::matcher::Matcher;
 use kube::config::{Config, KubeConfigOptions, Kubeconfig, KubeconfigError};
 
-/// The configuration of the current context.
-pub(crate) async fn load() -> Result<Config, KubeconfigError> {
-    let file = Kubeconfig::read()?;
+/// The values of kubectl's `--kubeconfig` and `--context` flags.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct Selection {
+    /// The file to read instead of `$KUBECONFIG` or `~/.kube/config`.
+    pub kubeconfig: Option<PathBuf>,
+    /// The context to use instead of the current one.
+    pub context: Option<String>,
+}
+
+static CURRENT: OnceLock<Selection> = OnceLock::new();
+
+impl Selection {
+    /// Applies to every later [`Client::connect`](crate::Client::connect) of this process. Only the first call counts.
+    pub fn make_current(self) {
+        let _ = CURRENT.set(self);
+    }
+
+    /// The selection of this process.
+    #[must_use]
+    pub fn current() -> Self {
+        CURRENT.get().cloned().unwrap_or_default()
+    }
+
+    fn read(&self) -> Result<Kubeconfig, KubeconfigError> {
+        let mut file = self
+            .kubeconfig
+            .as_ref()
+            .map_or_else(Kubeconfig::read, Kubeconfig::read_from)?;
+        file.current_context = self.context.clone().or(file.current_context);
+        Ok(file)
+    }
+}
+
+/// The configuration of the selected context.
+pub(crate) async fn load() -> Result<Config, String> {
+    let file = Selection::current()
+        .read()
+        .map_err(|error| error.to_string())?;
+    let names: Vec<_> = file
+        .contexts
+        .iter()
+        .map(|entry| entry.name.as_str())
+        .collect();
+    if let Some(context) = file
+        .current_context
+        .as_deref()
+        .filter(|context| !names.contains(context))
+    {
+        return Err(format!(
+            "context {context} does not exist; pass --context one of: {}",
+            names.join(", ")
+        ));
+    }
+    configure(file).await.map_err(|error| error.to_string())
+}
+
+async fn configure(file: Kubeconfig) -> Result<Config, KubeconfigError> {
     let explicit = proxy_url(&file);
     let mut config = Config::from_custom_kubeconfig(file, &KubeConfigOptions::default()).await?;
     // kube 5.0 compares NO_PROXY with the proxy's address instead of the server's.

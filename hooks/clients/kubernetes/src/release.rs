@@ -47,6 +47,12 @@ impl Revision {
         )
     }
 
+    /// The name of its top-level chart.
+    #[must_use]
+    pub fn chart(&self) -> Option<&str> {
+        self.record.pointer("/chart/metadata/name")?.as_str()
+    }
+
     fn read(secret: core::Secret) -> Result<Self> {
         let object = format!(
             "Secret {}",
@@ -128,32 +134,41 @@ impl Client {
     /// # Errors
     /// When there is no answer, or the record cannot be read.
     pub async fn newest_revision(&self, release: &str) -> Result<Option<Revision>> {
+        let Some((number, _)) = self.revisions(release).await?.pop() else {
+            return Ok(None);
+        };
+        let api: Api<core::Secret> = Api::namespaced(self.api.clone(), &self.namespace);
+        let name = format!("sh.helm.release.v1.{release}.v{number}");
+        let secret = self
+            .bounded(format!("Secret {name}"), api.get(&name))
+            .await?;
+        Revision::read(secret).map(Some)
+    }
+
+    /// The number and the status of each revision that Helm keeps, oldest first.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn revisions(&self, release: &str) -> Result<Vec<(u64, String)>> {
         let api: Api<core::Secret> = Api::namespaced(self.api.clone(), &self.namespace);
         let parameters = ListParams::default().labels(&format!("owner=helm,name={release}"));
         let object = format!("Helm Secrets of release {release}");
         // Metadata alone: the records hold all values of every revision.
         let list = self.bounded(object, api.list_metadata(&parameters)).await?;
-        let newest = list
+        let labels = list
             .items
-            .iter()
-            .filter_map(|item| {
-                let version = item
-                    .metadata
-                    .labels
-                    .as_ref()?
-                    .get("version")?
-                    .parse::<u64>()
-                    .ok()?;
-                Some((version, item.metadata.name.clone()?))
+            .into_iter()
+            .filter_map(|item| item.metadata.labels);
+        let mut revisions: Vec<_> = labels
+            .filter_map(|mut labels| {
+                Some((
+                    labels.get("version")?.parse().ok()?,
+                    labels.remove("status").unwrap_or_default(),
+                ))
             })
-            .max();
-        let Some((_, name)) = newest else {
-            return Ok(None);
-        };
-        let secret = self
-            .bounded(format!("Secret {name}"), api.get(&name))
-            .await?;
-        Revision::read(secret).map(Some)
+            .collect();
+        revisions.sort();
+        Ok(revisions)
     }
 
     /// Marks a revision failed, if its record is still the one that was read.

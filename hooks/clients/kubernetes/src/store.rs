@@ -223,6 +223,27 @@ impl Store {
         self.marks.insert(key.to_owned(), value);
     }
 
+    /// Sets an extra key of the lease now, and returns whether it has that value. A held lease is left alone, because its holder
+    /// would lose it.
+    ///
+    /// # Errors
+    /// As [`Store::write_lease`].
+    pub async fn mark_free_lease(&mut self, key: &str, value: &str) -> Result<bool, StoreFault> {
+        let lease = self.read_lease().await?;
+        if self.lease_mark(key) != Some(value) && lease.holder.is_none() {
+            self.lease
+                .replace(&self.client, &lease.version, |old| {
+                    Ok(old
+                        .clone()
+                        .into_iter()
+                        .chain([(key.to_owned(), value.to_owned())])
+                        .collect())
+                })
+                .await?;
+        }
+        Ok(self.lease_mark(key) == Some(value))
+    }
+
     /// The value of an extra key in the lease as last read or written.
     #[must_use]
     pub fn lease_mark(&self, key: &str) -> Option<&str> {

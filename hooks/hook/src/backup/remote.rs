@@ -1,17 +1,12 @@
 //! Runs a backup command for a release in a Job, which has the release's Secrets and PVC, and prints its log.
 
-use std::time::Duration;
-
-use midships_client_kubernetes::Client;
-use midships_client_kubernetes::job::manual::Run;
 use midships_engine::step::Problem;
 
 use super::arguments::{Backup, Place};
 use crate::input::arguments::Output;
-use crate::kubernetes::{connection, lookup};
+use crate::kubernetes::{connection, job_log, lookup};
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
-use crate::output::log;
 
 /// Returns `None` if the command names no release.
 pub fn run(command: &Backup) -> Option<Result<Exit, Failure>> {
@@ -101,48 +96,5 @@ async fn in_job(
             &format!("upgrade with {field}=true"),
         )
     })?;
-    log::complain(&format!("started Job {job}"));
-    follow(&client, &job).await
-}
-
-async fn follow(client: &Client, job: &str) -> Result<Exit, Failure> {
-    let (mut printed, mut reason, mut errors) = (0, String::new(), 0);
-    loop {
-        tokio::time::sleep(Duration::from_secs(1)).await;
-        let run = client.job_run(job).await;
-        errors = if run.is_ok() { 0 } else { errors + 1 };
-        match run {
-            Err(error) if errors > 10 => return Err(error.into()),
-            Ok(Run::Lost) => {
-                return Err(Failure::Crash(format!(
-                    "Job {job} was deleted, evicted or timed out"
-                )));
-            }
-            Ok(Run::Pending(why)) if why != reason => {
-                log::complain(&format!("waiting: {why}"));
-                reason = why;
-            }
-            Ok(Run::Started { log, exit_code }) => {
-                for line in log.lines().skip(printed) {
-                    log::say(line);
-                    printed += 1;
-                }
-                if let Some(code) = exit_code {
-                    let known = [
-                        Exit::Done,
-                        Exit::Failed,
-                        Exit::Refused,
-                        Exit::Stuck,
-                        Exit::Usage,
-                        Exit::Bug,
-                    ];
-                    return Ok(known
-                        .into_iter()
-                        .find(|exit| exit.code() == code)
-                        .unwrap_or(Exit::Crash));
-                }
-            }
-            Ok(Run::Pending(_)) | Err(_) => {}
-        }
-    }
+    job_log::follow(&client, &job).await
 }

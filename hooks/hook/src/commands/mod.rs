@@ -1,6 +1,8 @@
 //! The command line, and the commands that belong to no family.
 
+mod actions;
 mod count_nodes;
+mod doctor;
 mod make_password;
 mod place;
 mod plan;
@@ -10,12 +12,13 @@ mod status;
 mod unlock;
 mod watch;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::{Command, CommandFactory, FromArgMatches, Parser, Subcommand};
+use midships_client_kubernetes::Selection;
 use midships_engine::remedy::{Deployer, Deployment};
 
-use crate::input::arguments::{Phase, Source};
+use crate::input::arguments::{Named, Phase, Source};
 use crate::input::desired::is_offline;
 use crate::output::exit::Exit;
 use crate::output::log;
@@ -33,7 +36,19 @@ use crate::{backup, families, run};
 struct Arguments {
     #[command(subcommand)]
     action: Action,
+    /// Kubeconfig context to use
+    #[arg(long, global = true, value_name = "NAME", help_heading = CLUSTER)]
+    context: Option<String>,
+    /// Kubeconfig file to use
+    #[arg(long, global = true, value_name = "FILE", help_heading = CLUSTER)]
+    kubeconfig: Option<PathBuf>,
+    /// Namespace of the release [default: from the current kubeconfig context]
+    // Subcommands declare this flag too. Here it allows the position before the subcommand, as kubectl does.
+    #[arg(long, short, global = true, value_name = "NAMESPACE", help_heading = CLUSTER)]
+    namespace: Option<String>,
 }
+
+const CLUSTER: &str = "Cluster options";
 
 #[derive(Debug, Subcommand)]
 enum Action {
@@ -54,7 +69,11 @@ enum Action {
         source: Source,
     },
     /// List midships releases and their health.
-    Releases(releases::Releases),
+    Releases(releases::List),
+    /// Diagnose a release: list what is wrong, worst first, with commands to paste.
+    Doctor(doctor::Doctor),
+    /// Run the post-upgrade Job again, to repair a release or finish pending work.
+    Reconcile(Named),
     /// List the running and past operations of each release.
     Operations(releases::Releases),
     /// Show a release's topology: roles, replication links, lag and slots.
@@ -99,12 +118,25 @@ enum Action {
 
 /// The complete command line: the shared subcommands, then those of each family.
 fn command_line() -> Command {
-    families::add_commands(Arguments::command())
+    let command = families::add_commands(Arguments::command());
+    let own = std::env::args_os().next().unwrap_or_default();
+    if Path::new(&own)
+        .file_stem()
+        .is_some_and(|name| name == "kubectl-midships")
+    {
+        command.bin_name("kubectl midships")
+    } else {
+        command
+    }
 }
 
 /// Parses the command line and runs its command.
 pub fn dispatch() -> Result<Exit, clap::Error> {
     let matches = command_line().try_get_matches()?;
+    let mut selection = Selection::default();
+    selection.context = matches.get_one("context").cloned();
+    selection.kubeconfig = matches.get_one("kubeconfig").cloned();
+    selection.make_current();
     if is_offline() {
         Deployment::by(Deployer::ArgoCd).make_current();
     }
@@ -115,6 +147,8 @@ pub fn dispatch() -> Result<Exit, clap::Error> {
         Action::Run { phase, source } => run::run(phase, &source),
         Action::Plan { phase, source } => plan::plan(phase, &source),
         Action::Releases(arguments) => releases::list(&arguments),
+        Action::Doctor(arguments) => doctor::doctor(&arguments),
+        Action::Reconcile(arguments) => actions::reconcile(&arguments),
         Action::Operations(arguments) => releases::operations(&arguments),
         Action::Topology(arguments) => releases::topology(&arguments),
         Action::Status(arguments) => status::status(&arguments),
@@ -145,6 +179,52 @@ mod tests {
     fn families_add_subcommands_without_conflicts() {
         assert_eq!(command_line().get_about(), Arguments::command().get_about());
         command_line().debug_assert();
+    }
+
+    #[test]
+    fn kubectl_flags_and_the_release_are_accepted_everywhere() {
+        let commands = [
+            "releases r",
+            "operations r",
+            "doctor r",
+            "status r",
+            "status --release r",
+            "topology r",
+            "watch r",
+            "unlock r",
+            "reconcile r",
+            "backup list r",
+            "redis keys r",
+            "redis value r cart",
+            "rocketmq progress r",
+            "rabbitmq queues r",
+            "rabbitmq status --release r",
+        ];
+        let flags = "-n shop --context east --kubeconfig file";
+        for line in commands.into_iter().flat_map(|command| {
+            [
+                format!("x {command} {flags}"),
+                format!("x {flags} {command}"),
+            ]
+        }) {
+            let matches = command_line()
+                .try_get_matches_from(line.split(' '))
+                .unwrap_or_else(|error| panic!("{line}: {error}"));
+            let innermost =
+                std::iter::successors(Some(&matches), |it| it.subcommand().map(|it| it.1))
+                    .last()
+                    .unwrap();
+            assert_eq!(
+                innermost.get_one::<String>("namespace").unwrap(),
+                "shop",
+                "{line}"
+            );
+            assert_eq!(
+                matches.get_one::<String>("context").unwrap(),
+                "east",
+                "{line}"
+            );
+        }
     }
 
     #[test]

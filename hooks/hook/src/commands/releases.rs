@@ -7,7 +7,8 @@ use midships_client_kubernetes::Client;
 use midships_model::model::release_reference;
 use midships_questions_releases::operations::{Counted, Operations};
 use midships_questions_releases::releases::Unknown;
-use midships_questions_releases::{Place, Release, releases};
+use midships_questions_releases::summaries::{Check, Summary, summarize};
+use midships_questions_releases::{self as questions, Place, releases};
 use serde::Serialize;
 
 use crate::input::arguments::{Drawing, Output};
@@ -20,12 +21,28 @@ use crate::output::response::{draw, print};
 /// Which releases are listed.
 #[derive(Args, Debug)]
 pub struct Releases {
+    /// Show only this release
+    #[arg(value_name = "RELEASE")]
+    pub release: Option<String>,
     /// Where they are
     #[command(flatten)]
     pub whole: Whole,
     /// Output format
-    #[arg(long, value_enum, default_value_t = Output::Text)]
+    #[arg(long, short, value_enum, default_value_t = Output::Text)]
     pub output: Output,
+}
+
+/// Which releases are listed, and how their health is determined.
+#[derive(Args, Debug)]
+pub struct List {
+    #[command(flatten)]
+    releases: Releases,
+    /// Query the servers of every release [default: in a list of up to 16 releases, for up to 3 seconds]
+    #[arg(long)]
+    check: bool,
+    /// Use only Kubernetes objects
+    #[arg(long, conflicts_with = "check")]
+    quick: bool,
 }
 
 /// Where releases are looked for.
@@ -49,7 +66,7 @@ pub struct TopologyOf {
     #[arg(long, short, value_name = "NAMESPACE")]
     pub namespace: Option<String>,
     /// Output format
-    #[arg(long, value_enum, default_value_t = Drawing::Text)]
+    #[arg(long, short, value_enum, default_value_t = Drawing::Text)]
     pub output: Drawing,
 }
 
@@ -59,27 +76,52 @@ const ENDED: usize = 3;
 /// The releases that were found.
 #[derive(Serialize)]
 struct Listed {
-    releases: Vec<Release>,
+    releases: Vec<Summary>,
     problems: Vec<Problem>,
 }
 
 impl Told for Listed {
     fn text(&self) -> String {
-        let rows: Vec<[String; 5]> = self
+        let rows: Vec<[String; 7]> = self
             .releases
             .iter()
-            .map(|release| {
-                let pods = release.pods;
-                [
-                    release.namespace.clone(),
-                    release_reference(&release.chart, &release.name, &release.full_name),
-                    release.chart.clone(),
-                    format!("{:?}", release.health),
-                    or_nothing(pods.map(|pods| format!("{}/{}", pods.ready, pods.wanted))),
-                ]
-            })
+            .map(
+                |Summary {
+                     release,
+                     source,
+                     cause,
+                     pending,
+                     ..
+                 }| {
+                    let pods = release.pods;
+                    let pending = (!pending.is_empty()).then(|| pending.join(", "));
+                    [
+                        release.namespace.clone(),
+                        release_reference(&release.chart, &release.name, &release.full_name),
+                        release.chart.clone(),
+                        format!("{:?}", release.health),
+                        or_nothing(pods.map(|pods| format!("{}/{}", pods.ready, pods.wanted))),
+                        format!("{source:?}"),
+                        cause
+                            .iter()
+                            .chain(&pending)
+                            .map(String::as_str)
+                            .collect::<Vec<_>>()
+                            .join("; "),
+                    ]
+                },
+            )
             .collect();
-        let columns = ["NAMESPACE", "RELEASE", "CHART", "HEALTH", "PODS"].map(Column::Text);
+        let columns = [
+            "NAMESPACE",
+            "RELEASE",
+            "CHART",
+            "HEALTH",
+            "PODS",
+            "SOURCE",
+            "DETAILS",
+        ]
+        .map(Column::Text);
         with_problems(table(columns, &rows), &self.problems)
     }
 
@@ -93,14 +135,26 @@ fn problem(Unknown { part, why }: Unknown) -> Problem {
 }
 
 /// Lists the releases of a namespace, or of all.
-pub fn list(arguments: &Releases) -> Exit {
+pub fn list(arguments: &List) -> Exit {
+    let check = match (arguments.check, arguments.quick) {
+        (true, _) => Check::Always,
+        (_, true) => Check::Never,
+        _ => Check::IfFast,
+    };
     run_command(async {
-        let (_, found) = found(&arguments.whole).await?;
-        Ok(print(&found, arguments.output))
+        let (person, found) = found(&arguments.releases).await?;
+        let found = summarize(&person, found, check).await;
+        let listed = Listed {
+            releases: found.releases,
+            problems: found.unknown.into_iter().map(problem).collect(),
+        };
+        Ok(print(&listed, arguments.releases.output))
     })
 }
 
-async fn found(whole: &Whole) -> Result<(Person, Listed), String> {
+async fn found(
+    Releases { release, whole, .. }: &Releases,
+) -> Result<(Person, questions::Releases), String> {
     let client = Client::connect(whole.namespace.as_deref()).await;
     let client = client.map_err(|error| error.to_string())?;
     let namespace = client.namespace().to_owned();
@@ -111,11 +165,24 @@ async fn found(whole: &Whole) -> Result<(Person, Listed), String> {
     found.releases.sort_by(|one, other| {
         (&one.namespace, &one.full_name).cmp(&(&other.namespace, &other.full_name))
     });
-    let listed = Listed {
-        releases: found.releases,
-        problems: found.unknown.into_iter().map(problem).collect(),
-    };
-    Ok((person, listed))
+    if let Some(name) = release {
+        found.releases.retain(|it| {
+            [
+                &it.name,
+                &it.full_name,
+                &format!("{}/{}", it.name, it.full_name),
+            ]
+            .contains(&name)
+        });
+        if found.releases.is_empty() {
+            let why = "was not found; check the name and --namespace".to_owned();
+            found.unknown.push(Unknown {
+                part: format!("release {name}"),
+                why,
+            });
+        }
+    }
+    Ok((person, found))
 }
 
 /// The operations of a release.
@@ -201,7 +268,7 @@ fn counted(Counted { done, total, unit }: &Counted) -> String {
 /// Lists what operations do and did, of the releases of a namespace or of all.
 pub fn operations(arguments: &Releases) -> Exit {
     run_command(async {
-        let (person, listed) = found(&arguments.whole).await?;
+        let (person, listed) = found(arguments).await?;
         let all = listed.releases.into_iter().map(|release| {
             let place = Place {
                 namespace: release.namespace.clone(),
@@ -215,7 +282,7 @@ pub fn operations(arguments: &Releases) -> Exit {
         });
         let mut told = AllOperated {
             releases: Vec::new(),
-            problems: listed.problems,
+            problems: listed.unknown.into_iter().map(problem).collect(),
         };
         for (namespace, release, found) in join_all(all).await {
             match found {

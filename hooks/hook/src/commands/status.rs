@@ -4,9 +4,11 @@ use clap::Args;
 use midships_client_kubernetes::{Store, degradation};
 use midships_engine::journal;
 use midships_engine::world::LeaseRecord;
+use midships_questions_releases::Place;
+use midships_questions_releases::doctor::{Depth, examine_to};
 
 use crate::kubernetes::connection::run_command;
-use crate::kubernetes::lookup::{self, GUARD_JOURNAL, RESTORE_JOURNAL, absent, read};
+use crate::kubernetes::lookup::{self, GUARD_JOURNAL, Person, RESTORE_JOURNAL, absent, read};
 use crate::output::exit::Exit;
 use crate::output::log;
 
@@ -14,8 +16,11 @@ use crate::output::log;
 #[derive(Args, Debug)]
 pub struct Status {
     /// Helm release name
-    #[arg(long, value_name = "NAME")]
-    pub release: String,
+    #[arg(value_name = "RELEASE", required_unless_present = "release")]
+    name: Option<String>,
+    /// The same as RELEASE
+    #[arg(long, value_name = "NAME", conflicts_with = "name")]
+    release: Option<String>,
     /// Namespace of the release [default: from the current kubeconfig context]
     #[arg(long, short, value_name = "NAMESPACE")]
     pub namespace: Option<String>,
@@ -24,8 +29,13 @@ pub struct Status {
 /// Prints the journal of each cluster of a release.
 pub fn status(arguments: &Status) -> Exit {
     run_command(async {
-        let Some(text) = describe(arguments).await? else {
-            log::complain(&absent(&arguments.release));
+        let release = arguments
+            .name
+            .as_deref()
+            .or(arguments.release.as_deref())
+            .unwrap_or_default();
+        let Some(text) = describe(arguments.namespace.as_deref(), release).await? else {
+            log::complain(&absent(release));
             return Ok(Exit::Refused);
         };
         log::say(&text);
@@ -33,8 +43,11 @@ pub fn status(arguments: &Status) -> Exit {
     })
 }
 
-async fn describe(arguments: &Status) -> Result<Option<String>, Box<dyn std::error::Error>> {
-    let (client, found) = lookup::find(arguments.namespace.as_deref(), &arguments.release).await?;
+async fn describe(
+    namespace: Option<&str>,
+    release: &str,
+) -> Result<Option<String>, Box<dyn std::error::Error>> {
+    let (client, found) = lookup::find(namespace, release).await?;
     let mut parts = Vec::new();
     for full_name in &found {
         let (stored, lease) = read(&client, full_name).await?;
@@ -67,6 +80,25 @@ async fn describe(arguments: &Status) -> Result<Option<String>, Box<dyn std::err
             .flat_map(|map| &map.data)
             .filter(|(key, _)| key.starts_with(degradation::LOSS_PREFIX));
         parts.extend(losses.map(|(_, text)| format!("DATA LOSS: {text}")));
+        let place = Place {
+            namespace: client.namespace().to_owned(),
+            full_name: full_name.clone(),
+        };
+        // A transfer's journal belongs to no release of its own, and the caller may be allowed to read only ConfigMaps.
+        let diagnosis = Box::pin(examine_to(&Person(client.clone()), &place, Depth::Objects))
+            .await
+            .unwrap_or_default();
+        let pending = diagnosis
+            .findings
+            .iter()
+            .filter(|finding| finding.is_pending());
+        parts.extend(pending.map(|finding| {
+            format!(
+                "PENDING: {}: {}",
+                finding.title,
+                finding.evidence.join("; ")
+            )
+        }));
     }
     Ok((!parts.is_empty()).then(|| parts.join("\n\n")))
 }

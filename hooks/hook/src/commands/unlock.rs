@@ -73,7 +73,8 @@ pub fn unlock(arguments: &Unlock) -> Exit {
 }
 
 async fn unlocked(arguments: &Unlock) -> Result<String, End> {
-    let release = &arguments.release;
+    // Helm locks a release with all its subcharts.
+    let release = arguments.release.split('/').next().unwrap_or_default();
     let clock = Clock::start();
     let client = Client::connect(arguments.namespace.as_deref()).await?;
     let Some(revision) = client.newest_revision(release).await? else {

@@ -25,6 +25,17 @@ pub struct Access {
     pub tls: Option<PathBuf>,
 }
 
+/// Selects a release.
+#[derive(Args, Debug)]
+pub struct Named {
+    /// Helm release name
+    #[arg(value_name = "RELEASE")]
+    pub release: String,
+    /// Namespace of the release [default: from the current kubeconfig context]
+    #[arg(long, short, value_name = "NAMESPACE")]
+    pub namespace: Option<String>,
+}
+
 /// When Helm runs an operation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum Phase {

@@ -103,21 +103,23 @@ impl Api for Person {
         request: http::Request<Vec<u8>>,
     ) -> Result<T, Refusal> {
         let answer = self.0.request(object, request).await;
-        answer.map_err(|error| Refusal {
-            status: match error {
-                Error::Refused { code, .. } => code,
-                _ => 502,
-            },
-            detail: error.to_string(),
-        })
+        Ok(answer?)
+    }
+
+    fn client(&self, namespace: &str) -> Option<Client> {
+        Some(self.0.in_namespace(namespace))
+    }
+
+    fn is_in_cluster(&self) -> bool {
+        Client::is_in_cluster()
     }
 }
 
-/// Finds a release and runs a query against its servers.
-pub fn query(
+/// Finds the one cluster of a release and runs a command for it.
+pub fn with_release(
     namespace: Option<&str>,
     release: &str,
-    run: impl AsyncFnOnce(&Family, &Access) -> Result<Exit, Refusal>,
+    run: impl AsyncFnOnce(&Person, &Place) -> Result<Exit, Refusal>,
 ) -> Exit {
     run_command(async {
         let (client, found) = find(namespace, release).await?;
@@ -141,11 +143,41 @@ pub fn query(
             namespace: client.namespace().to_owned(),
             full_name,
         };
-        let reached = families::access(&Person(client), &place).await;
-        let (family, access) = reached.map_err(|refusal| refusal.detail)?;
-        Ok(run(family, &access)
+        Ok(run(&Person(client), &place)
             .await
             .map_err(|refusal| refusal.detail)?)
+    })
+}
+
+/// Finds a release and runs a query against its servers.
+pub fn query(
+    namespace: Option<&str>,
+    release: &str,
+    run: impl AsyncFnOnce(&Family, &Access) -> Result<Exit, Refusal>,
+) -> Exit {
+    with_release(namespace, release, async |person, place| {
+        let (family, access) = Box::pin(families::access(person, place)).await?;
+        run(family, &access).await
+    })
+}
+
+/// Like [`query`], for a query of the family that has `chart`.
+pub fn query_family(
+    chart: &str,
+    namespace: Option<&str>,
+    release: &str,
+    run: impl AsyncFnOnce(&Access) -> Result<Exit, Refusal>,
+) -> Exit {
+    query(namespace, release, async |family, access| {
+        if family.charts.contains(&chart) {
+            return run(access).await;
+        }
+        let wanted = families::of_chart(chart).map_or(chart, |family| family.name);
+        log::complain(&format!(
+            "release {release} runs {}, not {wanted}",
+            family.name
+        ));
+        Ok(Exit::Usage)
     })
 }
 

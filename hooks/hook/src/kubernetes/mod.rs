@@ -2,4 +2,5 @@
 
 pub mod admission;
 pub mod connection;
+pub mod job_log;
 pub mod lookup;

@@ -1,7 +1,8 @@
 //! The ordered list of stages for each trigger of a Job, and what each stage does.
 
 use midships_client_kubernetes::dynamic::Kind;
-use midships_client_kubernetes::{Client, Reason, Store};
+use midships_client_kubernetes::{Client, Reason, Store, degradation};
+use midships_engine::journal::hash;
 use midships_engine::remedy::Remedy::Reapply;
 use midships_operations_guards::{Rollout, Snapshot, Stage as Guard, undrained};
 
@@ -90,6 +91,7 @@ const POST_UPGRADE: &[Stage] = &[
     |run| run.release.clean_up(run.access, run.phase),
     await_components,
     record_success,
+    record_reconciled,
     check_zones,
 ];
 
@@ -132,6 +134,8 @@ struct Run<'a> {
     access: &'a Access,
     clock: Clock,
     file: File,
+    /// The hash of `desired.json` when the run started. A later apply updates the mounted file.
+    digest: String,
     release: Box<dyn Release>,
     /// Absent for [`OPERATION`], whose stages do not use it.
     installation: Option<Installation>,
@@ -140,6 +144,7 @@ struct Run<'a> {
 impl<'a> Run<'a> {
     fn start(phase: Phase, source: &'a Source, clock: Clock) -> Result<Self, Failure> {
         let mut file = File::read(&source.desired)?;
+        let digest = hash(&std::fs::read_to_string(&source.desired).unwrap_or_default());
         let release = families::release(&file)?;
         let mut installation = None;
         if let Some(desired) = families::cluster(&file).filter(|_| phase != Phase::Delete) {
@@ -155,6 +160,7 @@ impl<'a> Run<'a> {
             access: &source.access,
             clock,
             file,
+            digest,
             release,
             installation,
         })
@@ -441,6 +447,27 @@ fn record_success(run: &Run<'_>) -> Result<(), Failure> {
             if undrained.is_empty() && rollout.rendering.records_success {
                 let patch = serde_json::json!({"data": {"time": jiff::Timestamp::now().to_string()}});
                 client.objects(Kind::CONFIG_MAP).patch(&rollout.object("synced"), patch).await?;
+            }
+            Ok(())
+        },
+    )
+}
+
+/// `doctor` compares this with the applied values to tell that hooks were skipped, also without alerts.
+fn record_reconciled(run: &Run<'_>) -> Result<(), Failure> {
+    run.request(
+        |_| true,
+        async |client, rollout, _| {
+            let mut store = Store::new(client.clone(), &rollout.desired.full_name);
+            for _ in 0..20 {
+                if store
+                    .mark_free_lease(degradation::RECONCILED, &run.digest)
+                    .await
+                    == Ok(true)
+                {
+                    break;
+                }
+                tokio::time::sleep(std::time::Duration::from_millis(500)).await;
             }
             Ok(())
         },

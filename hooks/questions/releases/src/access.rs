@@ -1,11 +1,8 @@
 //! The addresses and credentials of a release's servers.
 //!
-//! Servers are reached only at the pod IPs that the API server reports, whatever addresses they advertise. Secrets are read
-//! with the caller's permissions.
+//! Secrets are read with the caller's permissions.
 
 use std::collections::BTreeMap;
-use std::io;
-use std::net::{IpAddr, SocketAddr};
 
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use midships_client_rocketmq::Authorities;
@@ -17,6 +14,7 @@ use serde_json::Value;
 
 use crate::api::{Api, Place, Refusal, Result, get, path};
 use crate::details::component_of;
+use crate::places::Places;
 
 /// The values field that names the Secret with the CA certificate.
 pub(crate) const TLS_SECRET: &str = "/tls/secretName";
@@ -26,6 +24,7 @@ pub struct Access {
     pub(crate) desired: Desired<Value>,
     pods: Vec<Pod>,
     secrets: BTreeMap<String, Secret>,
+    places: Places,
 }
 
 impl Access {
@@ -35,6 +34,7 @@ impl Access {
         desired: Desired<Value>,
         pods: Vec<Pod>,
         mut secret_names: Vec<String>,
+        places: Places,
     ) -> Result<Self> {
         let mut secrets = BTreeMap::new();
         secret_names.retain(|name| !name.is_empty());
@@ -47,11 +47,12 @@ impl Access {
             desired,
             pods,
             secrets,
+            places,
         })
     }
 
     pub(crate) fn places(&self) -> Places {
-        Places::of(&self.pods)
+        self.places.clone()
     }
 
     /// `POD:PORT` for each pod of a component.
@@ -109,41 +110,6 @@ pub(crate) fn text<'a>(values: &'a Value, pointer: &str) -> &'a str {
         .unwrap_or_default()
 }
 
-/// The pods of a release that are there, by their names.
-#[derive(Clone, Debug)]
-pub(crate) struct Places(BTreeMap<String, IpAddr>);
-
-impl Places {
-    fn of(pods: &[Pod]) -> Self {
-        let places = pods.iter().filter_map(|pod| {
-            let address = pod.status.as_ref()?.pod_ip.as_ref()?.parse().ok()?;
-            Some((pod.metadata.name.clone()?, address))
-        });
-        Self(places.collect())
-    }
-
-    /// Where `host:port` leads: a host is the address of a pod, or a name that begins with that of a pod or of its `StatefulSet` of one.
-    pub(crate) fn find(&self, address: &str) -> io::Result<String> {
-        let found = address.rsplit_once(':').and_then(|(host, port)| {
-            let host = host.trim_matches(['[', ']']);
-            let first = host.split('.').next().unwrap_or_default();
-            let named = [first.to_owned(), format!("{first}-0")];
-            let own = host
-                .parse()
-                .ok()
-                .filter(|host| self.0.values().any(|own| own == host));
-            let own = own.or_else(|| named.iter().find_map(|name| self.0.get(name).copied()))?;
-            Some(SocketAddr::new(own, port.parse().ok()?).to_string())
-        });
-        found.ok_or_else(|| {
-            io::Error::new(
-                io::ErrorKind::PermissionDenied,
-                "the address does not belong to a pod of this release",
-            )
-        })
-    }
-}
-
 /// The text under a key of a Secret.
 fn key(secret: &Secret, name: &str, key: &str) -> Result<String> {
     let content = secret.data.as_ref().and_then(|data| data.get(key));
@@ -161,46 +127,6 @@ fn key(secret: &Secret, name: &str, key: &str) -> Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn addresses_lead_to_pods_of_the_release_or_to_nobody() {
-        let places = Places(
-            [
-                ("shop-server-0".to_owned(), "10.0.0.7".parse().unwrap()),
-                (
-                    "shop-broker-1-master-0".to_owned(),
-                    "fd00::7".parse().unwrap(),
-                ),
-            ]
-            .into(),
-        );
-        for (address, expected) in [
-            ("10.0.0.7:6379", "10.0.0.7:6379"),
-            ("shop-server-0:6379", "10.0.0.7:6379"),
-            (
-                "shop-server-0.shop-servers.shop.svc.cluster.local:6379",
-                "10.0.0.7:6379",
-            ),
-            (
-                "shop-broker-1-master.shop.svc.cluster.local:10911",
-                "[fd00::7]:10911",
-            ),
-            ("[fd00::7]:10911", "[fd00::7]:10911"),
-        ] {
-            assert_eq!(places.find(address).unwrap(), expected, "{address}");
-        }
-        for wrong in [
-            "10.0.0.8:6379",
-            "169.254.169.254:80",
-            "localhost:6379",
-            "other-server-0.a:1",
-            "shop-server-0",
-            "shop-server-0:x",
-            "",
-        ] {
-            assert!(places.find(wrong).is_err(), "{wrong}");
-        }
-    }
 
     #[test]
     fn a_secret_without_the_key_is_named_and_not_shown() {

@@ -2,6 +2,7 @@
 
 use http::Request;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use midships_client_kubernetes::{Client, Error};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use snafu::Snafu;
@@ -14,6 +15,16 @@ pub trait Api: Sync {
         object: &str,
         request: Request<Vec<u8>>,
     ) -> impl Future<Output = Result<T>> + Send;
+
+    /// A client with the same rights, for port-forwarding and for commands in pods. Without one, servers are reached only directly.
+    fn client(&self, _namespace: &str) -> Option<Client> {
+        None
+    }
+
+    /// Whether this process runs in the cluster, so that pod IPs cannot belong to unrelated hosts.
+    fn is_in_cluster(&self) -> bool {
+        true
+    }
 }
 
 /// Why there is no answer.
@@ -54,6 +65,18 @@ impl Refusal {
         Self {
             status: 502,
             detail,
+        }
+    }
+}
+
+impl From<Error> for Refusal {
+    fn from(error: Error) -> Self {
+        Self {
+            status: match error {
+                Error::Refused { code, .. } => code,
+                _ => 502,
+            },
+            detail: error.to_string(),
         }
     }
 }

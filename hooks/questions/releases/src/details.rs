@@ -190,7 +190,7 @@ pub struct JobDetails {
 }
 
 /// The `ConfigMap`s that say what is desired of a release.
-async fn maps_of(api: &impl Api, place: &Place) -> Result<Vec<ConfigMap>> {
+pub(crate) async fn maps_of(api: &impl Api, place: &Place) -> Result<Vec<ConfigMap>> {
     let labels = format!("{CLUSTER}={},{OF_HOOKS}", place.full_name);
     objects(api, ("/api/v1", "configmaps"), &place.namespace, &labels).await
 }
@@ -205,7 +205,7 @@ fn told<'a>(maps: &'a [ConfigMap], place: &Place, ends: &[&str]) -> Option<&'a C
 }
 
 /// The one that tells of the release that stands.
-fn standing<'a>(maps: &'a [ConfigMap], place: &Place) -> Result<&'a ConfigMap> {
+pub(crate) fn standing<'a>(maps: &'a [ConfigMap], place: &Place) -> Result<&'a ConfigMap> {
     told(maps, place, &STANDING).ok_or_else(|| {
         let Place {
             namespace,
@@ -344,7 +344,7 @@ pub async fn objects<T: DeserializeOwned + k8s_openapi::Metadata<Ty = ObjectMeta
     Ok(objects)
 }
 
-fn desired_of(map: &ConfigMap) -> Result<Desired<Value>> {
+pub(crate) fn desired_of(map: &ConfigMap) -> Result<Desired<Value>> {
     let name = map.metadata.name.as_deref().unwrap_or_default();
     let text = map.data.as_ref().and_then(|data| data.get("desired.json"));
     let text = text.map_or("", String::as_str);
@@ -428,9 +428,6 @@ fn of_pod(pod: &Pod) -> PodDetails {
     } else {
         waits.or(phase).unwrap_or_else(|| "Unknown".to_owned())
     };
-    let mut conditions = status
-        .into_iter()
-        .flat_map(|status| status.conditions.iter().flatten());
     PodDetails {
         name: name_of(&pod.metadata),
         uid: pod.metadata.uid.clone().unwrap_or_default(),
@@ -438,8 +435,7 @@ fn of_pod(pod: &Pod) -> PodDetails {
         node: spec.and_then(|spec| spec.node_name.clone()),
         address: status.and_then(|status| status.pod_ip.clone()),
         state,
-        is_ready: conditions
-            .any(|condition| condition.type_ == "Ready" && condition.status == "True"),
+        is_ready: has_condition(pod, "Ready"),
         restarts: containers().map(|container| container.restart_count).sum(),
         started: status
             .and_then(|status| status.start_time.as_ref())
@@ -456,6 +452,15 @@ fn of_pod(pod: &Pod) -> PodDetails {
             .map(|container| container.name.clone())
             .collect(),
     }
+}
+
+/// Whether a condition of a pod is true.
+pub(crate) fn has_condition(pod: &Pod, kind: &str) -> bool {
+    let mut conditions = pod
+        .status
+        .iter()
+        .flat_map(|status| status.conditions.iter().flatten());
+    conditions.any(|condition| condition.type_ == kind && condition.status == "True")
 }
 
 /// The names of a pod's running containers, with init containers last.

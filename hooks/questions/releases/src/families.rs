@@ -4,10 +4,15 @@ pub mod rabbitmq;
 pub mod redis;
 pub mod rocketmq;
 
+use k8s_openapi::api::core::v1::Pod;
+use midships_model::desired::Desired;
+use serde_json::Value;
+
 use crate::access::Access;
 use crate::api::{Api, Place, Refusal, Result};
-use crate::details::{desired, pods_of};
+use crate::details::{CLUSTER, component_of, desired, objects, pods_of};
 use crate::family::Family;
+use crate::places::Places;
 
 /// All families.
 pub const FAMILIES: &[Family] = &[rocketmq::FAMILY, redis::FAMILY, rabbitmq::FAMILY];
@@ -34,13 +39,45 @@ pub fn is_operation_chart(chart: &str) -> bool {
 /// When the caller may not read the release, its pods or its Secrets, or the chart has no servers.
 pub async fn access(api: &impl Api, place: &Place) -> Result<(&'static Family, Access)> {
     let (desired, pods) = futures::join!(desired(api, place), pods_of(api, place));
-    let (desired, pods) = (desired?, pods?);
+    reach(api, place, desired?, pods?).await
+}
+
+/// Like [`access`], for a release whose objects have been read.
+pub(crate) async fn reach(
+    api: &impl Api,
+    place: &Place,
+    desired: Desired<Value>,
+    mut pods: Vec<Pod>,
+) -> Result<(&'static Family, Access)> {
     let chart = &desired.chart;
     let family = of_chart(chart)
         .ok_or_else(|| Refusal::absent(format!("chart {chart} has no servers to query")))?;
+    let entrance = (family.entrance)(&desired.values);
+    if let Some(neighbor) = (family.neighbor)(&desired) {
+        let theirs = pods_of(api, &neighbor).await?.into_iter();
+        pods.extend(
+            theirs.filter(|pod| component_of(&pod.metadata).as_deref() == Some(entrance.0)),
+        );
+    }
+    let outside = &desired.values["outside"];
+    let mut services = Vec::new();
+    if outside["type"]
+        .as_str()
+        .is_some_and(|kind| kind != "ClusterIP")
+        || outside["nodePorts"] == true
+        || outside["loadBalancers"] == true
+    {
+        let labels = format!("{CLUSTER}={}", place.full_name);
+        // Without this right, servers are still reached under their pod names.
+        services = objects(api, ("/api/v1", "services"), &place.namespace, &labels)
+            .await
+            .unwrap_or_default();
+    }
+    let mut places = Places::of(&pods, &services);
+    places.choose_route(api, &pods, entrance).await?;
     let secrets = (family.secrets)(&desired);
     Ok((
         family,
-        Access::read(api, place, desired, pods, secrets).await?,
+        Access::read(api, place, desired, pods, secrets, places).await?,
     ))
 }

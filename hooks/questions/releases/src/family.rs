@@ -7,7 +7,7 @@ use serde::{Serialize, Serializer};
 use serde_json::Value;
 
 use crate::access::Access;
-use crate::api::{Refusal, Result};
+use crate::api::{Place, Refusal, Result};
 
 /// Queries a release's servers.
 pub type Query = for<'a> fn(&'a Access) -> LocalBoxFuture<'a, Result<Report>>;
@@ -24,6 +24,10 @@ pub struct Family {
     pub operation_charts: &'static [&'static str],
     /// Names the Secrets that queries need. Empty names are ignored.
     pub secrets: fn(&Desired<Value>) -> Vec<String>,
+    /// The component and port on which the route to the servers is tried.
+    pub(crate) entrance: fn(&Value) -> (&'static str, u16),
+    /// Another release whose pods queries need too.
+    pub(crate) neighbor: fn(&Desired<Value>) -> Option<Place>,
     /// Reports the servers and their roles.
     pub topology: Query,
     /// Further queries without parameters. Each becomes a console endpoint.

@@ -7,13 +7,16 @@ pub mod access;
 pub mod api;
 pub mod backup_jobs;
 pub mod details;
+pub mod doctor;
 pub mod families;
 pub mod family;
 pub mod operations;
 mod partial;
+mod places;
 pub mod releases;
 pub mod scheduled;
 pub mod servers;
+pub mod summaries;
 
 pub use api::{Api, Place, Refusal, Result};
 pub use details::{Details, details};

@@ -133,7 +133,7 @@ pub async fn of_release(api: &impl Api, place: &Place) -> Result<Operations> {
     Ok(told(&stored(journal?), holder))
 }
 
-fn stored(map: ConfigMap) -> Stored {
+pub(crate) fn stored(map: ConfigMap) -> Stored {
     Stored {
         version: map.metadata.resource_version.unwrap_or_default(),
         data: map.data.unwrap_or_default(),
@@ -141,7 +141,7 @@ fn stored(map: ConfigMap) -> Stored {
 }
 
 /// What a journal tells.
-fn told(stored: &Stored, holder: Option<String>) -> Operations {
+pub(crate) fn told(stored: &Stored, holder: Option<String>) -> Operations {
     match Journal::verify(stored) {
         Ok(journal) => Operations {
             open: journal.open().map(|open| plan(open, journal.note())),

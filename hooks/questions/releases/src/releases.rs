@@ -290,7 +290,7 @@ fn worst(jobs: &[Job]) -> BTreeMap<Key, Health> {
 ///
 /// Self-healing Jobs also run on healthy releases, so a running one is ignored. Kubernetes keeps a failed one after later runs succeed,
 /// so it counts only while it is the latest result.
-fn job_health(full_name: &str, jobs: &[&Job]) -> Option<Health> {
+pub(crate) fn job_health(full_name: &str, jobs: &[&Job]) -> Option<Health> {
     let has_unscheduled = |state| {
         jobs.iter()
             .any(|job| state_of(job) == state && !is_scheduled_job(full_name, job_name(job)))

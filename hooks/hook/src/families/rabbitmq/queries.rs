@@ -38,7 +38,10 @@ pub enum Query {
 #[derive(Args, Debug)]
 pub struct Target {
     /// Helm release name. Pod IPs and credentials are read from Kubernetes
-    #[arg(long, value_name = "NAME", required_unless_present = "nodes", conflicts_with_all = ["nodes", "credentials"])]
+    #[arg(value_name = "RELEASE", required_unless_present_any = ["nodes", "release"], conflicts_with_all = ["nodes", "credentials"])]
+    name: Option<String>,
+    /// The same as RELEASE
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["name", "nodes", "credentials"])]
     release: Option<String>,
     /// Namespace of the release [default: from the current kubeconfig context]
     #[arg(long, short, value_name = "NAMESPACE", conflicts_with = "nodes")]
@@ -50,7 +53,7 @@ pub struct Target {
     #[arg(long, value_name = "DIRECTORY")]
     credentials: Option<PathBuf>,
     /// Output format
-    #[arg(long, value_enum, default_value_t = Output::Text)]
+    #[arg(long, short, value_enum, default_value_t = Output::Text)]
     output: Output,
 }
 
@@ -58,18 +61,12 @@ impl Query {
     /// Runs the query and prints the result.
     pub fn run(&self) -> Exit {
         let (Self::Status(target) | Self::Queues { target, .. }) = self;
-        if let Some(release) = &target.release {
-            return lookup::query(
+        if let Some(release) = target.name.as_ref().or(target.release.as_ref()) {
+            return lookup::query_family(
+                midships_model::rabbitmq::CHART,
                 target.namespace.as_deref(),
                 release,
-                async |family, access| {
-                    if !family.charts.contains(&midships_model::rabbitmq::CHART) {
-                        log::complain(&format!(
-                            "--release: {release} runs {}, not RabbitMQ",
-                            family.name
-                        ));
-                        return Ok(Exit::Usage);
-                    }
+                async |access| {
                     let (client, scope) = connect(access)?;
                     Ok(self.ask(&client, &scope).await)
                 },

@@ -24,7 +24,7 @@ pub enum Question {
         #[command(flatten)]
         asked: Asked,
         /// Output format
-        #[arg(long, value_enum, default_value_t = Drawing::Text)]
+        #[arg(long, short, value_enum, default_value_t = Drawing::Text)]
         output: Drawing,
     },
     /// Show the slot and key distribution across the shards of a cluster.
@@ -59,9 +59,9 @@ pub enum Question {
     },
     /// Show a key's type, TTL, encoding, memory usage and a preview of its value.
     Value {
-        /// Key name, escaped as in the output of `keys`
-        #[arg(value_name = "KEY", value_parser = bytes)]
-        key: Bytes,
+        /// Key name, escaped as in the output of `keys`. With --servers, omit RELEASE
+        #[arg(value_name = "KEY", index = 2)]
+        key: Option<String>,
         /// Connection and output options
         #[command(flatten)]
         common: Common,
@@ -110,9 +110,9 @@ pub enum Question {
     },
     /// Delete a key. Requires `--write`.
     Delete {
-        /// Key name, escaped as in the output of `keys`
-        #[arg(value_name = "KEY", value_parser = bytes)]
-        key: Bytes,
+        /// Key name, escaped as in the output of `keys`. With --servers, omit RELEASE
+        #[arg(value_name = "KEY", index = 2)]
+        key: Option<String>,
         /// Connection and output options
         #[command(flatten)]
         common: Common,
@@ -122,9 +122,9 @@ pub enum Question {
     },
     /// Set a key's TTL. Requires `--write`.
     Expire {
-        /// Key name, escaped as in the output of `keys`
-        #[arg(value_name = "KEY", value_parser = bytes)]
-        key: Bytes,
+        /// Key name, escaped as in the output of `keys`. With --servers, omit RELEASE
+        #[arg(value_name = "KEY", index = 2)]
+        key: Option<String>,
         /// TTL in seconds
         #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=3_155_760_000))]
         seconds: u64,
@@ -138,6 +138,38 @@ pub enum Question {
 }
 
 impl Question {
+    /// The release, unless addresses are given, and the key, which is empty for a query without one. With `--servers`, the first
+    /// positional argument is the key.
+    pub fn subject(&self) -> Result<(Option<&str>, Bytes), String> {
+        let Asked {
+            release,
+            servers,
+            credentials,
+            sentinel_credentials,
+            tls,
+            ..
+        } = self.asked();
+        let (mut release, mut key) = (release.as_deref(), "");
+        if let Self::Value { key: second, .. }
+        | Self::Delete { key: second, .. }
+        | Self::Expire { key: second, .. } = self
+        {
+            let given = second
+                .as_deref()
+                .or_else(|| release.take_if(|_| !servers.is_empty()));
+            key = given.ok_or("KEY is missing; pass RELEASE KEY, or KEY with --servers")?;
+        }
+        if release.is_some()
+            && (!servers.is_empty()
+                || credentials.is_some()
+                || sentinel_credentials.is_some()
+                || tls.is_some())
+        {
+            return Err("RELEASE cannot be combined with --servers, --credentials or --tls; pass either a release or addresses".to_owned());
+        }
+        Ok((release, bytes(key).map_err(|why| format!("KEY: {why}"))?))
+    }
+
     /// Whom it asks.
     pub fn asked(&self) -> &Asked {
         match self {
@@ -161,15 +193,21 @@ pub struct Common {
     #[command(flatten)]
     pub asked: Asked,
     /// Output format
-    #[arg(long, value_enum, default_value_t = Output::Text)]
+    #[arg(long, short, value_enum, default_value_t = Output::Text)]
     pub output: Output,
 }
 
 /// Connection and authentication options.
 #[derive(Args, Debug)]
 pub struct Asked {
+    /// Helm release name. Pods and credentials are read from Kubernetes
+    #[arg(value_name = "RELEASE", index = 1, required_unless_present = "servers")]
+    pub release: Option<String>,
+    /// Namespace of the release [default: from the current kubeconfig context]
+    #[arg(long, short, value_name = "NAMESPACE")]
+    pub namespace: Option<String>,
     /// Server or Sentinel addresses (repeatable). One is enough: the rest are discovered
-    #[arg(long, required = true, value_delimiter = ',', value_parser = address, value_name = "HOST:PORT[,HOST:PORT]")]
+    #[arg(long, value_delimiter = ',', value_parser = address, value_name = "HOST:PORT[,HOST:PORT]")]
     pub servers: Vec<String>,
     /// Sentinel master name; required for key queries if the Sentinels monitor several masters
     #[arg(long, value_name = "NAME")]
@@ -240,15 +278,28 @@ mod tests {
     #[test]
     fn a_key_is_any_bytes() {
         let key = r"a\xff\\b";
-        let Question::Value { key, .. } = question(&["value", key, "--servers", "a:1"]).unwrap()
-        else {
-            panic!("not value");
-        };
-        assert_eq!(key.0, b"a\xff\\b");
-        let error = question(&["value", r"a\q", "--servers", "a:1"]).unwrap_err();
-        assert!(
-            error.to_string().contains("two hexadecimal digits"),
-            "{error}"
-        );
+        for (words, release) in [
+            (&["value", key, "--servers", "a:1"][..], None),
+            (&["value", "orders", "-n", "shop", key], Some("orders")),
+        ] {
+            assert_eq!(
+                question(words).unwrap().subject().unwrap(),
+                (release, Bytes(b"a\xff\\b".to_vec()))
+            );
+        }
+        for (words, expected) in [
+            (
+                &["value", r"a\q", "--servers", "a:1"][..],
+                "two hexadecimal digits",
+            ),
+            (&["value", "orders"], "KEY is missing"),
+            (
+                &["keys", "orders", "--servers", "a:1"],
+                "either a release or addresses",
+            ),
+        ] {
+            let error = question(words).unwrap().subject().unwrap_err();
+            assert!(error.contains(expected), "{error}");
+        }
     }
 }

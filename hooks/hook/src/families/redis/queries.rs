@@ -6,19 +6,22 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use midships_client_redis::{Client, Timeouts};
+use midships_model::redis::CHART;
 use midships_questions_redis::big_keys::Sample;
 use midships_questions_redis::keys::Wanted;
 use midships_questions_redis::value::Limits;
 use midships_questions_redis::{
-    BigKeys, Change, Changed, Clients, Distribution, Keys, Looked, Network, Rate, Scope, SlowLog,
-    Topology, Value,
+    BigKeys, Bytes, Change, Changed, Changing, Clients, Distribution, Keys, Looked, Network, Rate,
+    Scope, SlowLog, Topology, Value,
 };
+use midships_questions_releases::families::redis::connect_with;
 
 use super::arguments::{Asked, Question, Redis};
 use super::credentials;
 use super::tls;
 use crate::input::arguments::{Drawing, Output};
 use crate::kubernetes::connection::run_command;
+use crate::kubernetes::lookup;
 use crate::output::exit::Exit;
 use crate::output::log;
 use crate::output::response::{draw, print, unusable};
@@ -34,6 +37,26 @@ const PROGRESS_EVERY: Duration = Duration::from_millis(500);
 /// Asks a question and prints the answer.
 pub fn ask(arguments: &Redis) -> Exit {
     let asked = arguments.question.asked();
+    let (release, key) = match arguments.question.subject() {
+        Ok(subject) => subject,
+        Err(why) => {
+            log::complain(&why);
+            return Exit::Usage;
+        }
+    };
+    if let Some(release) = release {
+        return lookup::query_family(CHART, asked.namespace.as_deref(), release, async |access| {
+            let (pods, scope) = connect_with(
+                access,
+                Client {
+                    timeouts: TIMEOUTS,
+                    database: asked.database,
+                    ..Client::default()
+                },
+            )?;
+            Ok(answered(&pods, &scope, &arguments.question, key).await)
+        });
+    }
     let network = match network(asked) {
         Ok(network) => network,
         Err(exit) => return exit,
@@ -42,7 +65,7 @@ pub fn ask(arguments: &Redis) -> Exit {
         servers: asked.servers.clone(),
         set: asked.set.clone(),
     };
-    run_command(async { Ok(answered(&network, &scope, &arguments.question).await) })
+    run_command(async { Ok(answered(&network, &scope, &arguments.question, key).await) })
 }
 
 /// How the servers are reached.
@@ -64,7 +87,7 @@ fn network(asked: &Asked) -> Result<Network, Exit> {
     Ok(Network::new(client, of_sentinels))
 }
 
-async fn answered(network: &Network, scope: &Scope, question: &Question) -> Exit {
+async fn answered(network: &impl Changing, scope: &Scope, question: &Question, key: Bytes) -> Exit {
     match question {
         Question::Topology { output, .. } => {
             let topology = Topology::ask(network, scope).await;
@@ -105,17 +128,17 @@ async fn answered(network: &Network, scope: &Scope, question: &Question) -> Exit
             print(&keys, common.output)
         }
         Question::Value {
-            key,
             common,
             limit,
             bytes,
+            ..
         } => {
             let limits = Limits {
                 elements: *limit,
                 bytes: *bytes,
             };
             print(
-                &Value::ask(network, scope, key, limits).await,
+                &Value::ask(network, scope, &key, limits).await,
                 common.output,
             )
         }
@@ -144,24 +167,24 @@ async fn answered(network: &Network, scope: &Scope, question: &Question) -> Exit
         Question::Clients { common, limit } => {
             print(&Clients::ask(network, scope, *limit).await, common.output)
         }
-        Question::Delete { key, common, write } => {
-            let change = Change::Delete(key.clone());
+        Question::Delete { common, write, .. } => {
+            let change = Change::Delete(key);
             changed(network, scope, &change, *write, common.output).await
         }
         Question::Expire {
-            key,
             seconds,
             common,
             write,
+            ..
         } => {
-            let change = Change::Expire(key.clone(), *seconds);
+            let change = Change::Expire(key, *seconds);
             changed(network, scope, &change, *write, common.output).await
         }
     }
 }
 
 async fn changed(
-    network: &Network,
+    network: &impl Changing,
     scope: &Scope,
     change: &Change,
     is_wanted: bool,

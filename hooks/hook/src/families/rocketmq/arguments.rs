@@ -90,10 +90,15 @@ impl Question {
 /// What all questions about clusters of `RocketMQ` have in common.
 #[derive(Args, Debug)]
 pub struct Common {
+    /// Helm release name. Pods and credentials are read from Kubernetes
+    #[arg(value_name = "RELEASE", required_unless_present = "name_servers", conflicts_with_all = ["name_servers", "credentials", "tls"])]
+    pub release: Option<String>,
+    /// Namespace of the release [default: from the current kubeconfig context]
+    #[arg(long, short, value_name = "NAMESPACE")]
+    pub namespace: Option<String>,
     /// Name server addresses (repeatable). All are queried, and differences between them are reported
     #[arg(
         long,
-        required = true,
         value_delimiter = ';',
         value_parser = address,
         value_name = "HOST:PORT[;HOST:PORT]"
@@ -106,7 +111,7 @@ pub struct Common {
     #[command(flatten)]
     pub access: Access,
     /// Output format
-    #[arg(long, value_enum, default_value_t = Output::Text)]
+    #[arg(long, short, value_enum, default_value_t = Output::Text)]
     pub output: Output,
 }
 

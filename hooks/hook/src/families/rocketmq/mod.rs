@@ -61,7 +61,7 @@ impl FamilyCommand for RocketmqCommand {
     fn run(self) -> Exit {
         match self {
             Self::Check(arguments) => check::check(&arguments),
-            Self::Rocketmq(arguments) => queries::ask(arguments),
+            Self::Rocketmq(arguments) => queries::ask(&arguments),
             Self::Send(arguments) => scripts::send(&arguments),
             Self::Encrypted(arguments) => scripts::encrypted(&arguments),
             Self::ServiceAddress(arguments) => arguments.run(),

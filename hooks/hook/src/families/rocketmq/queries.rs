@@ -3,13 +3,15 @@
 use std::time::Duration;
 
 use midships_client_rocketmq::{Client, Timeouts};
-use midships_questions_rocketmq::{Clusters, Groups, Offsets, Progress, Scope, Topics};
+use midships_model::rocketmq::CHART;
+use midships_questions_releases::families::rocketmq::connect;
+use midships_questions_rocketmq::{Clusters, Groups, Offsets, Progress, Scope, Servers, Topics};
 
 use super::arguments::{Common, Question, Rocketmq};
 use super::credentials;
 use super::tls;
-use crate::input::arguments::Output;
 use crate::kubernetes::connection::run_command;
+use crate::kubernetes::lookup;
 use crate::output::exit::Exit;
 use crate::output::response::{print, unusable};
 
@@ -20,8 +22,20 @@ const TIMEOUTS: Timeouts = Timeouts {
 };
 
 /// Asks a question and prints the answer.
-pub fn ask(arguments: Rocketmq) -> Exit {
-    let access = &arguments.question.common().access;
+pub fn ask(arguments: &Rocketmq) -> Exit {
+    let Common {
+        release,
+        namespace,
+        access,
+        name_servers,
+        ..
+    } = arguments.question.common();
+    if let Some(release) = release {
+        return lookup::query_family(CHART, namespace.as_deref(), release, async |access| {
+            let (pods, scope) = connect(access)?;
+            Ok(asked(&pods, scope, &arguments.question).await)
+        });
+    }
     let credentials = match credentials::read(access.credentials.as_deref()) {
         Ok(credentials) => credentials,
         Err(problem) => return unusable("--credentials", &problem),
@@ -33,83 +47,40 @@ pub fn ask(arguments: Rocketmq) -> Exit {
     let client = Client::reusing_connections(TIMEOUTS)
         .signing_with(credentials)
         .encrypting_with(encryption);
-    run_command(async { Ok(asked(&client, arguments.question).await) })
-}
-
-async fn asked(client: &Client, question: Question) -> Exit {
-    match question {
-        Question::Cluster { common } => {
-            let (scope, output) = scope(common);
-            print(&Clusters::ask(client, &scope).await, output)
-        }
-        Question::Topics {
-            common,
-            topic,
-            system,
-        } => {
-            let (scope, output) = scope(common);
-            let scope = Scope {
-                topic,
-                system,
-                ..scope
-            };
-            print(&Topics::ask(client, &scope).await, output)
-        }
-        Question::Groups {
-            common,
-            group,
-            system,
-        } => {
-            let (scope, output) = scope(common);
-            let scope = Scope {
-                group,
-                system,
-                ..scope
-            };
-            print(&Groups::ask(client, &scope).await, output)
-        }
-        Question::Progress {
-            common,
-            group,
-            topic,
-            system,
-        } => {
-            let (scope, output) = scope(common);
-            let scope = Scope {
-                group,
-                topic,
-                system,
-                ..scope
-            };
-            print(&Progress::ask(client, &scope).await, output)
-        }
-        Question::Offsets {
-            common,
-            group,
-            topic,
-        } => {
-            let (scope, output) = scope(common);
-            let scope = Scope {
-                group: Some(group),
-                topic,
-                ..scope
-            };
-            print(&Offsets::ask(client, &scope).await, output)
-        }
-    }
-}
-
-fn scope(common: Common) -> (Scope, Output) {
-    let Common {
-        name_servers,
-        cluster,
-        output,
-        access: _,
-    } = common;
     let scope = Scope {
-        name_servers,
-        cluster,
+        name_servers: name_servers.clone(),
         ..Scope::default()
     };
-    (scope, output)
+    run_command(async { Ok(asked(&client, scope, &arguments.question).await) })
+}
+
+async fn asked(servers: &impl Servers, mut scope: Scope, question: &Question) -> Exit {
+    let Common {
+        cluster, output, ..
+    } = question.common();
+    scope.cluster = cluster.clone().or(scope.cluster);
+    match question {
+        Question::Cluster { .. } => print(&Clusters::ask(servers, &scope).await, *output),
+        Question::Topics { topic, system, .. } => {
+            (scope.topic, scope.system) = (topic.clone(), *system);
+            print(&Topics::ask(servers, &scope).await, *output)
+        }
+        Question::Groups { group, system, .. } => {
+            (scope.group, scope.system) = (group.clone(), *system);
+            print(&Groups::ask(servers, &scope).await, *output)
+        }
+        Question::Progress {
+            group,
+            topic,
+            system,
+            ..
+        } => {
+            (scope.group, scope.topic, scope.system) = (group.clone(), topic.clone(), *system);
+            print(&Progress::ask(servers, &scope).await, *output)
+        }
+        Question::Offsets { group, topic, .. } => {
+            (scope.group, scope.topic) = (Some(group.clone()), topic.clone());
+            print(&Offsets::ask(servers, &scope).await, *output)
+        }
+    }
 }

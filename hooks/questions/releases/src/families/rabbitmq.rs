@@ -16,13 +16,15 @@ use crate::family::{Family, Listing, Report};
 /// Time limit of one request. During a partition, a node responds only after its calls to the other side have timed out.
 pub const TIMEOUT: Duration = Duration::from_secs(15);
 /// Bounds the console's memory use.
-const MAX_QUEUES: usize = 10_000;
+pub(crate) const MAX_QUEUES: usize = 10_000;
 
 pub(super) const FAMILY: Family = Family {
     name: "RabbitMQ",
     charts: &[CHART],
     operation_charts: &[],
     secrets: |desired| vec![secret(desired)],
+    entrance: |_| ("server", MANAGEMENT_PORT),
+    neighbor: |_| None,
     topology: |access| Box::pin(topology(access)),
     listings: &[Listing {
         path: "queues",

@@ -2,15 +2,16 @@
 
 use midships_client_redis as redis;
 use midships_model::desired::Desired;
-use midships_model::redis::authentication::PASSWORD_KEY;
+use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY};
 use midships_model::redis::{CHART, PORT, TLS_PORT};
 use midships_model::{redis_cluster, redis_restore, redis_sentinel};
 use midships_questions_redis as of_redis;
 use serde_json::Value;
 
-use crate::access::{Access, Places, TLS_SECRET, text};
+use crate::access::{Access, TLS_SECRET, text};
 use crate::api::{Refusal, Result};
 use crate::family::{Family, Report};
+use crate::places::Places;
 
 /// How many bytes a connection to Redis or Valkey may bring. Whoever may make pods may have one answer in a server's place.
 const MOST_BYTES: u64 = 16 << 20;
@@ -25,6 +26,8 @@ pub(crate) const FAMILY: Family = Family {
             password(desired).unwrap_or_default().0,
         ]
     },
+    entrance: |values| ("server", port(values)),
+    neighbor: |_| None,
     topology: |access| Box::pin(topology(access)),
     listings: &[],
     restart_refusal,
@@ -37,20 +40,64 @@ pub struct RedisPods {
     places: Places,
 }
 
+impl RedisPods {
+    /// Runs a call at the pod behind an address. Errors name that address, not the route to it.
+    async fn at<T>(
+        &self,
+        address: &str,
+        call: impl AsyncFnOnce(&str) -> std::result::Result<T, redis::CallError>,
+    ) -> std::result::Result<T, redis::CallError> {
+        use redis::CallError as E;
+        let unreachable = |source| E::Unreachable {
+            address: address.to_owned(),
+            source,
+        };
+        let place = self.places.find(address).map_err(unreachable)?;
+        call(&place).await.map_err(|mut error| {
+            let (E::Unreachable { address: named, .. }
+            | E::Untrusted { address: named, .. }
+            | E::NotLetIn { address: named, .. }
+            | E::NoAnswer { address: named, .. }
+            | E::Refused { address: named, .. }
+            | E::Malformed { address: named, .. }) = &mut error;
+            address.clone_into(named);
+            self.places.failure(address).map_or(error, unreachable)
+        })
+    }
+}
+
 impl of_redis::Servers for RedisPods {
     async fn ask(
         &self,
         address: &str,
         queries: &[of_redis::Query],
     ) -> std::result::Result<Vec<redis::connection::Answer>, redis::CallError> {
-        let place = self
-            .places
-            .find(address)
-            .map_err(|source| redis::CallError::Unreachable {
-                address: address.to_owned(),
-                source,
-            })?;
-        of_redis::Servers::ask(&self.network, &place, queries).await
+        self.at(address, async |place| {
+            self.network.ask(place, queries).await
+        })
+        .await
+    }
+}
+
+impl of_redis::Changing for RedisPods {
+    async fn change(
+        &self,
+        address: &str,
+        change: &of_redis::Change,
+    ) -> std::result::Result<redis::connection::Answer, redis::CallError> {
+        self.at(address, async |place| {
+            self.network.change(place, change).await
+        })
+        .await
+    }
+}
+
+/// The port of the servers.
+fn port(values: &Value) -> u16 {
+    if text(values, TLS_SECRET).is_empty() {
+        PORT
+    } else {
+        TLS_PORT
     }
 }
 
@@ -67,31 +114,44 @@ fn password(desired: &Desired<Value>) -> Option<(String, &str)> {
     }
 }
 
+/// The release's servers, as the console queries them.
 pub(crate) fn connect(access: &Access) -> Result<(RedisPods, of_redis::Scope)> {
+    let client = redis::Client {
+        most_bytes: Some(MOST_BYTES),
+        ..redis::Client::default()
+    };
+    connect_with(access, client)
+}
+
+/// The release's servers, with the timeouts, limit and database of `client` and the release's own password and CA.
+///
+/// # Errors
+/// When the release has no server pod, or its Secrets are unusable.
+pub fn connect_with(
+    access: &Access,
+    mut client: redis::Client,
+) -> Result<(RedisPods, of_redis::Scope)> {
     let encryption = access
         .authorities()?
         .map(|authorities| redis::Encryption::trusting(&authorities, None))
         .transpose()
         .map_err(|error| Refusal::conflict(error.to_string()))?;
-    let port = if encryption.is_some() { TLS_PORT } else { PORT };
     let scope = of_redis::Scope {
-        servers: access.addresses("server", port)?,
+        servers: access.addresses("server", port(&access.desired.values))?,
         set: None,
     };
     let credentials = match password(&access.desired) {
         Some((name, key)) => Some(redis::Credentials {
             user: None,
             password: access.secret(&name, key)?.into(),
-            previous: None,
+            previous: access
+                .secret(&name, PREVIOUS_PASSWORD_KEY)
+                .ok()
+                .map(Into::into),
         }),
         None => None,
     };
-    let client = redis::Client {
-        credentials,
-        encryption,
-        most_bytes: Some(MOST_BYTES),
-        ..redis::Client::default()
-    };
+    (client.credentials, client.encryption) = (credentials, encryption);
     let pods = RedisPods {
         network: of_redis::Network::new(client, None),
         places: access.places(),

@@ -1,15 +1,18 @@
 //! Registers RocketMQ.
 
 use midships_client_rocketmq as rocketmq;
+use midships_model::desired::Desired;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
+use midships_model::rocketmq::names::full_name;
 use midships_model::rocketmq::{CHART, NAME_SERVER_PORT};
 use midships_model::rocketmq_topic_transfer;
 use midships_questions_rocketmq as of_rocketmq;
 use serde_json::Value;
 
-use crate::access::{Access, Places, TLS_SECRET, text};
-use crate::api::{Refusal, Result};
+use crate::access::{Access, TLS_SECRET, text};
+use crate::api::{Place, Refusal, Result};
 use crate::family::{Family, Report};
+use crate::places::Places;
 
 const ACL_SECRET: &str = "/accessControl/secretName";
 
@@ -22,6 +25,8 @@ pub(crate) const FAMILY: Family = Family {
             .map(|field| text(&desired.values, field).to_owned())
             .into()
     },
+    entrance: |_| ("name-server", NAME_SERVER_PORT),
+    neighbor: name_server_release,
     topology: |access| Box::pin(topology(access)),
     listings: &[],
     restart_refusal,
@@ -40,24 +45,62 @@ impl of_rocketmq::Servers for RocketmqPods {
         address: &str,
         request: &rocketmq::Request,
     ) -> std::result::Result<rocketmq::Answer, rocketmq::CallError> {
-        let place =
-            self.places
-                .find(address)
-                .map_err(|source| rocketmq::CallError::Unreachable {
-                    address: address.to_owned(),
-                    request: "a query".to_owned(),
-                    source,
-                })?;
-        self.client.call(&place, request).await
+        use rocketmq::CallError as E;
+        let unreachable = |source| E::Unreachable {
+            address: address.to_owned(),
+            request: "a query".to_owned(),
+            source,
+        };
+        let place = self.places.find(address).map_err(unreachable)?;
+        self.client
+            .call(&place, request)
+            .await
+            .map_err(|mut error| {
+                // Errors name the advertised address, not the route to it.
+                let (E::BadAddress { address: named }
+                | E::Unreachable { address: named, .. }
+                | E::Untrusted { address: named, .. }
+                | E::NoAnswer { address: named, .. }
+                | E::Declined { address: named, .. }
+                | E::Retryable { address: named, .. }
+                | E::Malformed { address: named, .. }
+                | E::Unsendable { address: named, .. }) = &mut error;
+                address.clone_into(named);
+                self.places.failure(address).map_or(error, unreachable)
+            })
     }
 }
 
-pub(crate) fn connect(access: &Access) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
+/// The release whose name servers the brokers use, if it is another one.
+fn name_server_release(desired: &Desired<Value>) -> Option<Place> {
+    let field = |pointer| text(&desired.values, pointer);
+    (field("/nameServers/source") == "Release").then(|| Place {
+        namespace: match field("/nameServers/release/namespace") {
+            "" => desired.namespace.clone(),
+            namespace => namespace.to_owned(),
+        },
+        full_name: full_name(field("/nameServers/release/name")),
+    })
+}
+
+/// The `brokerClusterName` of a release.
+pub(crate) fn cluster_name(desired: &Desired<Value>) -> &str {
+    match text(&desired.values, "/brokers/clusterName") {
+        "" => &desired.full_name,
+        name => name,
+    }
+}
+
+/// The release's servers.
+///
+/// # Errors
+/// When its name servers are not pods of a midships release, or its Secrets are unusable.
+pub fn connect(access: &Access) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
     let name_servers = access
         .addresses("name-server", NAME_SERVER_PORT)
         .map_err(|refusal| {
             Refusal::conflict(format!(
-                "{refusal}; if it uses the name servers of another release, query that release or run `midships-hook rocketmq` with --name-servers"
+                "{refusal}; if it lists name servers by address, run `midships-hook rocketmq` with --name-servers"
             ))
         })?;
     let credentials = match text(&access.desired.values, ACL_SECRET) {
@@ -78,6 +121,9 @@ pub(crate) fn connect(access: &Access) -> Result<(RocketmqPods, of_rocketmq::Sco
     let places = access.places();
     let scope = of_rocketmq::Scope {
         name_servers,
+        // Shared name servers also list the brokers of other releases.
+        cluster: name_server_release(&access.desired)
+            .map(|_| cluster_name(&access.desired).to_owned()),
         ..of_rocketmq::Scope::default()
     };
     Ok((RocketmqPods { client, places }, scope))

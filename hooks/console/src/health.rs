@@ -1,0 +1,57 @@
+//! The release list with its health, and the diagnosis of one release.
+
+use axum::Json;
+use axum::extract::State;
+use midships_questions_releases::doctor::{Diagnosis, examine};
+use midships_questions_releases::summaries::{Check, Summaries, summarize};
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::caller::Caller;
+use crate::problem::Result;
+use crate::products::on_own_thread;
+use crate::releases::{self, Where, Which};
+use crate::request::{Asked, At, Label};
+use crate::state::Shared;
+
+/// Filters releases.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Listed {
+    /// List only the releases in this namespace.
+    namespace: Option<Label>,
+    /// Confirm the health with the servers, if the list has up to 16 releases. This takes up to 3 seconds.
+    #[serde(default)]
+    check: bool,
+}
+
+/// Lists the releases that the caller may see.
+pub(crate) async fn releases(
+    State(shared): State<Shared>,
+    caller: Caller,
+    Asked(Listed { namespace, check }): Asked<Listed>,
+) -> Result<Json<Summaries>> {
+    let Json(listed) = releases::releases(
+        State(shared.clone()),
+        caller.clone(),
+        Asked(Where { namespace }),
+    )
+    .await?;
+    let check = if check { Check::IfFast } else { Check::Never };
+    on_own_thread(move || async move {
+        Json(summarize(&shared.cluster().asked_by(&caller), listed, check).await)
+    })
+    .await
+}
+
+/// Examines a release, as `midships-hook doctor` does.
+pub(crate) async fn diagnosis(
+    State(shared): State<Shared>,
+    caller: Caller,
+    At(which): At<Which>,
+) -> Result<Json<Diagnosis>> {
+    let examined = move || async move {
+        Box::pin(examine(&shared.cluster().asked_by(&caller), &which.place())).await
+    };
+    Ok(Json(on_own_thread(examined).await??))
+}

@@ -1,0 +1,127 @@
+//! Diagnoses a release: what is wrong, and what to type. It changes nothing.
+//!
+//! `observation` and the `query` functions read; the `examine` functions only judge what was read.
+
+mod catalog;
+mod commands;
+mod disks;
+mod finding;
+mod observation;
+mod rabbitmq;
+mod redis;
+mod rocketmq;
+mod rollout;
+#[cfg(test)]
+mod tests;
+mod upkeep;
+mod workloads;
+
+use std::time::Duration;
+
+pub use self::catalog::Severity;
+use self::finding::SERVERS;
+pub use self::finding::{Diagnosis, Finding};
+use self::observation::Observation;
+use crate::api::{Api, Place, Refusal, Result};
+use crate::families;
+
+/// How long the servers may take. A RabbitMQ node responds only after its calls to a dead peer have timed out.
+const SERVER_TIMEOUT: Duration = Duration::from_secs(16);
+
+/// How much is examined.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+#[non_exhaustive]
+pub enum Depth {
+    /// Only Kubernetes objects.
+    Objects,
+    /// Also whether the servers accept reads and writes.
+    Servers,
+    /// Also consumers, and the disks that must be measured in the pods.
+    Everything,
+}
+
+/// Examines everything about a release. The future is not `Send`.
+///
+/// # Errors
+/// When the release or its pods cannot be read.
+pub async fn examine(api: &impl Api, place: &Place) -> Result<Diagnosis> {
+    examine_to(api, place, Depth::Everything).await
+}
+
+/// Examines a release to a depth.
+///
+/// # Errors
+/// As [`examine`].
+pub async fn examine_to(api: &impl Api, place: &Place, depth: Depth) -> Result<Diagnosis> {
+    let mut found = Diagnosis::default();
+    let seen = Box::pin(Observation::read(api, place, &mut found)).await?;
+    examine_objects(&seen, &mut found);
+    if depth > Depth::Objects && families::of_chart(&seen.desired.chart).is_some() {
+        let client = api
+            .client(&place.namespace)
+            .filter(|_| depth == Depth::Everything);
+        let servers = Box::pin(examine_servers(api, place, &seen, depth, &mut found));
+        let (servers, disks) = futures::join!(servers, Box::pin(disks::measure(client, &seen)));
+        found.has_queried_servers = found.known(SERVERS, servers).is_some();
+        disks::examine(&seen, disks, &mut found);
+    }
+    Ok(found.ranked())
+}
+
+fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
+    (found.namespace, found.release) = (seen.desired.namespace.clone(), seen.reference());
+    let is_operating = rollout::examine(seen, found);
+    workloads::examine(seen, is_operating, found);
+    upkeep::examine(seen, found);
+}
+
+async fn examine_servers(
+    api: &impl Api,
+    place: &Place,
+    seen: &Observation,
+    depth: Depth,
+    found: &mut Diagnosis,
+) -> Result<()> {
+    // A connection to a dead node would only run into its timeout.
+    let pods = seen
+        .pods
+        .iter()
+        .filter(|pod| seen.dead_node(pod).is_none())
+        .cloned()
+        .collect();
+    let (_, access) = families::reach(api, place, seen.desired.clone(), pods).await?;
+    match seen.desired.chart.as_str() {
+        midships_model::rocketmq::CHART => {
+            let consumers = async {
+                if depth == Depth::Everything {
+                    bounded(rocketmq::query_consumers(seen, &access)).await
+                } else {
+                    Ok(<_>::default())
+                }
+            };
+            let (clusters, consumers) =
+                futures::join!(bounded(rocketmq::query(&access)), consumers);
+            rocketmq::examine(seen, &clusters?, found);
+            let (groups, stuck) = found.known("consumers", consumers).unwrap_or_default();
+            rocketmq::examine_consumers(seen, &groups, &stuck, found);
+        }
+        midships_model::rabbitmq::CHART => {
+            let (status, queues) = futures::join!(
+                bounded(rabbitmq::query(&access)),
+                bounded(rabbitmq::query_queues(&access))
+            );
+            rabbitmq::examine(seen, &status?, found);
+            let (queues, stuck) = found.known("queues", queues).unwrap_or_default();
+            rabbitmq::examine_queues(seen, &queues, &stuck, found);
+        }
+        _ => redis::examine(seen, &bounded(redis::query(seen, &access)).await?, found),
+    }
+    Ok(())
+}
+
+async fn bounded<T>(query: impl Future<Output = Result<T>>) -> Result<T> {
+    let late = |_| Refusal::unusable(format!("no response within {} s", SERVER_TIMEOUT.as_secs()));
+    tokio::time::timeout(SERVER_TIMEOUT, Box::pin(query))
+        .await
+        .map_err(late)?
+}

@@ -1,0 +1,107 @@
+//! Defines every finding once: its ID, severity, place in the ranking and titles.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// How urgent a finding is.
+#[derive(Clone, Copy, Debug, Eq, JsonSchema, Ord, PartialEq, PartialOrd, Serialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Severity {
+    /// Clients cannot read or write, or an enabled component does not work.
+    Critical,
+    /// Clients are served, but the release needs attention.
+    Warning,
+    /// For information. It does not change the exit code.
+    Notice,
+}
+
+/// How a finding relates to the others.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Nature {
+    /// It takes servers away, so it is as severe as the outage that follows.
+    Cause,
+    /// Missing servers can explain it.
+    Outage,
+    /// Work that has not been carried out yet.
+    Pending,
+    /// It stands for itself.
+    Other,
+}
+
+/// What all findings of one kind share.
+pub(super) struct Definition {
+    pub id: &'static str,
+    pub severity: Severity,
+    pub nature: Nature,
+    pub title: &'static str,
+    pub title_zh: &'static str,
+}
+
+macro_rules! kinds {
+    ($($kind:ident, $id:literal, $severity:ident, $nature:ident, $title:literal, $zh:literal;)*) => {
+        /// The kinds of findings. At equal severity, an earlier one ranks first, so causes precede their symptoms.
+        #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+        pub(super) enum Kind { $($kind),* }
+
+        impl Kind {
+            #[cfg(test)]
+            pub const ALL: &[Self] = &[$(Self::$kind),*];
+
+            pub const fn definition(self) -> Definition {
+                match self {
+                    $(Self::$kind => Definition {
+                        id: $id, severity: Severity::$severity, nature: Nature::$nature, title: $title, title_zh: $zh,
+                    }),*
+                }
+            }
+        }
+    };
+}
+
+kinds! {
+    NodeDown,            "node-down",            Warning,  Cause,   "A node is down",                       "节点宕机";
+    WorkloadMissing,     "workload-missing",     Warning,  Cause,   "A StatefulSet is missing",             "缺少 StatefulSet";
+    WorkloadScaled,      "workload-scaled",      Warning,  Cause,   "A StatefulSet was scaled by hand",     "StatefulSet 被手动缩容";
+    CertificateInvalid,  "certificate-invalid",  Critical, Other,   "The TLS certificate is not valid",     "TLS 证书无效";
+    DiskFull,            "disk-full",            Critical, Other,   "A disk is full",                       "磁盘已满";
+    PodNotStarting,      "pod-not-starting",     Warning,  Cause,   "A pod cannot start",                   "Pod 无法启动";
+    VolumeLost,          "volume-lost",          Warning,  Cause,   "A server has lost its volume",         "服务器丢失了存储卷";
+    Maintenance,         "maintenance-mode",     Warning,  Cause,   "A node is in maintenance mode",        "节点处于维护模式";
+    CredentialsRejected, "credentials-rejected", Critical, Other,   "Servers reject the Secret",            "服务器拒绝 Secret 中的凭据";
+    MemoryFull,          "memory-full",          Critical, Other,   "Memory is full",                       "内存已满";
+    PersistenceFailing,  "persistence-failing",  Critical, Other,   "Persistence is failing",               "持久化失败";
+    BrokerReadOnly,      "broker-read-only",     Warning,  Cause,   "A master is read-only",                "主节点为只读";
+    ReplicationBroken,   "replication-broken",   Warning,  Cause,   "A replica is not replicating",         "副本未在复制";
+    StandbyDisconnected, "standby-disconnected", Critical, Other,   "The standby is not replicating",       "备用站点未在复制";
+    Partition,           "partition",            Critical, Other,   "The cluster is split",                 "集群已分裂";
+    PodNotReady,         "pod-not-ready",        Warning,  Cause,   "A pod is not ready",                   "Pod 未就绪";
+    ServerUnresponsive,  "server-unresponsive",  Warning,  Cause,   "A server does not respond",            "服务器无响应";
+    QuorumLost,          "quorum-lost",          Critical, Outage,  "The quorum is lost",                   "失去多数派";
+    NoMaster,            "no-master",            Critical, Outage,  "Data has no master",                   "数据没有主节点";
+    WritesRejected,      "writes-rejected",      Critical, Outage,  "Writes are rejected",                  "写入被拒绝";
+    QueueUnavailable,    "queue-unavailable",    Critical, Outage,  "Queues are unavailable",               "队列不可用";
+    ComponentDown,       "component-down",       Critical, Outage,  "A component is down",                  "组件不可用";
+    ConnectionsFull,     "connections-full",     Critical, Other,   "The connection limit is reached",      "连接数已达上限";
+    HelmPending,         "helm-pending",         Warning,  Other,   "The Helm release is pending",          "Helm Release 处于挂起状态";
+    OperationFailed,     "operation-failed",     Warning,  Other,   "An operation failed",                  "操作失败";
+    HelmFailed,          "helm-failed",          Warning,  Other,   "The last Helm revision failed",        "最近的 Helm 修订版本失败";
+    PlanOpen,            "plan-open",            Warning,  Pending, "A plan is open",                       "存在未完成的计划";
+    HooksSkipped,        "hooks-skipped",        Warning,  Pending, "The hooks were skipped",               "Hook 被跳过";
+    RestartPending,      "restart-pending",      Warning,  Pending, "A restart is pending",                 "有待执行的重启";
+    TopologyProblem,     "topology-problem",     Warning,  Other,   "The servers report a problem",         "服务器报告了问题";
+    DiskFilling,         "disk-filling",         Warning,  Other,   "A disk is filling up",                 "磁盘即将写满";
+    MemoryHigh,          "memory-high",          Warning,  Other,   "Memory use is high",                   "内存使用率高";
+    ReplicationLag,      "replication-lag",      Warning,  Other,   "A replica is lagging",                 "副本存在延迟";
+    ConsumersStuck,      "consumers-stuck",      Warning,  Other,   "Consumers are stuck",                  "消费者停滞";
+    ConsumersMissing,    "consumers-missing",    Warning,  Other,   "Messages wait without a consumer",     "消息积压且没有消费者";
+    Backlog,             "backlog",              Warning,  Other,   "Consumers are falling behind",         "消费者处理落后";
+    CertificateExpiring, "certificate-expiring", Warning,  Other,   "The TLS certificate expires soon",     "TLS 证书即将过期";
+    BackupFailed,        "backup-failed",        Warning,  Other,   "The last backup failed",               "最近一次备份失败";
+    BackupSuspended,     "backup-suspended",     Warning,  Other,   "Backups are suspended",                "备份已暂停";
+    BackupOld,           "backup-old",           Warning,  Other,   "There is no recent backup",            "没有近期备份";
+    SingleNode,          "single-node",          Warning,  Other,   "All copies are on one node",           "所有副本位于同一节点";
+    OperationRunning,    "operation-running",    Notice,   Other,   "An operation is running",              "有操作正在运行";
+    AgentOutdated,       "agent-outdated",       Notice,   Pending, "Pods run an older agent image",        "Pod 使用旧的 Agent 镜像";
+    VersionUnmaintained, "version-unmaintained", Notice,   Other,   "The version is not maintained",        "该版本已不再维护";
+}

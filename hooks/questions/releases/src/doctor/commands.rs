@@ -1,0 +1,202 @@
+//! Writes the commands of findings for the caller's context and for the tool that deploys the release.
+
+use std::path::Path;
+
+use kube::ResourceExt;
+use midships_client_kubernetes::Selection;
+use midships_model::fields::quantity::thousandths;
+use midships_model::model::release_reference;
+
+use super::finding::Remedy;
+use super::observation::Observation;
+
+/// Quotes a word for a POSIX shell if it needs that.
+pub(super) fn quote(word: &str) -> String {
+    if !word.is_empty()
+        && word
+            .chars()
+            .all(|it| it.is_ascii_alphanumeric() || "-_./:=@,".contains(it))
+    {
+        word.to_owned()
+    } else {
+        format!(
+            "'{}'",
+            word.replace(char::is_control, "?").replace('\'', r"'\''")
+        )
+    }
+}
+
+/// The flags that select the caller's cluster. Helm has its own name for `--context`.
+fn cluster_flags(context_flag: &str) -> String {
+    let Selection {
+        kubeconfig,
+        context,
+        ..
+    } = Selection::current();
+    let file = kubeconfig.map(|file| format!(" --kubeconfig {}", quote(&file.to_string_lossy())));
+    let context = context.map(|context| format!(" {context_flag} {}", quote(&context)));
+    file.into_iter().chain(context).collect()
+}
+
+/// How the caller runs the CLI. The console suggests the kubectl plugin.
+fn program() -> &'static str {
+    let own = std::env::args_os().next().unwrap_or_default();
+    if Path::new(&own)
+        .file_stem()
+        .is_some_and(|name| name == "midships-hook")
+    {
+        "midships-hook"
+    } else {
+        "kubectl midships"
+    }
+}
+
+impl Observation {
+    /// The release, as the CLI accepts it.
+    pub fn reference(&self) -> String {
+        release_reference(
+            &self.desired.chart,
+            &self.desired.release,
+            &self.desired.full_name,
+        )
+    }
+
+    /// A command of the CLI for this release. `rest` follows the release.
+    pub fn cli(&self, command: &str, rest: &str) -> String {
+        let words = format!("{} {command} {} {rest}", program(), self.reference());
+        format!(
+            "{} -n {}{}",
+            words.trim_end(),
+            self.desired.namespace,
+            cluster_flags("--context")
+        )
+    }
+
+    /// A kubectl command in the release's namespace.
+    pub fn kubectl(&self, words: &str) -> String {
+        format!(
+            "kubectl -n {}{} {words}",
+            self.desired.namespace,
+            cluster_flags("--context")
+        )
+    }
+
+    /// A Helm command for this release.
+    pub fn helm_command(&self, command: &str, rest: &str) -> String {
+        format!(
+            "helm {command} {} {rest} -n {}{}",
+            self.desired.release,
+            self.desired.namespace,
+            cluster_flags("--kube-context")
+        )
+    }
+
+    /// Runs the post-upgrade Job again, which works with every deployment tool.
+    pub fn reconcile(&self, advice: &str) -> Remedy {
+        Remedy::fix(advice, self.cli("reconcile", ""))
+    }
+
+    /// Shows the log of a pod.
+    pub fn read_log(&self, advice: &str, pod: &str) -> Remedy {
+        Remedy::inspect(
+            advice,
+            self.kubectl(&format!("logs {pod} --all-containers --tail 30")),
+        )
+    }
+
+    /// Lists the pods with their nodes.
+    pub fn list_pods(&self, advice: &str) -> Remedy {
+        Remedy::inspect(
+            advice,
+            self.kubectl(&format!(
+                "get pods -o wide -l midships/cluster={}",
+                self.desired.full_name
+            )),
+        )
+    }
+
+    /// Whether the Helm client deploys the release. Argo CD keeps no Helm record, and Flux would undo a manual change.
+    fn is_from_helm(&self) -> bool {
+        !self.helm.revisions.is_empty()
+            && self
+                .sets
+                .iter()
+                .flatten()
+                .all(|set| !set.labels().contains_key("helm.toolkit.fluxcd.io/name"))
+    }
+
+    /// Applies a revision with its hooks.
+    pub fn roll_back(&self, advice: &str, revision: Option<u64>) -> Remedy {
+        match revision.filter(|_| self.is_from_helm()) {
+            Some(revision) => Remedy::fix(
+                advice,
+                self.helm_command("rollback", &format!("{revision} --timeout 30m")),
+            ),
+            None => Remedy::inspect(
+                format!("{advice} Use the tool that deploys the release, with its hooks."),
+                self.cli("status", ""),
+            ),
+        }
+    }
+
+    /// The revision whose manifests are in the cluster, or the rollback that repeated it if Helm has dropped it from the history.
+    pub fn applied_revision(&self) -> Option<u64> {
+        let is_kept = |number: &u64| self.helm.revisions.iter().any(|(kept, _)| kept == number);
+        self.revision
+            .filter(is_kept)
+            .or_else(|| self.deployed_revision())
+    }
+
+    /// The last revision that succeeded.
+    pub fn deployed_revision(&self) -> Option<u64> {
+        let mut newest_first = self.helm.revisions.iter().rev();
+        newest_first
+            .find(|(_, status)| ["deployed", "superseded"].contains(&status.as_str()))
+            .map(|(number, _)| *number)
+    }
+
+    /// Changes a value. A parent chart or an offering has other field paths, so it gets no Helm command.
+    pub fn set_value(&self, advice: &str, field: &str, value: &str) -> Remedy {
+        let (chart, version) = (&self.desired.chart, &self.desired.chart_version);
+        if self.is_from_helm() && self.helm.chart == *chart {
+            let rest = format!(
+                "$CHARTS/{chart} --version {version} --reset-then-reuse-values --set {} --timeout 30m",
+                quote(&format!("{field}={value}"))
+            );
+            Remedy::fix(
+                format!("{advice} CHARTS is the address of your charts."),
+                self.helm_command("upgrade", &rest),
+            )
+        } else {
+            Remedy::inspect(
+                format!("{advice} Set {field} to {value} in the values, and deploy them."),
+                self.cli("topology", ""),
+            )
+        }
+    }
+
+    /// Doubles a quantity in the values.
+    pub fn double(&self, advice: &str, field: &str) -> Remedy {
+        let bytes = thousandths(self.text(&format!("/{}", field.replace('.', "/"))))
+            .map(|amount| amount / 1000);
+        match bytes.map(|bytes| (2 * bytes).div_ceil(1 << 20)) {
+            Some(mebibytes) if mebibytes % 1024 == 0 => {
+                self.set_value(advice, field, &format!("{}Gi", mebibytes / 1024))
+            }
+            Some(mebibytes) => self.set_value(advice, field, &format!("{mebibytes}Mi")),
+            None => Remedy::inspect(advice, self.cli("topology", "")),
+        }
+    }
+
+    /// Makes room on the data volume of a pod. `section` has its `storage` values.
+    pub fn expand(&self, section: &str, pod: &str) -> Remedy {
+        if self.text(&format!("/{section}/storage/mode")) == "StorageClass" {
+            self.double("Expand the volumes.", &format!("{section}.storage.size"))
+        } else {
+            Remedy::inspect(
+                "The data is on the node's own disk. Free space there.",
+                self.kubectl(&format!("get pod {pod} -o wide")),
+            )
+        }
+    }
+}

@@ -1,0 +1,225 @@
+//! A finding, the list that collects them, and its ranking.
+
+use std::fmt::{Display, Write};
+
+use midships_answers::{Problem, Told};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::catalog::{Kind, Nature, Severity};
+use crate::api::Result;
+use crate::partial::{Unknown, known};
+
+/// The most pieces of evidence in one finding. A large release often has the same fault on every server.
+const MAX_EVIDENCE: usize = 5;
+
+/// Something that is wrong with a release, and what to do about it.
+#[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Finding {
+    /// Stable identifier, such as `disk-full`.
+    pub id: &'static str,
+    /// Urgency.
+    pub severity: Severity,
+    /// Short description.
+    pub title: &'static str,
+    /// The title in Chinese.
+    pub title_zh: &'static str,
+    /// What was observed.
+    pub evidence: Vec<String>,
+    /// What to do.
+    pub advice: String,
+    /// A shell command to paste.
+    pub command: String,
+    /// Whether the command fixes the fault. Otherwise it only shows more.
+    pub is_fix: bool,
+    #[serde(skip)]
+    pub(super) kind: Kind,
+}
+
+impl Finding {
+    /// Whether it describes work that has not been carried out yet, such as a restart.
+    #[must_use]
+    pub fn is_pending(&self) -> bool {
+        self.kind.definition().nature == Nature::Pending
+    }
+}
+
+/// The advice and the command of a finding.
+#[derive(Clone, Debug)]
+pub(super) struct Remedy {
+    advice: String,
+    command: String,
+    is_fix: bool,
+}
+
+impl Remedy {
+    /// A command that fixes the fault.
+    pub fn fix(advice: impl Into<String>, command: String) -> Self {
+        Self {
+            advice: advice.into(),
+            command,
+            is_fix: true,
+        }
+    }
+
+    /// A command that shows more.
+    pub fn inspect(advice: impl Into<String>, command: String) -> Self {
+        Self {
+            advice: advice.into(),
+            command,
+            is_fix: false,
+        }
+    }
+}
+
+/// The result of examining a release.
+#[derive(Clone, Debug, Default, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Diagnosis {
+    /// Release namespace.
+    pub namespace: String,
+    /// The release, as commands accept it.
+    pub release: String,
+    /// Whether the servers were queried. If not, the findings come from Kubernetes objects alone.
+    pub has_queried_servers: bool,
+    /// The findings, worst first.
+    pub findings: Vec<Finding>,
+    /// The checks that could not be made.
+    pub unknown: Vec<Unknown>,
+    #[serde(skip)]
+    problems: Vec<Problem>,
+}
+
+impl Diagnosis {
+    /// Adds evidence. The first remedy for a kind is kept.
+    pub(super) fn add(
+        &mut self,
+        kind: Kind,
+        evidence: impl Display,
+        remedy: Remedy,
+    ) -> &mut Finding {
+        let index = self
+            .findings
+            .iter()
+            .position(|finding| finding.kind == kind)
+            .unwrap_or_else(|| {
+                let definition = kind.definition();
+                self.findings.push(Finding {
+                    id: definition.id,
+                    severity: definition.severity,
+                    title: definition.title,
+                    title_zh: definition.title_zh,
+                    evidence: Vec::new(),
+                    advice: remedy.advice,
+                    command: remedy.command,
+                    is_fix: remedy.is_fix,
+                    kind,
+                });
+                self.findings.len() - 1
+            });
+        // Clients choose the names of queues and groups, which must not control the terminal.
+        let evidence = evidence.to_string().replace(char::is_control, " ");
+        let finding = &mut self.findings[index];
+        if !finding.evidence.contains(&evidence) {
+            finding.evidence.push(evidence);
+        }
+        finding
+    }
+
+    /// The answer, or a note that this check could not be made.
+    pub(super) fn known<T>(&mut self, part: &str, answer: Result<T>) -> Option<T> {
+        known(part, answer, &mut self.unknown)
+    }
+
+    /// Whether there is a finding of this kind.
+    pub(super) fn has(&self, kind: Kind) -> bool {
+        self.findings.iter().any(|finding| finding.kind == kind)
+    }
+
+    /// Whether a server is known to be missing or impaired, which explains what the others report.
+    pub(super) fn has_cause(&self) -> bool {
+        self.findings.iter().any(|finding| {
+            finding.severity == Severity::Critical
+                || finding.kind.definition().nature == Nature::Cause
+        })
+    }
+
+    /// Ranks the findings, worst first.
+    pub(super) fn ranked(mut self) -> Self {
+        let has_outage = self
+            .findings
+            .iter()
+            .any(|finding| finding.kind.definition().nature == Nature::Outage);
+        for finding in &mut self.findings {
+            if has_outage && finding.kind.definition().nature == Nature::Cause {
+                finding.severity = Severity::Critical;
+            }
+            if let Some(more @ 2..) = finding.evidence.len().checked_sub(MAX_EVIDENCE) {
+                finding.evidence.truncate(MAX_EVIDENCE);
+                finding.evidence.push(format!("and {more} more"));
+            }
+        }
+        self.findings
+            .sort_by_key(|finding| (finding.severity, finding.kind));
+        let problems = self
+            .findings
+            .iter()
+            .filter(|finding| finding.severity != Severity::Notice);
+        self.problems = problems
+            .map(|finding| Problem::new(finding.id, finding.title))
+            .collect();
+        if !self.has_queried_servers && self.problems.is_empty() {
+            let servers = self
+                .unknown
+                .iter()
+                .filter(|unknown| unknown.part == SERVERS);
+            self.problems
+                .extend(servers.map(|unknown| Problem::new(SERVERS, &unknown.why)));
+        }
+        self
+    }
+}
+
+/// The name of the check without which a release cannot be called healthy.
+pub(super) const SERVERS: &str = "servers";
+
+impl Told for Diagnosis {
+    fn text(&self) -> String {
+        let verdict = match self
+            .findings
+            .iter()
+            .filter(|finding| finding.severity != Severity::Notice)
+            .count()
+        {
+            0 if !self.problems.is_empty() => {
+                "no problem in the Kubernetes objects, but the servers were not checked".to_owned()
+            }
+            0 => "no problem found".to_owned(),
+            1 => "1 problem".to_owned(),
+            count => format!("{count} problems"),
+        };
+        let mut text = format!(
+            "release {} in namespace {}: {verdict}\n",
+            self.release, self.namespace
+        );
+        for finding in &self.findings {
+            let severity = format!("{:?}", finding.severity).to_uppercase();
+            let _ = writeln!(text, "\n{severity}: {} ({})", finding.title, finding.id);
+            for evidence in &finding.evidence {
+                let _ = writeln!(text, "  - {evidence}");
+            }
+            let _ = writeln!(text, "  {}\n    {}", finding.advice, finding.command);
+        }
+        for Unknown { part, why } in &self.unknown {
+            let _ = write!(text, "\nnot checked: {part}: {why}");
+        }
+        text
+    }
+
+    fn problems(&self) -> &[Problem] {
+        &self.problems
+    }
+}

@@ -1,0 +1,340 @@
+//! Findings from the servers and Sentinels of a Redis release.
+
+use std::collections::BTreeMap;
+
+use futures::{StreamExt, stream};
+use midships_answers::Problem;
+use midships_client_redis::{CallError, Information, SLOTS};
+use midships_model::monitoring::redis::Thresholds;
+use midships_model::redis_sentinel::{SENTINEL_PORT, SENTINEL_TLS_PORT};
+use midships_questions_redis::topology::{Part, Server};
+use midships_questions_redis::{Query, Servers, Topology};
+
+use super::catalog::{Kind, Severity};
+use super::finding::{Diagnosis, Remedy};
+use super::observation::Observation;
+use crate::access::{Access, TLS_SECRET};
+use crate::api::Result;
+use crate::families::redis::connect;
+
+const AT_ONCE: usize = 16;
+
+/// What the servers have reported. Addresses of the release's pods are replaced by pod names.
+pub(super) struct Reports {
+    pub topology: Topology,
+    /// The `INFO` of each pod.
+    pub information: BTreeMap<String, std::result::Result<Information, CallError>>,
+    /// What the Sentinels say if none of them could authorize a failover.
+    pub without_quorum: Option<String>,
+}
+
+pub(super) async fn query(seen: &Observation, access: &Access) -> Result<Reports> {
+    let ((pods, scope), places) = (connect(access)?, access.places());
+    let ask = async |address: &String, query| {
+        pods.ask(address, &[query])
+            .await
+            .map(|mut answers| answers.pop())
+    };
+    let information = stream::iter(&scope.servers).map(async |address| {
+        let text = ask(address, Query::Information)
+            .await
+            .map(|answer| match answer {
+                Some(Ok(::redis::Value::BulkString(text))) => {
+                    String::from_utf8_lossy(&text).into_owned()
+                }
+                _ => String::new(),
+            });
+        let pod = address.rsplit_once(':').unwrap_or_default().0.to_owned();
+        (pod, text.map(|text| Information::of(&text)))
+    });
+    let port = if seen.text(TLS_SECRET).is_empty() {
+        SENTINEL_PORT
+    } else {
+        SENTINEL_TLS_PORT
+    };
+    // The Sentinels of a standby monitor nothing.
+    let sentinels = access
+        .addresses("sentinel", port)
+        .ok()
+        .filter(|_| !is_standby(seen))
+        .unwrap_or_default();
+    let quorums = stream::iter(&sentinels)
+        .map(|address| ask(address, Query::Quorum(seen.text("/masterName").to_owned())));
+    let (mut topology, information, quorums) = futures::join!(
+        Topology::ask(&pods, &scope),
+        information.buffered(AT_ONCE).collect(),
+        quorums.buffered(AT_ONCE).collect::<Vec<_>>()
+    );
+    let name = |address: &mut String| places.pod_of(address).map(|pod| *address = pod).is_some();
+    topology.servers.retain_mut(|server| {
+        server.master.as_mut().map(name);
+        name(&mut server.address)
+    });
+    topology
+        .problems
+        .retain_mut(|problem| name(&mut problem.object) || problem.object == "the cluster");
+    let verdicts: Vec<_> = quorums.into_iter().flatten().flatten().collect();
+    let refusal = verdicts
+        .first()
+        .and_then(|verdict| verdict.as_ref().err())
+        .filter(|_| verdicts.iter().all(std::result::Result::is_err));
+    Ok(Reports {
+        topology,
+        information,
+        without_quorum: refusal.map(ToString::to_string),
+    })
+}
+
+fn is_standby(seen: &Observation) -> bool {
+    seen.text("/replication/role") == "Standby"
+}
+
+pub(super) fn examine(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
+    for (pod, information) in &reports.information {
+        match information {
+            Ok(information) => {
+                memory(seen, pod, information, found);
+                writes(seen, pod, information, found);
+            }
+            Err(error) => unresponsive(seen, pod, error, found),
+        }
+    }
+    for server in reports
+        .topology
+        .servers
+        .iter()
+        .filter(|server| server.part == Part::Replica)
+    {
+        replica(seen, server, found);
+    }
+    if let Some(why) = &reports.without_quorum {
+        let remedy = seen.list_pods("A failed master would not be replaced. Restore the Sentinels and the network between them.");
+        found.add(
+            Kind::QuorumLost,
+            format!("no Sentinel can authorize a failover: {why}"),
+            remedy,
+        );
+    }
+    if !found.has(Kind::CredentialsRejected) && !found.has(Kind::ConnectionsFull) {
+        masters(seen, reports, found);
+    }
+    if !found.has_cause()
+        && !found.has(Kind::OperationRunning)
+        && !found.has(Kind::PersistenceFailing)
+    {
+        // Memory is judged above, together with the eviction policy.
+        let is_other = |problem: &&Problem| !problem.why.contains("maxmemory");
+        for problem in reports.topology.problems.iter().filter(is_other) {
+            found.add(
+                Kind::TopologyProblem,
+                problem,
+                seen.reconcile("Let the post-upgrade Job repair it."),
+            );
+        }
+    }
+}
+
+fn unresponsive(seen: &Observation, pod: &str, error: &CallError, found: &mut Diagnosis) {
+    if error.to_string().contains("max number of clients") {
+        let limit = seen.number("/tuning/maxClients").unwrap_or_default();
+        found.add(
+            Kind::ConnectionsFull,
+            error,
+            seen.set_value(
+                "Close leaked connections, or raise the limit.",
+                "tuning.maxClients",
+                &(2 * limit).to_string(),
+            ),
+        );
+    } else if matches!(error, CallError::NotLetIn { .. }) {
+        let advice = "New clients cannot log in. Put the old password in the Secret's key previous-password, then apply the new one.";
+        found.add(Kind::CredentialsRejected, error, seen.reconcile(advice));
+    } else if seen.is_ready(pod) {
+        found.add(
+            Kind::ServerUnresponsive,
+            error,
+            seen.read_log("Read its log.", pod),
+        );
+    }
+}
+
+fn memory(seen: &Observation, pod: &str, information: &Information, found: &mut Diagnosis) {
+    let number = |name| information.value::<u64>(name).unwrap_or(0);
+    let (limit, policy) = (
+        number("maxmemory"),
+        information.text("maxmemory_policy").unwrap_or_default(),
+    );
+    let used = number("used_memory").saturating_sub(number("mem_not_counted_for_evict"));
+    if limit == 0
+        || policy.starts_with("allkeys")
+        || used * 100
+            < limit * seen.threshold("memoryPercent", Thresholds::default().common.memory_percent)
+    {
+        return;
+    }
+    let has_expiring_keys = information.all().any(|(name, keys)| {
+        name.starts_with("db") && keys.starts_with("keys=") && !keys.contains("expires=0,")
+    });
+    // A full server hovers just below its limit, because it frees the buffers of the commands that it rejects.
+    let is_full = used * 100 >= limit * 99
+        && (policy == "noeviction" || !has_expiring_keys)
+        && information.text("role") == Some("master");
+    let (kind, effect) = if is_full {
+        (Kind::MemoryFull, ", so writes fail with OOM")
+    } else {
+        (Kind::MemoryHigh, "")
+    };
+    let evidence = format!(
+        "pod {pod} uses {} of {} MiB with the policy {policy}{effect}",
+        used >> 20,
+        limit >> 20
+    );
+    found.add(
+        kind,
+        evidence,
+        seen.double(
+            "Delete keys, or raise the memory limit.",
+            "server.resources.limits.memory",
+        ),
+    );
+}
+
+fn writes(seen: &Observation, pod: &str, information: &Information, found: &mut Diagnosis) {
+    let is_master = information.text("role") == Some("master");
+    let has_failed = |field| information.text(field) == Some("err");
+    let has_save_points = ["Snapshots", "Both"].contains(&seen.text("/persistence/mode"));
+    let is_blocking = is_master
+        && (has_failed("aof_last_write_status")
+            || (has_failed("rdb_last_bgsave_status") && has_save_points));
+    for field in [
+        "aof_last_write_status",
+        "rdb_last_bgsave_status",
+        "aof_last_bgrewrite_status",
+    ] {
+        if has_failed(field) {
+            let is_first = !found.has(Kind::PersistenceFailing);
+            let remedy = seen.read_log(
+                "Do not restart it: recent data may exist only in memory. Its log gives the cause.",
+                pod,
+            );
+            let finding = found.add(
+                Kind::PersistenceFailing,
+                format!("pod {pod} reports {field}:err"),
+                remedy,
+            );
+            if is_blocking || is_first {
+                finding.severity = if is_blocking {
+                    Severity::Critical
+                } else {
+                    Severity::Warning
+                };
+            }
+        }
+    }
+    let needed = seen
+        .number("/servers/minReplicas")
+        .unwrap_or(0)
+        .min(seen.number("/servers/replicas").unwrap_or(0));
+    if let Some(good) = information
+        .value::<u64>("min_slaves_good_slaves")
+        .filter(|good| is_master && *good < needed)
+    {
+        let evidence = format!(
+            "master {pod} has {good} of {needed} required replicas, so writes fail with NOREPLICAS"
+        );
+        found.add(
+            Kind::WritesRejected,
+            evidence,
+            seen.list_pods("Restore a replica."),
+        );
+    }
+}
+
+fn replica(seen: &Observation, server: &Server, found: &mut Diagnosis) {
+    let (pod, master) = (
+        &server.address,
+        server.master.as_deref().unwrap_or("its master"),
+    );
+    let limit = seen.threshold(
+        "replicationLagSeconds",
+        Thresholds::default().replication_lag_seconds,
+    );
+    if server.is_linked == Some(false) && server.is_synchronizing != Some(true) {
+        let kind = if is_standby(seen) {
+            Kind::StandbyDisconnected
+        } else {
+            Kind::ReplicationBroken
+        };
+        found.add(
+            kind,
+            format!("pod {pod} has no link to {master}"),
+            seen.read_log("Its log gives the reason.", pod),
+        );
+    } else if let Some(seconds) = server.heard_seconds.filter(|seconds| *seconds > limit) {
+        let evidence = format!(
+            "pod {pod} last acknowledged {seconds} s ago, and lacks {} bytes",
+            server.behind_bytes.unwrap_or(0)
+        );
+        found.add(
+            Kind::ReplicationLag,
+            evidence,
+            Remedy::inspect(
+                "Check its CPU, its network and slow commands.",
+                seen.cli("redis slow-log", ""),
+            ),
+        );
+    }
+}
+
+fn masters(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
+    let answers = reports
+        .information
+        .iter()
+        .filter_map(|(pod, information)| Some((pod.as_str(), information.as_ref().ok()?)));
+    let masters: Vec<_> = answers
+        .filter(|(_, information)| information.text("role") == Some("master"))
+        .map(|(pod, _)| pod)
+        .collect();
+    let inspect = |advice| Remedy::inspect(advice, seen.cli("topology", ""));
+    let restore = "Restore the missing servers with their volumes.";
+    match reports.topology.slots_served {
+        Some(served) if served < SLOTS => {
+            found.add(
+                Kind::NoMaster,
+                format!("{served} of {SLOTS} slots are served"),
+                inspect(restore),
+            );
+        }
+        Some(_) => {
+            for problem in reports
+                .topology
+                .problems
+                .iter()
+                .filter(|problem| problem.why.contains("cluster_state"))
+            {
+                found.add(
+                    Kind::QuorumLost,
+                    problem,
+                    inspect("Restore a majority of the masters, and the cluster bus between them."),
+                );
+            }
+        }
+        None if is_standby(seen) || seen.desired.values["takeover"]["enabled"] == true => {}
+        None if masters.is_empty() => {
+            found.add(
+                Kind::NoMaster,
+                "no server responds as a master",
+                inspect(restore),
+            );
+        }
+        None if masters.len() > 1 => {
+            let advice = "All but one will lose their recent writes. Save what you need from them, and restore the network.";
+            found.add(
+                Kind::Partition,
+                format!("several servers are masters: {}", masters.join(", ")),
+                inspect(advice),
+            );
+        }
+        None => {}
+    }
+}

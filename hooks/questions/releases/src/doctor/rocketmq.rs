@@ -1,0 +1,319 @@
+//! Findings from the brokers and consumer groups of a RocketMQ release.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use jiff::Timestamp;
+use kube::ResourceExt;
+use midships_model::monitoring::rocketmq::Thresholds;
+use midships_questions_rocketmq::clusters::BrokerState;
+use midships_questions_rocketmq::groups::Group;
+use midships_questions_rocketmq::offsets::QueueOffset;
+use midships_questions_rocketmq::{Clusters, Groups, Offsets, Scope};
+
+use super::catalog::Kind;
+use super::commands::quote;
+use super::finding::{Diagnosis, Remedy};
+use super::observation::Observation;
+use crate::access::Access;
+use crate::api::{Result, labelled};
+use crate::families::rocketmq::{cluster_name, connect};
+
+/// The default of `diskSpaceWarningLevelRatio`, above which a broker rejects messages.
+const FULL_PERCENT: f64 = 90.0;
+/// Master and replica are sampled at different times, so a busy replica always shows a small lag.
+const LAG_BYTES: i64 = 64 << 20;
+/// Consumers commit their offsets every five seconds.
+const COMMIT_INTERVAL: Duration = Duration::from_secs(6);
+
+/// Queries the release's brokers. Their addresses are replaced by pod names.
+pub(super) async fn query(access: &Access) -> Result<Clusters> {
+    let ((pods, scope), places) = (connect(access)?, access.places());
+    let mut clusters = Clusters::ask(&pods, &scope).await;
+    let name = |address: &mut String| places.pod_of(address).map(|pod| *address = pod).is_some();
+    clusters
+        .brokers
+        .retain_mut(|broker| name(&mut broker.address));
+    clusters
+        .problems
+        .retain_mut(|problem| name(&mut problem.object));
+    Ok(clusters)
+}
+
+pub(super) fn examine(seen: &Observation, clusters: &Clusters, found: &mut Diagnosis) {
+    let is_operating = found.has(Kind::OperationRunning);
+    for problem in clusters
+        .problems
+        .iter()
+        .filter(|problem| seen.is_ready(&problem.object) && !is_operating)
+    {
+        let why = problem.why.to_lowercase();
+        if ["accesskey", "signature", "authenticat", "password"]
+            .iter()
+            .any(|word| why.contains(word))
+        {
+            found.add(
+                Kind::CredentialsRejected,
+                problem,
+                seen.reconcile("Restore the keys in the Secret, then run the post-upgrade Job."),
+            );
+        } else {
+            let kind = if why.contains("does not list") {
+                Kind::TopologyProblem
+            } else {
+                Kind::ServerUnresponsive
+            };
+            found.add(
+                kind,
+                problem,
+                seen.read_log("Read its log.", &problem.object),
+            );
+        }
+    }
+    for broker in &clusters.brokers {
+        disk(seen, broker, found);
+        if let Some(bytes) = broker.behind_bytes.filter(|bytes| *bytes > LAG_BYTES) {
+            let evidence = format!(
+                "pod {} lacks {} MiB of its master's commit log",
+                broker.address,
+                bytes >> 20
+            );
+            found.add(
+                Kind::ReplicationLag,
+                evidence,
+                seen.read_log(
+                    "Check its disk, and its connection to the master.",
+                    &broker.address,
+                ),
+            );
+        }
+    }
+    let has_answer = clusters
+        .name_servers
+        .iter()
+        .any(|server| server.version.is_some());
+    if has_answer && !is_operating && seen.desired.values["brokers"]["enabled"] != false {
+        for group in 0..seen.number("/brokers/groups").unwrap_or(0) {
+            broker_group(seen, clusters, &group.to_string(), found);
+        }
+    }
+    let mut permissions = clusters
+        .brokers
+        .iter()
+        .filter(|broker| broker.id == 0)
+        .filter_map(|master| master.permission.as_deref())
+        .peekable();
+    if permissions.peek().is_some() && permissions.all(|permission| !permission.contains('w')) {
+        found.add(
+            Kind::WritesRejected,
+            "no master is writable",
+            seen.reconcile("Make the masters writable."),
+        );
+    }
+}
+
+fn disk(seen: &Observation, broker: &BrokerState, found: &mut Diagnosis) {
+    let Some(percent) = broker.disk_used.map(|ratio| 100.0 * ratio) else {
+        return;
+    };
+    let configured = &seen.desired.values["brokers"]["configuration"]["diskSpaceWarningLevelRatio"];
+    let full = configured
+        .as_f64()
+        .or_else(|| configured.as_str()?.parse().ok())
+        .unwrap_or(FULL_PERCENT)
+        .min(FULL_PERCENT);
+    let filling =
+        u32::try_from(seen.threshold("volumePercent", Thresholds::default().common.volume_percent))
+            .unwrap_or(100);
+    let (pod, remedy) = (&broker.address, seen.expand("brokers", &broker.address));
+    if percent > full + 0.5 {
+        found.add(Kind::DiskFull, format!("the disk of pod {pod} is {percent:.0}% full, and it rejects messages above {full:.0}%"), remedy);
+    } else if percent > f64::from(filling) {
+        found.add(
+            Kind::DiskFilling,
+            format!("the disk of pod {pod} is {percent:.0}% full"),
+            remedy,
+        );
+    }
+}
+
+fn broker_group(seen: &Observation, clusters: &Clusters, group: &str, found: &mut Diagnosis) {
+    let pods = seen
+        .pods_of("broker")
+        .filter(|pod| labelled(&pod.metadata, "midships/group") == Some(group));
+    let pods: Vec<_> = pods.map(ResourceExt::name_any).collect();
+    let brokers: Vec<_> = clusters
+        .brokers
+        .iter()
+        .filter(|broker| pods.contains(&broker.address))
+        .collect();
+    for pod in pods
+        .iter()
+        .filter(|pod| seen.is_ready(pod) && brokers.iter().all(|broker| broker.address != **pod))
+    {
+        found.add(
+            Kind::ServerUnresponsive,
+            format!("no name server lists pod {pod}"),
+            seen.read_log("Read its log.", pod),
+        );
+    }
+    let Some(master) = brokers.iter().find(|broker| {
+        broker.id == 0 && (broker.version.is_some() || seen.is_ready(&broker.address))
+    }) else {
+        found.add(
+            Kind::NoMaster,
+            format!("broker group {group} has no master"),
+            seen.list_pods("Get its brokers running with their volumes."),
+        );
+        return;
+    };
+    let pod = &master.address;
+    if master
+        .permission
+        .as_ref()
+        .is_some_and(|permission| !permission.contains('w'))
+    {
+        found.add(
+            Kind::BrokerReadOnly,
+            format!("master {pod} rejects messages because of its brokerPermission"),
+            seen.reconcile("Make it writable again."),
+        );
+    }
+    let has_no_copy = brokers.len() == 1 || master.replicas_in_sync == Some(0);
+    if has_no_copy
+        && seen.text("/brokers/replication") == "Synchronous"
+        && seen.desired.values["controllers"]["enabled"] != true
+    {
+        let evidence =
+            format!("synchronous master {pod} has no replica in sync, so no send is confirmed");
+        found.add(
+            Kind::WritesRejected,
+            evidence,
+            seen.list_pods("Restore a replica."),
+        );
+    }
+}
+
+/// The consumer groups, and the queues whose connected consumers do not advance.
+pub(super) async fn query_consumers(
+    seen: &Observation,
+    access: &Access,
+) -> Result<(Vec<Group>, Vec<QueueOffset>)> {
+    let (pods, scope) = connect(access)?;
+    let scope = Scope {
+        cluster: Some(cluster_name(&seen.desired).to_owned()),
+        ..scope
+    };
+    let mut groups = Groups::ask(&pods, &scope).await.groups;
+    // Broadcasting consumers keep their offsets themselves.
+    groups.retain(|group| group.lag > 0 && group.model.as_deref() != Some("broadcasting"));
+    let connected: BTreeSet<_> = groups
+        .iter()
+        .filter(|group| !group.members.is_empty())
+        .map(|group| &group.group)
+        .collect();
+    let delay = seen.threshold(
+        "consumerDelaySeconds",
+        Thresholds::default().consumer_delay_seconds,
+    );
+    let is_old = |time: &String| {
+        time.parse().is_ok_and(|time: Timestamp| {
+            seen.now.duration_since(time).as_secs().unsigned_abs() > delay
+        })
+    };
+    let suspects = async || {
+        let mut queues = Offsets::ask(&pods, &scope).await.queues;
+        queues.retain(|it| {
+            it.queue.lag > 0
+                && connected.contains(&it.group)
+                && it.consumed.as_ref().is_none_or(is_old)
+        });
+        queues
+    };
+    let first = if connected.is_empty() {
+        Vec::new()
+    } else {
+        suspects().await
+    };
+    let mut stuck = Vec::new();
+    // A quiet topic looks the same until its consumer has committed the newest message.
+    if !first.is_empty() {
+        tokio::time::sleep(COMMIT_INTERVAL).await;
+        let position = |it: &QueueOffset| {
+            (
+                it.group.clone(),
+                it.topic.clone(),
+                it.queue.broker.clone(),
+                it.queue.queue,
+                it.queue.consumer_offset,
+            )
+        };
+        let first: BTreeSet<_> = first.iter().map(position).collect();
+        stuck = suspects().await;
+        stuck.retain(|it| first.contains(&position(it)));
+    }
+    Ok((groups, stuck))
+}
+
+pub(super) fn examine_consumers(
+    seen: &Observation,
+    groups: &[Group],
+    stuck: &[QueueOffset],
+    found: &mut Diagnosis,
+) {
+    let inspect = |advice, group: &str| {
+        Remedy::inspect(
+            advice,
+            seen.cli("rocketmq progress", &format!("--group={}", quote(group))),
+        )
+    };
+    for QueueOffset {
+        group,
+        topic,
+        queue,
+        ..
+    } in stuck
+    {
+        let evidence = format!(
+            "group {group} is connected but does not advance in queue {} of {topic} on {}, where {} messages wait",
+            queue.queue, queue.broker, queue.lag
+        );
+        found.add(
+            Kind::ConsumersStuck,
+            evidence,
+            inspect(
+                "Look for a blocked consumer or a failing ordered message.",
+                group,
+            ),
+        );
+    }
+    let limit = seen.threshold(
+        "consumerLagMessages",
+        Thresholds::default().consumer_lag_messages,
+    );
+    for Group {
+        group,
+        members,
+        lag,
+        ..
+    } in groups
+    {
+        if members.is_empty() {
+            let remedy = inspect(
+                "Start the consumers, or delete the group if it is retired.",
+                group,
+            );
+            found.add(
+                Kind::ConsumersMissing,
+                format!("{lag} messages wait for group {group}, which has no consumer"),
+                remedy,
+            );
+        } else if lag.unsigned_abs() > limit {
+            found.add(
+                Kind::Backlog,
+                format!("{lag} messages wait for group {group}"),
+                inspect("Add consumers, up to the number of queues.", group),
+            );
+        }
+    }
+}

@@ -1,0 +1,216 @@
+//! Findings about Helm, the hook Jobs, and work that is still pending.
+
+use k8s_openapi::api::batch::v1::Job;
+use k8s_openapi::api::core::v1::PodSpec;
+use kube::ResourceExt;
+use midships_client_kubernetes::{self as kubernetes, degradation};
+
+use super::catalog::Kind;
+use super::finding::{Diagnosis, Remedy};
+use super::observation::Observation;
+use crate::backup_jobs::BackupAction;
+use crate::details::{JobState, PLAN, state_of};
+use crate::families;
+use crate::operations::{self, Operations};
+use crate::releases::{Health, job_health};
+
+/// The guards leave this on a pod whose restart a chart update has skipped.
+const SKIPPED_TEMPLATE: &str = "midships/skipped-template";
+
+/// Examines the deployment of the release, and returns whether an operation is running.
+pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
+    let full_name = &seen.desired.full_name;
+    let is_operation = |job: &&Job| {
+        !job.name_any().ends_with(PLAN) && BackupAction::of_job(full_name, job).is_none()
+    };
+    let jobs: Vec<_> = seen.jobs.iter().filter(is_operation).collect();
+    let newest = |state| {
+        jobs.iter()
+            .filter(|job| state_of(job) == state)
+            .max_by_key(|job| job.creation_timestamp().map(|time| time.0))
+    };
+    let journal = seen
+        .map("journal")
+        .map(|map| operations::told(&operations::stored(map.clone()), None))
+        .unwrap_or_default();
+    let health = job_health(full_name, &jobs);
+    // A repair on a schedule does not count as an operation, but its plan is not abandoned.
+    if let Some(job) = newest(JobState::Running)
+        .filter(|_| health == Some(Health::Operating) || journal.open.is_some())
+    {
+        let step = journal
+            .open
+            .as_ref()
+            .and_then(|open| Some(format!(": {}: {}", open.operation, open.last.as_ref()?.why)));
+        let evidence = format!(
+            "Job {} is running{}",
+            job.name_any(),
+            step.unwrap_or_default()
+        );
+        found.add(
+            Kind::OperationRunning,
+            evidence,
+            Remedy::inspect("Follow its progress.", seen.cli("watch", "")),
+        );
+        return true;
+    }
+    if let Some(job) = newest(JobState::Failed).filter(|_| health == Some(Health::Failed)) {
+        let remedy = Remedy::inspect(
+            "Read the reason and the fix at the end of its log.",
+            seen.kubectl(&format!("logs job/{} --tail 20", job.name_any())),
+        );
+        found.add(
+            Kind::OperationFailed,
+            format!("Job {} failed", job.name_any()),
+            remedy,
+        );
+    }
+    plan(seen, &journal, found);
+    helm(seen, found);
+    if is_reconciled(seen) == Some(false)
+        && ![Kind::OperationFailed, Kind::HelmFailed, Kind::HelmPending]
+            .into_iter()
+            .any(|kind| found.has(kind))
+    {
+        let evidence = "no post-upgrade Job has succeeded with the applied values";
+        found.add(Kind::HooksSkipped, evidence, seen.reconcile("Run the post-upgrade Job. If the values removed servers, restore their number first."));
+    }
+    restarts(seen, found);
+    false
+}
+
+/// Whether a post-upgrade Job has succeeded with the applied values. Hooks before 0.3.0 do not record that.
+fn is_reconciled(seen: &Observation) -> Option<bool> {
+    let is_old = |version: &str| {
+        ["0.1.", "0.2."]
+            .iter()
+            .any(|old| version.trim_start_matches('v').starts_with(old))
+    };
+    if families::of_chart(&seen.desired.chart).is_none()
+        || is_old(&seen.desired.chart_version)
+        || is_old(seen.text("/hook/image/tag"))
+    {
+        return None;
+    }
+    match seen.lease(degradation::RECONCILED) {
+        Some(digest) => Some(digest == seen.digest),
+        None => seen
+            .map("operations")
+            .filter(|_| seen.lease("epoch").is_none())
+            .map(|_| false),
+    }
+}
+
+fn plan(seen: &Observation, journal: &Operations, found: &mut Diagnosis) {
+    if let Some(why) = &journal.unreadable {
+        found.add(
+            Kind::PlanOpen,
+            why,
+            Remedy::inspect(
+                "Use the midships version that wrote the journal.",
+                seen.cli("status", ""),
+            ),
+        );
+    }
+    let Some(open) = &journal.open else { return };
+    let done = open
+        .steps
+        .iter()
+        .filter(|step| step.state == "holds")
+        .count();
+    let why = open
+        .problem
+        .as_ref()
+        .map(|problem| format!(": {}: {}; {}", problem.object, problem.why, problem.remedy));
+    let evidence = format!(
+        "{} stopped after {done} of {} steps, and no Job is running it{}",
+        open.operation,
+        open.steps.len(),
+        why.unwrap_or_default()
+    );
+    found.add(
+        Kind::PlanOpen,
+        evidence,
+        seen.reconcile("Remove the cause, then finish or undo the plan."),
+    );
+}
+
+fn helm(seen: &Observation, found: &mut Diagnosis) {
+    let Some((number, status)) = seen.helm.revisions.last() else {
+        return;
+    };
+    if status.starts_with("pending-") {
+        let command = seen.cli("unlock", "");
+        let remedy = Remedy::fix(
+            "It blocks upgrades. If no Helm command is running, mark it as failed.",
+            command,
+        );
+        found.add(
+            Kind::HelmPending,
+            format!("revision {number} is {status}, and no Job is running"),
+            remedy,
+        );
+    } else if status == "failed" {
+        // If only Helm timed out, going back would undo a change that has succeeded.
+        let remedy = if is_reconciled(seen) == Some(true) || seen.deployed_revision().is_none() {
+            seen.roll_back(
+                "Apply the revision that is in the cluster again.",
+                seen.applied_revision(),
+            )
+        } else {
+            seen.roll_back(
+                "Correct the values and upgrade, or return to the last revision that worked.",
+                seen.deployed_revision(),
+            )
+        };
+        let description: String = seen.helm.description.chars().take(300).collect();
+        found.add(
+            Kind::HelmFailed,
+            format!("revision {number}: {description}"),
+            remedy,
+        );
+    }
+}
+
+fn restarts(seen: &Observation, found: &mut Diagnosis) {
+    for set in seen.sets.iter().flatten() {
+        let current = kubernetes::StatefulSet::from(set.clone());
+        let template = set
+            .spec
+            .as_ref()
+            .and_then(|spec| spec.template.spec.as_ref());
+        for pod in seen.members(set) {
+            let name = pod.name_any();
+            if current.is_newer_than(&pod.clone().into()) == Ok(true) {
+                let evidence = format!("pod {name} is outdated, so the next upgrade restarts it");
+                found.add(
+                    Kind::RestartPending,
+                    evidence,
+                    seen.reconcile("Perform the rolling restart now."),
+                );
+            } else if pod.annotations().contains_key(SKIPPED_TEMPLATE)
+                && let Some((old, new)) = images(pod.spec.as_ref())
+                    .zip(images(template))
+                    .find(|(old, new)| old != new)
+            {
+                let remedy = Remedy::fix(
+                    "They get the new image at their next restart.",
+                    seen.cli("restart", ""),
+                );
+                found.add(
+                    Kind::AgentOutdated,
+                    format!("pod {name} runs {old} instead of {new}"),
+                    remedy,
+                );
+            }
+        }
+    }
+}
+
+/// The images of a pod's containers, init containers first.
+fn images(pod: Option<&PodSpec>) -> impl Iterator<Item = &str> {
+    let containers = pod
+        .into_iter()
+        .flat_map(|pod| pod.init_containers.iter().flatten().chain(&pod.containers));
+    containers.filter_map(|container| container.image.as_deref())
+}

@@ -1,0 +1,456 @@
+//! Judges constructed observations. The scenario `on-call` covers real faults.
+
+use std::collections::BTreeMap;
+
+use midships_answers::Told;
+use midships_client_kubernetes::diagnosis;
+use midships_client_redis::Information;
+use midships_questions_rabbitmq::Status;
+use midships_questions_rabbitmq::status::Member;
+use midships_questions_redis::Topology;
+use midships_questions_rocketmq::clusters::BrokerState;
+use midships_questions_rocketmq::{Clusters, NameServer};
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use super::catalog::Kind;
+use super::observation::{Helm, Observation};
+use super::*;
+
+fn typed<T: DeserializeOwned>(value: Value) -> T {
+    serde_json::from_value(value).unwrap()
+}
+
+/// A healthy release at revision 2, with one StatefulSet for each `(suffix, component, replicas)`.
+fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) -> Observation {
+    let (mut pods, mut objects) = (Vec::new(), Vec::new());
+    for (suffix, component, replicas) in sets {
+        let mut labels = json!({"midships/component": component, "controller-revision-hash": "a", "statefulset.kubernetes.io/pod-name": ""});
+        if *component == "broker" {
+            labels["midships/group"] = json!("0");
+        }
+        let name = format!("r-{chart}-{suffix}");
+        for ordinal in 0..*replicas {
+            pods.push(typed(json!({
+                "metadata": {"name": format!("{name}-{ordinal}"), "labels": labels},
+                "spec": {"nodeName": format!("node{}", pods.len() % 3), "containers": []},
+                "status": {"conditions": [{"type": "Ready", "status": "True"}, {"type": "ContainersReady", "status": "True"}]}
+            })));
+        }
+        objects.push(typed(json!({"metadata": {"name": name, "labels": labels}, "spec": {"replicas": replicas}, "status": {"updateRevision": "a"}})));
+    }
+    let mut desired = json!({
+        "format": 1, "chart": chart, "chartVersion": "0.3.0", "release": "r", "namespace": "shop", "fullName": format!("r-{chart}"), "templates": {}
+    });
+    desired["values"] = values;
+    Observation {
+        now: "2030-01-10T00:00:00Z".parse().unwrap(),
+        desired: typed(desired),
+        digest: "new".to_owned(),
+        revision: Some(2),
+        maps: vec![typed(
+            json!({"metadata": {"name": format!("r-{chart}-operations")}, "data": {"epoch": "1", "reconciled": "new"}}),
+        )],
+        pods,
+        sets: Some(objects),
+        deployments: Vec::new(),
+        jobs: Vec::new(),
+        cron_jobs: Vec::new(),
+        helm: Helm {
+            revisions: vec![(1, "superseded".to_owned()), (2, "deployed".to_owned())],
+            chart: chart.to_owned(),
+            ..Helm::default()
+        },
+        tls: None,
+        nodes: Vec::new(),
+        blockers: Vec::new(),
+        unready: BTreeMap::new(),
+    }
+}
+
+fn sentinel() -> Observation {
+    let values = json!({
+        "version": "Redis 8.8", "servers": {"replicas": 1, "minReplicas": 1}, "sentinels": {"count": 3},
+        "server": {"resources": {"limits": {"memory": "512Mi"}}}, "backup": {"schedule": "0 2 * * *"}
+    });
+    healthy(
+        "redis-sentinel",
+        values,
+        &[("server", "server", 2), ("sentinel", "sentinel", 3)],
+    )
+}
+
+fn judged(seen: &Observation, servers: impl FnOnce(&mut Diagnosis)) -> Diagnosis {
+    let mut found = Diagnosis::default();
+    examine_objects(seen, &mut found);
+    servers(&mut found);
+    found.ranked()
+}
+
+fn ids(found: &Diagnosis) -> Vec<&str> {
+    found.findings.iter().map(|finding| finding.id).collect()
+}
+
+fn set_conditions(seen: &mut Observation, pod: usize, containers: &str) {
+    let conditions = json!([{"type": "Ready", "status": "False"}, {"type": "ContainersReady", "status": containers}]);
+    seen.pods[pod].status = typed(json!({"conditions": conditions}));
+}
+
+fn with_master(seen: &Observation, information: &str) -> Diagnosis {
+    let reports = redis::Reports {
+        topology: Topology {
+            kind: None,
+            servers: Vec::new(),
+            sentinels: Vec::new(),
+            slots_served: None,
+            problems: Vec::new(),
+        },
+        information: [(
+            "server-0".to_owned(),
+            Ok(Information::of(
+                &format!("role:master {information}").replace(' ', "\r\n"),
+            )),
+        )]
+        .into(),
+        without_quorum: None,
+    };
+    judged(seen, |found| redis::examine(seen, &reports, found))
+}
+
+#[test]
+fn a_healthy_release_has_no_problem_even_with_a_notice() {
+    let mut seen = sentinel();
+    assert!(
+        with_master(
+            &seen,
+            "maxmemory:100 used_memory:50 min_slaves_good_slaves:1"
+        )
+        .findings
+        .is_empty()
+    );
+    seen.desired.values["version"] = json!("Redis 7.0");
+    let found = judged(&seen, |_| ());
+    assert_eq!(ids(&found), ["version-unmaintained"]);
+    assert!(found.problems().is_empty() && found.text().contains("no problem found"));
+}
+
+#[test]
+fn a_release_whose_servers_were_not_reached_is_not_called_healthy() {
+    let found = judged(&sentinel(), |found| {
+        found.known::<()>(SERVERS, Err(Refusal::unusable("forbidden")));
+    });
+    assert_eq!(found.problems().len(), 1);
+    assert!(found.text().contains("the servers were not checked"));
+}
+
+#[test]
+fn a_dead_node_ranks_above_the_outage_that_it_causes() {
+    let mut seen = sentinel();
+    set_conditions(&mut seen, 1, "True");
+    assert_eq!(
+        judged(&seen, |_| ()).findings[0].severity,
+        Severity::Warning
+    );
+    let found = with_master(&seen, "min_slaves_good_slaves:0");
+    assert_eq!(ids(&found), ["node-down", "writes-rejected"]);
+    assert_eq!(
+        (found.findings[0].severity, &*found.findings[0].command),
+        (Severity::Critical, "kubectl -n shop describe node node1")
+    );
+}
+
+#[test]
+fn full_memory_counts_only_where_nothing_can_be_evicted() {
+    for (rest, expected) in [
+        ("maxmemory_policy:noeviction", &["memory-full"][..]),
+        (
+            "maxmemory_policy:volatile-lru db0:keys=9,expires=0,avg_ttl=0",
+            &["memory-full"],
+        ),
+        (
+            "maxmemory_policy:volatile-lru db0:keys=9,expires=5,avg_ttl=9",
+            &["memory-high"],
+        ),
+        (
+            "maxmemory_policy:noeviction mem_not_counted_for_evict:500",
+            &[],
+        ),
+        ("maxmemory_policy:allkeys-lru", &[]),
+    ] {
+        assert_eq!(
+            ids(&with_master(
+                &sentinel(),
+                &format!("maxmemory:1000 used_memory:995 {rest}")
+            )),
+            expected,
+            "{rest}"
+        );
+    }
+}
+
+#[test]
+fn a_helm_upgrade_is_suggested_only_for_a_release_of_the_chart_itself() {
+    let (mut seen, full) = (
+        sentinel(),
+        "maxmemory:1 used_memory:1 maxmemory_policy:noeviction",
+    );
+    let command = with_master(&seen, full).findings.remove(0).command;
+    assert!(
+        command.starts_with("helm upgrade r $CHARTS/redis-sentinel --version 0.3.0")
+            && command.contains("limits.memory=1Gi"),
+        "{command}"
+    );
+    for helm in [
+        Helm::default(),
+        Helm {
+            chart: "shop".to_owned(),
+            ..sentinel().helm
+        },
+    ] {
+        seen.helm = helm;
+        let finding = with_master(&seen, full).findings.remove(0);
+        assert!(
+            !finding.is_fix
+                && finding
+                    .advice
+                    .contains("server.resources.limits.memory to 1Gi"),
+            "{finding:?}"
+        );
+    }
+}
+
+#[test]
+fn a_failed_revision_is_kept_if_only_helm_timed_out() {
+    let mut seen = sentinel();
+    seen.helm.revisions = vec![(1, "deployed".to_owned()), (2, "failed".to_owned())];
+    assert!(
+        judged(&seen, |_| ()).findings[0]
+            .command
+            .starts_with("helm rollback r 2 ")
+    );
+    seen.digest = "newer".to_owned();
+    set_conditions(&mut seen, 1, "False");
+    let (object, reason) = (
+        "Pod r-redis-sentinel-server-1".to_owned(),
+        "ErrImagePull".to_owned(),
+    );
+    seen.blockers.push(diagnosis::Finding {
+        object,
+        reason,
+        message: String::new(),
+    });
+    let found = judged(&seen, |_| ());
+    assert_eq!(ids(&found), ["pod-not-starting", "helm-failed"]);
+    assert!(
+        found
+            .findings
+            .iter()
+            .all(|finding| finding.command.starts_with("helm rollback r 1 ")),
+        "{found:?}"
+    );
+}
+
+#[test]
+fn pending_work_is_reported_unless_a_job_is_doing_it() {
+    let mut seen = sentinel();
+    seen.digest = "newer".to_owned();
+    seen.pods[0]
+        .metadata
+        .labels
+        .as_mut()
+        .unwrap()
+        .insert("controller-revision-hash".to_owned(), "old".to_owned());
+    let found = judged(&seen, |_| ());
+    assert_eq!(ids(&found), ["hooks-skipped", "restart-pending"]);
+    assert!(found.findings.iter().all(Finding::is_pending));
+    seen.desired.values["hook"] = json!({"image": {"tag": "0.2.0"}});
+    assert_eq!(ids(&judged(&seen, |_| ())), ["restart-pending"]);
+    set_conditions(&mut seen, 0, "False");
+    seen.jobs.push(typed(
+        json!({"metadata": {"name": "r-redis-sentinel-after"}}),
+    ));
+    assert_eq!(ids(&judged(&seen, |_| ())), ["operation-running"]);
+}
+
+#[test]
+fn an_older_agent_image_is_reported_only_where_a_restart_was_skipped() {
+    let mut seen = sentinel();
+    let spec =
+        |image| json!({"nodeName": "node0", "containers": [{"name": "agent", "image": image}]});
+    seen.sets.as_mut().unwrap()[0].spec =
+        typed(json!({"replicas": 2, "template": {"spec": spec("hook:2")}}));
+    seen.pods[0].spec = typed(spec("hook:1"));
+    assert!(judged(&seen, |_| ()).findings.is_empty());
+    seen.pods[0].metadata.annotations = typed(json!({"midships/skipped-template": "old"}));
+    assert_eq!(ids(&judged(&seen, |_| ())), ["agent-outdated"]);
+}
+
+#[test]
+fn a_backup_is_judged_by_its_newest_result() {
+    let mut seen = sentinel();
+    let cron_job = |time| {
+        typed(
+            json!({"metadata": {"name": "r-redis-sentinel-backup"}, "status": {"lastSuccessfulTime": time}}),
+        )
+    };
+    seen.jobs.push(typed(json!({
+        "metadata": {"name": "r-redis-sentinel-backup-now", "creationTimestamp": "2030-01-09T00:00:00Z"},
+        "status": {"conditions": [{"type": "Failed", "status": "True"}]}
+    })));
+    seen.cron_jobs = vec![cron_job("2030-01-08T00:00:00Z")];
+    assert_eq!(ids(&judged(&seen, |_| ())), ["backup-failed", "backup-old"]);
+    seen.cron_jobs = vec![cron_job("2030-01-09T12:00:00Z")];
+    assert!(judged(&seen, |_| ()).findings.is_empty());
+}
+
+#[test]
+fn certificates_are_reported_before_and_after_they_expire() {
+    for (day, expected) in [
+        (9, &["certificate-invalid"][..]),
+        (12, &["certificate-expiring"]),
+        (20, &[]),
+    ] {
+        let mut parameters = rcgen::CertificateParams::new(Vec::new()).unwrap();
+        parameters.not_after = rcgen::date_time_ymd(2030, 1, day);
+        let pem = parameters
+            .self_signed(&rcgen::KeyPair::generate().unwrap())
+            .unwrap()
+            .pem();
+        let mut seen = sentinel();
+        seen.tls.insert(<_>::default()).data = Some(
+            [(
+                "tls.crt".to_owned(),
+                k8s_openapi::ByteString(pem.into_bytes()),
+            )]
+            .into(),
+        );
+        assert_eq!(ids(&judged(&seen, |_| ())), expected);
+    }
+}
+
+#[test]
+fn copies_on_one_node_and_a_declined_standby_are_reported() {
+    let mut seen = sentinel();
+    seen.pods[1].spec = seen.pods[0].spec.clone();
+    seen.maps.push(typed(json!({"metadata": {"annotations": {"midships/degraded": "the primary\u{1b}[2J is empty"}}})));
+    let found = judged(&seen, |_| ());
+    assert_eq!(ids(&found), ["standby-disconnected", "single-node"]);
+    assert!(!found.text().contains('\u{1b}'));
+}
+
+#[test]
+fn rocketmq_brokers_are_judged_by_disk_permission_and_lag() {
+    let values =
+        json!({"brokers": {"groups": 1, "replicasPerGroup": 1, "image": {"tag": "5.4.0"}}});
+    let seen = healthy(
+        "rocketmq",
+        values,
+        &[("master", "broker", 1), ("replica", "broker", 1)],
+    );
+    let master = BrokerState {
+        address: "r-rocketmq-master-0".to_owned(),
+        permission: Some("rw".to_owned()),
+        ..BrokerState::default()
+    };
+    let replica = |behind_bytes| BrokerState {
+        id: 1,
+        address: "r-rocketmq-replica-0".to_owned(),
+        behind_bytes,
+        ..master.clone()
+    };
+    for (brokers, expected) in [
+        (vec![master.clone(), replica(Some(4096))], &[][..]),
+        (
+            vec![master.clone(), replica(Some(1 << 30))],
+            &["replication-lag"],
+        ),
+        (
+            vec![
+                BrokerState {
+                    disk_used: Some(0.91),
+                    ..master.clone()
+                },
+                replica(None),
+            ],
+            &["disk-full"],
+        ),
+        (
+            vec![
+                BrokerState {
+                    disk_used: Some(0.9),
+                    ..master.clone()
+                },
+                replica(None),
+            ],
+            &["disk-filling"],
+        ),
+        (
+            vec![
+                BrokerState {
+                    permission: Some("r".to_owned()),
+                    ..master.clone()
+                },
+                replica(None),
+            ],
+            &["broker-read-only", "writes-rejected"],
+        ),
+        (vec![replica(None)], &["server-unresponsive", "no-master"]),
+    ] {
+        let name_servers = vec![NameServer {
+            address: String::new(),
+            version: Some(String::new()),
+        }];
+        let clusters = Clusters {
+            name_servers,
+            brokers,
+            problems: Vec::new(),
+        };
+        assert_eq!(
+            ids(&judged(&seen, |found| rocketmq::examine(
+                &seen, &clusters, found
+            ))),
+            expected
+        );
+    }
+}
+
+#[test]
+fn a_rabbitmq_alarm_is_critical_although_every_pod_is_ready() {
+    let seen = healthy(
+        "rabbitmq",
+        json!({"version": "4.3", "replicas": 1}),
+        &[("server", "server", 1)],
+    );
+    let node = Member {
+        name: "rabbit@r-rabbitmq-server-0.nodes".to_owned(),
+        state: "running",
+        version: None,
+        alarms: vec!["disk"],
+        used_memory_bytes: Some(95 << 20),
+        memory_limit_bytes: Some(100 << 20),
+        free_disk_bytes: None,
+        uptime_seconds: None,
+        members: Vec::new(),
+        running_members: Vec::new(),
+        partitions: Vec::new(),
+    };
+    let status = Status {
+        cluster_name: None,
+        nodes: vec![node],
+        problems: Vec::new(),
+    };
+    let found = judged(&seen, |found| rabbitmq::examine(&seen, &status, found));
+    assert_eq!(ids(&found), ["disk-full", "memory-high"]);
+    assert_eq!(found.findings[0].severity, Severity::Critical);
+}
+
+#[test]
+fn the_manual_lists_every_finding() {
+    let manual = include_str!("../../../../../docs/diagnose.md");
+    for kind in Kind::ALL {
+        assert!(
+            manual.contains(&format!("`{}`", kind.definition().id)),
+            "{kind:?}"
+        );
+    }
+}

@@ -1,0 +1,213 @@
+//! Findings about backups, certificates, the standby and the version.
+
+use jiff::{SignedDuration, Timestamp};
+use kube::ResourceExt;
+use midships_client_kubernetes::degradation;
+use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY};
+use midships_model::monitoring::common::CommonThresholds;
+use midships_model::{rabbitmq, redis};
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
+
+use super::catalog::Kind;
+use super::commands::quote;
+use super::finding::{Diagnosis, Remedy};
+use super::observation::Observation;
+use crate::access::TLS_SECRET;
+use crate::backup_jobs::BackupAction;
+use crate::details::{JobState, state_of};
+
+/// As in `helm test`.
+const CERTIFICATE_NOTICE: SignedDuration = SignedDuration::from_hours(7 * 24);
+
+pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) {
+    backups(seen, found);
+    certificates(seen, found);
+    if let Some(why) = seen
+        .maps
+        .iter()
+        .find_map(|map| map.annotations().get(degradation::ANNOTATION))
+    {
+        let advice = "Check the link to the primary. If the primary has lost data, decide which copy to keep.";
+        found.add(
+            Kind::StandbyDisconnected,
+            why,
+            seen.read_log(advice, &format!("deployment/{}", seen.object("standby"))),
+        );
+    }
+    if let Some(evidence) = unmaintained(seen) {
+        found.add(
+            Kind::VersionUnmaintained,
+            evidence,
+            Remedy::inspect(
+                "Plan an upgrade, and back up first.",
+                seen.cli("topology", ""),
+            ),
+        );
+    }
+}
+
+fn backups(seen: &Observation, found: &mut Diagnosis) {
+    let (full_name, name) = (&seen.desired.full_name, seen.object("backup"));
+    let Some(cron_job) = seen
+        .cron_jobs
+        .iter()
+        .find(|cron_job| cron_job.name_any() == name)
+    else {
+        return;
+    };
+    let backups = seen
+        .jobs
+        .iter()
+        .filter(|job| BackupAction::of_job(full_name, job) == Some(BackupAction::Create));
+    let ended = |state| backups.clone().filter(move |job| state_of(job) == state);
+    let recorded = cron_job
+        .status
+        .as_ref()
+        .and_then(|status| status.last_successful_time.as_ref());
+    let completed =
+        ended(JobState::Complete).filter_map(|job| job.status.as_ref()?.completion_time.as_ref());
+    let success = completed.chain(recorded).map(|time| time.0).max();
+    let failed = ended(JobState::Failed)
+        .filter(|job| job.creation_timestamp().map(|time| time.0) >= success);
+    if let Some(job) = failed.max_by_key(|job| job.creation_timestamp().map(|time| time.0)) {
+        let name = job.name_any();
+        found.add(
+            Kind::BackupFailed,
+            format!("Job {name} failed"),
+            seen.read_log(
+                "Read its log, and check the destination.",
+                &format!("job/{name}"),
+            ),
+        );
+    }
+    if cron_job
+        .spec
+        .as_ref()
+        .is_some_and(|spec| spec.suspend == Some(true))
+        && !seen.text("/backup/schedule").is_empty()
+    {
+        let command = seen.kubectl(&format!(
+            r#"patch cronjob {name} -p '{{"spec":{{"suspend":false}}}}'"#
+        ));
+        found.add(
+            Kind::BackupSuspended,
+            format!("CronJob {name} is suspended"),
+            Remedy::fix("Resume it.", command),
+        );
+    }
+    let limit = seen.threshold(
+        "backupAgeHours",
+        CommonThresholds::default().backup_age_hours,
+    );
+    let since = success
+        .or_else(|| cron_job.creation_timestamp().map(|time| time.0))
+        .unwrap_or(seen.now);
+    let hours = seen.now.duration_since(since).as_hours();
+    if u64::try_from(hours).is_ok_and(|hours| hours >= limit) {
+        let evidence = match success {
+            Some(time) => format!("the last backup succeeded at {time}, {hours} hours ago"),
+            None => {
+                format!("no backup has succeeded in the {hours} hours since backups were enabled")
+            }
+        };
+        found.add(
+            Kind::BackupOld,
+            evidence,
+            Remedy::fix("Take a backup now.", seen.cli("backup create", "")),
+        );
+    }
+}
+
+fn certificates(seen: &Observation, found: &mut Diagnosis) {
+    let name = seen.text(TLS_SECRET);
+    let Some(secret) = &seen.tls else { return };
+    let times = |key| {
+        let pem = secret
+            .data
+            .as_ref()
+            .and_then(|data| data.get(key))
+            .map_or(&[][..], |pem| &pem.0);
+        CertificateDer::pem_slice_iter(pem)
+            .filter_map(|certificate| midships_client_tls::expiry(&certificate.ok()?))
+    };
+    let remedy =
+        if let Some(certificate) = secret.annotations().get("cert-manager.io/certificate-name") {
+            let command = seen.kubectl(&format!("describe certificate {}", quote(certificate)));
+            Remedy::inspect(
+                "cert-manager should have renewed it. Find out why it has not.",
+                command,
+            )
+        } else {
+            let files = "--from-file tls.crt --from-file tls.key --from-file ca.crt";
+            let kind = quote(secret.type_.as_deref().unwrap_or("Opaque"));
+            let create = seen.kubectl(&format!(
+                "create secret generic {name} --type {kind} {files} --dry-run=client -o yaml"
+            ));
+            let command = format!("{create} | {}", seen.kubectl("apply -f -"));
+            Remedy::fix(
+                "Issue a new certificate, and run this in the directory with its files.",
+                command,
+            )
+        };
+    // A bundle keeps the old CA during a rotation, so it lasts as long as its newest certificate.
+    let ends: [(_, Option<Timestamp>); 2] = [
+        (CERTIFICATE_KEY, times(CERTIFICATE_KEY).min()),
+        (AUTHORITIES_KEY, times(AUTHORITIES_KEY).max()),
+    ];
+    for (key, end) in ends {
+        let (kind, state) = match end {
+            None if key == CERTIFICATE_KEY => (
+                Kind::CertificateInvalid,
+                "has no PEM certificate".to_owned(),
+            ),
+            Some(end) if end <= seen.now => (Kind::CertificateInvalid, format!("expired at {end}")),
+            Some(end) if end.duration_since(seen.now) < CERTIFICATE_NOTICE => {
+                (Kind::CertificateExpiring, format!("expires at {end}"))
+            }
+            _ => continue,
+        };
+        found.add(
+            kind,
+            format!("{key} in Secret {name} {state}"),
+            remedy.clone(),
+        );
+    }
+}
+
+fn unmaintained(seen: &Observation) -> Option<String> {
+    let version = seen
+        .desired
+        .values
+        .get("version")
+        .cloned()
+        .unwrap_or_default();
+    match seen.desired.chart.as_str() {
+        rabbitmq::CHART => {
+            let version: rabbitmq::version::Version = serde_json::from_value(version).ok()?;
+            (version < rabbitmq::version::Version::V4_3).then(|| {
+                format!(
+                    "community support for RabbitMQ {} has ended",
+                    version.name()
+                )
+            })
+        }
+        midships_model::rocketmq::CHART => {
+            let tag = seen.text("/brokers/image/tag");
+            let numbers: Vec<u32> = tag
+                .split(['.', '-'])
+                .map_while(|part| part.parse().ok())
+                .collect();
+            let is_affected = numbers.len() >= 3
+                && (numbers < vec![4, 9, 7] || (vec![5]..vec![5, 1, 2]).contains(&numbers));
+            is_affected
+                .then(|| format!("RocketMQ {tag} lacks the security fixes of 4.9.7 and 5.1.2"))
+        }
+        _ => Some(
+            serde_json::from_value::<redis::version::Version>(version)
+                .ok()?
+                .end_of_life_warning()?
+                .found,
+        ),
+    }
+}

@@ -1,0 +1,286 @@
+//! Findings about nodes, pods and workloads.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use midships_client_kubernetes::diagnosis;
+
+use super::catalog::Kind;
+use super::finding::{Diagnosis, Remedy};
+use super::observation::{Observation, set_of};
+use crate::api::labelled;
+use crate::details::{component_of, has_condition};
+
+/// Examines the pods. While an operation runs, it replaces pods and changes their number on purpose.
+pub(super) fn examine(seen: &Observation, is_operating: bool, found: &mut Diagnosis) {
+    for blocker in seen
+        .blockers
+        .iter()
+        .filter(|blocker| blocker.reason != "NodeNotReady")
+    {
+        found.add(Kind::PodNotStarting, blocker, unblock(seen, blocker));
+    }
+    for pod in seen.pods.iter().filter(|pod| !has_condition(pod, "Ready")) {
+        if let Some(node) = seen.dead_node(pod) {
+            let advice = "Restore the node. If it is gone for good, and only then, delete it so that its pods can move.";
+            let remedy = Remedy::inspect(advice, seen.kubectl(&format!("describe node {node}")));
+            found.add(
+                Kind::NodeDown,
+                format!("node {node} is not ready; it has pod {}", pod.name_any()),
+                remedy,
+            );
+        } else if !is_operating {
+            unready(seen, pod, found);
+        }
+    }
+    if !is_operating {
+        sizes(seen, found);
+        placement(seen, found);
+    }
+    components(seen, found);
+}
+
+fn unblock(seen: &Observation, blocker: &diagnosis::Finding) -> Remedy {
+    let mut advice = format!("{}.", blocker.remedy());
+    advice[..1].make_ascii_uppercase();
+    let cordoned = seen.nodes.iter().filter(|node| {
+        node.spec
+            .as_ref()
+            .is_some_and(|spec| spec.unschedulable == Some(true))
+    });
+    let cordoned: Vec<_> = cordoned.map(ResourceExt::name_any).collect();
+    let has_failed = seen
+        .helm
+        .revisions
+        .last()
+        .is_some_and(|(_, status)| status == "failed");
+    let (kind, name) = blocker.object.split_once(' ').unwrap_or_default();
+    if blocker.message.contains("were unschedulable") && !cordoned.is_empty() {
+        Remedy::fix(
+            "Nodes are cordoned. When their maintenance is over, uncordon them.",
+            seen.kubectl(&format!("uncordon {}", cordoned.join(" "))),
+        )
+    } else if has_failed
+        && seen.deployed_revision().is_some()
+        && seen.applied_revision() > seen.deployed_revision()
+    {
+        seen.roll_back(
+            &format!("{advice} Or return to the last revision that worked."),
+            seen.deployed_revision(),
+        )
+    } else if blocker.reason == "OOMKilled" && blocker.message.starts_with("container server ") {
+        seen.double(&advice, "server.resources.limits.memory")
+    } else if ["CrashLoopBackOff", "Error"].contains(&blocker.reason.as_str()) {
+        seen.read_log("Read the log, and correct the values.", name)
+    } else {
+        Remedy::inspect(
+            advice,
+            seen.kubectl(&format!("describe {} {name}", kind.to_lowercase())),
+        )
+    }
+}
+
+fn unready(seen: &Observation, pod: &Pod, found: &mut Diagnosis) {
+    let name = pod.name_any();
+    match seen.unready.get(&name) {
+        Some(unready) if unready.has_lost_volume => {
+            found.add(
+                Kind::VolumeLost,
+                format!("pod {name} is empty and waits for its data"),
+                seen.reconcile("Refill it from its peers."),
+            );
+        }
+        // The blockers give one example for each reason.
+        _ if found.has(Kind::PodNotStarting) => {}
+        unready => {
+            let state = if pod.metadata.deletion_timestamp.is_some() {
+                "is terminating"
+            } else {
+                "is not ready"
+            };
+            let probe = unready
+                .and_then(|it| it.probe.as_ref())
+                .map(|probe| format!(": {probe}"))
+                .unwrap_or_default();
+            found.add(
+                Kind::PodNotReady,
+                format!("pod {name} {state}{probe}"),
+                seen.read_log("Read its log.", &name),
+            );
+        }
+    }
+}
+
+/// The number of StatefulSets and of pods in each that the values ask for, by component.
+fn wanted(seen: &Observation) -> Vec<(&'static str, u64, u64)> {
+    let (number, values) = (
+        |pointer| seen.number(pointer).unwrap_or(0),
+        &seen.desired.values,
+    );
+    match seen.desired.chart.as_str() {
+        "redis" => vec![("server", 1, 1)],
+        "redis-sentinel" => vec![
+            ("server", 1, number("/servers/replicas") + 1),
+            ("sentinel", 1, number("/sentinels/count")),
+        ],
+        "redis-cluster" => vec![(
+            "server",
+            number("/shards/count"),
+            number("/shards/replicasPerShard") + 1,
+        )],
+        "rabbitmq" => vec![("server", 1, number("/replicas"))],
+        "rocketmq" => {
+            let brokers = number("/brokers/groups") * (number("/brokers/replicasPerGroup") + 1);
+            vec![
+                (
+                    "name-server",
+                    (values["nameServers"]["source"] == "Own").into(),
+                    number("/nameServers/count"),
+                ),
+                (
+                    "controller",
+                    (values["controllers"]["enabled"] == true).into(),
+                    number("/controllers/count"),
+                ),
+                (
+                    "broker",
+                    if values["brokers"]["enabled"] == false {
+                        0
+                    } else {
+                        brokers
+                    },
+                    1,
+                ),
+            ]
+        }
+        _ => Vec::new(),
+    }
+}
+
+fn replicas(set: &StatefulSet) -> u64 {
+    set.spec
+        .as_ref()
+        .and_then(|spec| spec.replicas?.try_into().ok())
+        .unwrap_or(1)
+}
+
+fn sizes(seen: &Observation, found: &mut Diagnosis) {
+    let Some(sets) = &seen.sets else { return };
+    for (component, count, pods) in wanted(seen) {
+        let own: Vec<_> = sets
+            .iter()
+            .filter(|set| component_of(&set.metadata).as_deref() == Some(component))
+            .collect();
+        if (own.len() as u64) < count {
+            let evidence = format!("{} of {count} {component} StatefulSets exist", own.len());
+            found.add(
+                Kind::WorkloadMissing,
+                evidence,
+                seen.roll_back("Apply the current revision again.", seen.applied_revision()),
+            );
+        }
+        let scaled: Vec<_> = own
+            .into_iter()
+            .filter(|set| count > 0 && replicas(set) < pods)
+            .collect();
+        let names: Vec<_> = scaled.iter().map(|set| set.name_any()).collect();
+        let command = seen.kubectl(&format!(
+            "scale statefulset {} --replicas {pods}",
+            names.join(" ")
+        ));
+        for set in scaled {
+            let evidence = format!(
+                "StatefulSet {} has {} replicas, but the values ask for {pods}",
+                set.name_any(),
+                replicas(set)
+            );
+            found.add(
+                Kind::WorkloadScaled,
+                evidence,
+                Remedy::fix("Scale it back.", command.clone()),
+            );
+        }
+    }
+}
+
+/// Finds the enabled components that have no ready pod, or no majority.
+fn components(seen: &Observation, found: &mut Diagnosis) {
+    for (component, _, pods) in wanted(seen).into_iter().filter(|(_, count, _)| *count > 0) {
+        let ready = seen
+            .pods_of(component)
+            .filter(|pod| has_condition(pod, "Ready"))
+            .count() as u64;
+        let remedy = seen.list_pods("Get these pods running, and keep their volumes.");
+        if ready == 0 {
+            found.add(
+                Kind::ComponentDown,
+                format!("no {component} pod is ready"),
+                remedy,
+            );
+        } else if ready * 2 <= pods
+            && (["sentinel", "controller"].contains(&component) || seen.desired.chart == "rabbitmq")
+        {
+            found.add(
+                Kind::QuorumLost,
+                format!("{ready} of {pods} {component} pods are ready"),
+                remedy,
+            );
+        }
+    }
+    for deployment in &seen.deployments {
+        if deployment
+            .status
+            .as_ref()
+            .and_then(|status| status.ready_replicas)
+            .unwrap_or(0)
+            == 0
+        {
+            let name = deployment.name_any();
+            let remedy = if deployment.spec.as_ref().and_then(|spec| spec.replicas) == Some(0) {
+                Remedy::fix(
+                    "It was scaled to zero. Start it again.",
+                    seen.kubectl(&format!("scale deployment {name} --replicas 1")),
+                )
+            } else {
+                seen.read_log("Read its log.", &format!("deployment/{name}"))
+            };
+            found.add(
+                Kind::ComponentDown,
+                format!("Deployment {name} has no ready pod"),
+                remedy,
+            );
+        }
+    }
+}
+
+/// Finds replicated data whose copies share one node.
+fn placement(seen: &Observation, found: &mut Diagnosis) {
+    let mut groups: BTreeMap<String, Vec<Option<&str>>> = BTreeMap::new();
+    for pod in seen.pods.iter().filter(|pod| {
+        pod.labels()
+            .contains_key("statefulset.kubernetes.io/pod-name")
+    }) {
+        let group = match labelled(&pod.metadata, "midships/group") {
+            Some(group) => format!("broker group {group}"),
+            None => format!("StatefulSet {}", set_of(pod)),
+        };
+        groups
+            .entry(group)
+            .or_default()
+            .push(pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()));
+    }
+    for (group, nodes) in groups {
+        if let [Some(node), _, ..] = nodes[..]
+            && BTreeSet::from_iter(&nodes).len() == 1
+        {
+            let advice = "A node failure takes all of them. Add nodes, set antiAffinity to Hard, and move one copy.";
+            found.add(
+                Kind::SingleNode,
+                format!("all {} pods of {group} are on node {node}", nodes.len()),
+                seen.list_pods(advice),
+            );
+        }
+    }
+}
