@@ -27,13 +27,13 @@ class Authority:
     def _openssl(self, *words: str) -> None:
         output(["openssl", *words], cwd=self.directory)
 
-    def renew(self, *, new_key: bool) -> None:
+    def renew(self, *, new_key: bool, days: int = 30) -> None:
         """Issues another certificate, for another private key or the one of before."""
         if new_key:
             self._openssl("genpkey", *RSA, "-out", "server.key")
         self._openssl("req", "-new", "-key", "server.key", "-out", "server.request", "-subj", "/CN=servers")
         (self.directory / "names").write_text("subjectAltName=" + ",".join(f"DNS:{name}" for name in self._names))
-        issuer = ["-CA", "authority.crt", "-CAkey", "authority.key", "-CAcreateserial", "-days", "30"]
+        issuer = ["-CA", "authority.crt", "-CAkey", "authority.key", "-CAcreateserial", "-days", str(days)]
         self._openssl("x509", "-req", "-in", "server.request", *issuer, "-extfile", "names", "-out", "server.crt")
 
     def in_old_form(self) -> str:

@@ -24,13 +24,13 @@ Result = TypeVar("Result")
 NETWORK = Path("/run/netns/testbed-control")
 
 
-def in_network(action: Callable[[], Result]) -> Result:
-    """Runs a function in the test bed's network namespace. Sockets that it opens stay there."""
+def in_network(action: Callable[[], Result], network: Path = NETWORK) -> Result:
+    """Runs a function in a network namespace of the test bed. Sockets that it opens stay there."""
 
     def enter() -> Result:
-        with NETWORK.open() as namespace:
+        with network.open() as namespace:
             if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), 0) != 0:
-                raise OSError(ctypes.get_errno(), f"cannot enter {NETWORK}")
+                raise OSError(ctypes.get_errno(), f"cannot enter {network}")
         return action()
 
     with ThreadPoolExecutor(1) as thread:
