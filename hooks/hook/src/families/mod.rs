@@ -1,5 +1,6 @@
 //! The family registry. A new family is one module here and one entry in [`FAMILIES`].
 
+mod certificate_metrics;
 mod rabbitmq;
 pub mod redis;
 pub mod registration;
@@ -11,12 +12,20 @@ use clap::{ArgMatches, Command};
 use midships_model::desired::Desired;
 use serde_json::Value;
 
-use crate::families::registration::{Chart, Registration, Release};
+use crate::families::registration::{Chart, Commands, Registration, Release};
 use crate::input::desired::{self, File};
 use crate::input::secrets::SecretReference;
 use crate::output::exit::Exit;
 
 const FAMILIES: &[Registration] = &[rocketmq::FAMILY, redis::FAMILY, rabbitmq::FAMILY];
+
+/// The subcommand that the charts of all families run.
+const EXPORTER: Commands = Commands::of::<certificate_metrics::ExporterCommand>();
+
+fn commands() -> impl Iterator<Item = &'static Commands> {
+    let own = FAMILIES.iter().map(|family| &family.commands);
+    own.chain([&EXPORTER])
+}
 
 fn charts() -> impl Iterator<Item = &'static Chart> {
     FAMILIES.iter().flat_map(|family| family.charts)
@@ -50,16 +59,14 @@ pub fn secret(chart: &str, values: &Value) -> Option<SecretReference> {
 
 /// Adds the subcommands of each family.
 pub fn add_commands(program: Command) -> Command {
-    FAMILIES
-        .iter()
-        .fold(program, |program, family| (family.commands.add)(program))
+    commands().fold(program, |program, commands| (commands.add)(program))
 }
 
 /// Runs the parsed subcommand if it belongs to a family.
 pub fn dispatch(matches: &ArgMatches) -> Option<Result<Exit, clap::Error>> {
     let name = matches.subcommand_name()?;
-    let family = FAMILIES.iter().find(|family| (family.commands.has)(name))?;
-    Some((family.commands.run)(matches))
+    let commands = commands().find(|commands| (commands.has)(name))?;
+    Some((commands.run)(matches))
 }
 
 #[cfg(test)]

@@ -2,9 +2,8 @@
 
 use std::io::ErrorKind;
 use std::path::Path;
-use std::time::Duration;
 
-use midships_client_redis::{Authorities, TlsError};
+use midships_client_redis::Authorities;
 use midships_engine::step::Problem;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY, PRIVATE_KEY};
 use rustls::pki_types::pem::PemObject;
@@ -23,7 +22,6 @@ pub fn authorities(directory: &Path) -> Result<Authorities, Problem> {
 #[derive(Debug)]
 pub struct Presented {
     chain: Vec<CertificateDer<'static>>,
-    authorities: Authorities,
 }
 
 impl Presented {
@@ -32,29 +30,16 @@ impl Presented {
     /// # Errors
     /// When a key is missing, has something else, or the certificate is not trusted.
     pub fn read(directory: &Path) -> Result<Self, Problem> {
-        let presented = Self {
-            chain: certificates(directory, CERTIFICATE_KEY)?,
-            authorities: authorities(directory)?,
-        };
-        presented
-            .judge(UnixTime::now())
+        let chain = certificates(directory, CERTIFICATE_KEY)?;
+        authorities(directory)?
+            .trust(&chain, UnixTime::now())
             .map_err(|error| unusable(CERTIFICATE_KEY, error))?;
-        Ok(presented)
-    }
-
-    fn judge(&self, moment: UnixTime) -> Result<(), TlsError> {
-        self.authorities.trust(&self.chain, moment)
+        Ok(Self { chain })
     }
 
     /// Whether this is the servers' own certificate.
     pub fn is(&self, certificate: &CertificateDer<'_>) -> bool {
         self.chain.first().is_some_and(|own| own == certificate)
-    }
-
-    /// Whether it is trusted after some time still.
-    pub fn lasts(&self, time: Duration) -> bool {
-        let now = Duration::from_secs(UnixTime::now().as_secs());
-        self.judge(UnixTime::since_unix_epoch(now + time)).is_ok()
     }
 }
 

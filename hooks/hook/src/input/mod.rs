@@ -3,6 +3,7 @@
 pub mod arguments;
 pub mod certificates;
 pub mod desired;
+pub mod expiry;
 pub mod late_secrets;
 pub mod namespace;
 pub mod secrets;

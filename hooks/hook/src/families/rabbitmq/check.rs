@@ -10,19 +10,21 @@ use super::credentials::{self, HOOK_PASSWORD};
 use super::nodes::{self, READ_TIMEOUT};
 use crate::input::arguments::Source;
 use crate::input::desired::File;
+use crate::input::expiry;
 use crate::kubernetes::connection::runtime;
 use crate::output::exit::Exit;
 use crate::output::log;
 
 /// Runs the check.
 pub fn run(arguments: &Source) -> Exit {
-    match check(arguments) {
-        Ok(()) => Exit::Done,
-        Err(error) => {
-            log::complain(&error.to_string());
-            Exit::Failed
-        }
+    let failure = check(arguments).err().map(|error| error.to_string());
+    let expiry = expiry::problem(arguments.access.tls.as_deref(), jiff::Timestamp::now());
+    let mut exit = Exit::Done;
+    for problem in failure.into_iter().chain(expiry.as_ref().map(log::told)) {
+        log::complain(&problem);
+        exit = Exit::Failed;
     }
+    exit
 }
 
 fn check(arguments: &Source) -> Result<(), Box<dyn std::error::Error>> {

@@ -10,6 +10,7 @@ use midships_operations_redis::desired::{Server, Shard};
 
 use super::credentials;
 use crate::input::arguments::Access;
+use crate::input::expiry;
 use crate::kubernetes::connection::{identity, runtime};
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
@@ -21,7 +22,7 @@ const PATIENCE: Duration = Duration::from_secs(20);
 
 type Checked<T> = Result<T, Box<dyn std::error::Error>>;
 
-/// Prints one line for each shard and Sentinel.
+/// Prints one line for each shard and Sentinel, and for a certificate that is about to expire.
 pub fn run(desired: &Desired, access: &Access) -> Result<Exit, Failure> {
     let check = Check {
         client: credentials::client(access)?,
@@ -33,6 +34,8 @@ pub fn run(desired: &Desired, access: &Access) -> Result<Exit, Failure> {
         std::thread::sleep(Duration::from_secs(2));
         results = runtime.block_on(check.all());
     }
+    let expiry = expiry::problem(access.tls.as_deref(), jiff::Timestamp::now());
+    results.extend(expiry.map(|problem| Err(log::told(&problem).into())));
     let mut exit = Exit::Done;
     for result in results {
         match result {

@@ -18,6 +18,7 @@ use super::tls;
 use crate::input::arguments::Source;
 use crate::input::certificates::Presented;
 use crate::input::desired::File;
+use crate::input::expiry;
 use crate::kubernetes::connection::{identity, run_command};
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
@@ -41,12 +42,6 @@ const LOOK: Duration = Duration::from_millis(250);
 
 /// How long a broker waits for a message before it says that there is none, in milliseconds: less than a call may take.
 const PULL_MILLISECONDS: u64 = 2_000;
-
-/// Seconds of a day.
-const DAY: u64 = 86_400;
-
-/// How long a certificate shall last still.
-const SOON: Duration = Duration::from_secs(7 * DAY);
 
 /// What is wrong with a server that has not taken a new certificate, or got another one.
 const ANOTHER_CERTIFICATE: &str = "its certificate differs from the one in tls.secretName; name servers and brokers \
@@ -95,6 +90,12 @@ pub fn check(arguments: &Source) -> Exit {
         given: Vec::new(),
         faults: Vec::new(),
     };
+    if let Some(problem) = expiry::problem(access.tls.as_deref(), jiff::Timestamp::now()) {
+        check.fault(
+            &problem.object,
+            format!("{}; {}", problem.why, problem.remedy),
+        );
+    }
     run_command(async {
         check.run().await;
         let (summary, exit) = match check.faults.len() {
@@ -182,20 +183,11 @@ impl Check {
         }
     }
 
-    /// Whether every server presents the certificate of the Secret, and whether that lasts.
+    /// Whether every server presents the certificate of the Secret.
     async fn see_certificates(&mut self) {
         let Some(presented) = self.presented.take() else {
             return;
         };
-        if !presented.lasts(SOON) {
-            let days = SOON.as_secs() / DAY;
-            self.fault(
-                "tls.secretName",
-                format!(
-                    "a certificate in the chain expires within {days} days; renew it in the Secret"
-                ),
-            );
-        }
         // Name servers of others have certificates of their own.
         let brokers = self.desired.brokers.iter().map(|broker| &broker.address);
         let own = |server: &&String| {

@@ -191,8 +191,6 @@ async fn asked(client: &Client, mode: Mode, address: &str, request: &Request) ->
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use rcgen::PKCS_ED25519;
 
     use super::*;
@@ -202,9 +200,6 @@ mod tests {
     fn a_secret_of_an_authority_its_certificate_and_key_is_taken() {
         let secret = directory(&secret());
         judge(secret.path()).unwrap();
-        let presented = Presented::read(secret.path()).unwrap();
-        assert!(presented.lasts(Duration::from_hours(24)));
-        assert!(!presented.lasts(Duration::from_secs(70_000_000_000)));
         assert!(encryption(Some(secret.path()), true).unwrap().is_some());
         assert!(encryption(None, true).unwrap().is_none());
     }

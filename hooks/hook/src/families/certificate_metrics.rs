@@ -1,0 +1,112 @@
+//! `certificate-metrics`: the Prometheus exporter behind the certificate alerts of every family.
+
+use std::fmt::Write;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+
+use axum::Router;
+use axum::http::header::CONTENT_TYPE;
+use axum::routing::get;
+use clap::Subcommand;
+use tokio::net::TcpListener;
+use tokio::signal::unix::{SignalKind, signal};
+
+use super::registration::FamilyCommand;
+use crate::input::expiry::expiries;
+use crate::kubernetes::connection::run_command;
+use crate::output::exit::Exit;
+use crate::output::log;
+
+/// The alert rules in the model's `monitoring/common.rs` read this metric.
+const METRIC: &str = "midships_certificate_expiry_timestamp_seconds";
+
+/// The subcommand of the exporter.
+#[derive(Debug, Subcommand)]
+pub enum ExporterCommand {
+    /// Serve the expiry times of a mounted TLS Secret as Prometheus metrics.
+    #[command(hide = true)]
+    CertificateMetrics {
+        /// Directory with tls.crt and, optionally, ca.crt
+        #[arg(long, value_name = "DIRECTORY")]
+        tls: PathBuf,
+        /// Port to listen on
+        #[arg(long)]
+        port: u16,
+    },
+}
+
+impl FamilyCommand for ExporterCommand {
+    fn run(self) -> Exit {
+        let Self::CertificateMetrics { tls, port } = self;
+        run_command(async move {
+            // The files are read at each scrape, because the kubelet replaces them after a renewal.
+            let scrape =
+                async move || ([(CONTENT_TYPE, "text/plain; version=0.0.4")], metrics(&tls));
+            let routes = Router::new().route("/metrics", get(scrape));
+            let addresses = [
+                SocketAddr::from((Ipv6Addr::UNSPECIFIED, port)),
+                SocketAddr::from((Ipv4Addr::UNSPECIFIED, port)),
+            ];
+            let listener = TcpListener::bind(addresses.as_slice()).await?;
+            let mut termination = signal(SignalKind::terminate())?;
+            tokio::select! {
+                served = axum::serve(listener, routes).into_future() => served?,
+                _ = termination.recv() => {}
+            }
+            Ok(Exit::Done)
+        })
+    }
+}
+
+/// The text of a scrape. An unreadable Secret has no series, which raises the alert `CertificateUnmonitored`.
+fn metrics(directory: &Path) -> String {
+    let mut text = format!(
+        "# HELP {METRIC} When the certificates in a key of the TLS Secret expire.\n# TYPE {METRIC} gauge\n"
+    );
+    match expiries(directory) {
+        Ok(expiries) => {
+            for (key, time) in expiries {
+                // Writing to a String cannot fail.
+                let _ = writeln!(text, "{METRIC}{{key=\"{key}\"}} {}", time.as_second());
+            }
+        }
+        Err(problem) => log::note(&log::told(&problem)),
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use midships_model::monitoring::catalog_of;
+
+    use super::*;
+    use crate::input::certificates::tests::directory;
+    use crate::input::expiry::tests::expiring_in;
+
+    #[test]
+    fn a_scrape_has_one_series_for_each_key_and_none_for_an_unreadable_secret() {
+        let series = |keys: &[(&str, String)]| -> Vec<String> {
+            let text = metrics(directory(keys).path());
+            let lines = text.lines().filter(|line| !line.starts_with('#'));
+            lines.map(str::to_owned).collect()
+        };
+        assert_eq!(
+            series(&[
+                ("tls.crt", expiring_in(2030)),
+                ("ca.crt", expiring_in(2060))
+            ]),
+            [
+                format!("{METRIC}{{key=\"tls.crt\"}} 1893456000"),
+                format!("{METRIC}{{key=\"ca.crt\"}} 2840140800"),
+            ]
+        );
+        assert!(series(&[("tls.crt", "text".to_owned())]).is_empty());
+    }
+
+    #[test]
+    fn the_alerts_read_this_metric() {
+        let alerts = catalog_of("redis").unwrap().common_alerts.iter();
+        let reading = alerts.filter(|alert| alert.trigger.expression().contains(METRIC));
+        assert_eq!(reading.count(), 3);
+    }
+}
