@@ -7,7 +7,7 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from . import examples, references
+from . import commands, examples, references
 from .markdown import Page, Problem
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -31,15 +31,30 @@ def is_product_source(path: Path) -> bool:
     return parts[0] in {"src", "hooks"} and TEST_SUPPORT.isdisjoint(parts)
 
 
+def command_programs(hook: Path) -> dict[str, Path]:
+    """Finds the programs that parse commands. kubectl and Helm come from the test bed's cache or from PATH, and may be absent."""
+    programs = {"midships-hook": hook}
+    for name, part in (("kubectl", "kubectl"), ("helm", "helm4")):
+        cached = subprocess.run([ROOT / "ci/testbed", "program", part], capture_output=True, text=True, check=False).stdout.strip()
+        if path := cached or shutil.which(name):
+            programs[name] = Path(path)
+        else:
+            print(f"The flags of {name} commands are not checked. Install {name}, or run `ci/testbed build {part}`.")
+    return programs
+
+
 def main() -> int:
     """Runs all checks and returns the exit code."""
-    parser = argparse.ArgumentParser(description="Check the documentation's links, values examples and quoted messages.")
-    parser.add_argument("midships", help="path to the midships binary")
+    parser = argparse.ArgumentParser(description="Check the documentation's links, values examples, commands and quoted messages.")
+    parser.add_argument("midships", help="path to the midships binary, with midships-hook in the same directory")
     given = parser.parse_args().midships
     binary = shutil.which(given)
     if binary is None:
         parser.error(f"{given} is not an executable; build it with `cargo build -p midships-cli`")
     midships = Path(binary).resolve()
+    hook = midships.with_name("midships-hook")
+    if not hook.exists():
+        parser.error(f"{hook} does not exist; build it with `cargo build -p midships-hook`")
 
     files = project_files()
     pages = [Page(path) for path in files if path.suffix == ".md" and not path.is_relative_to(TEMPLATES)]
@@ -50,6 +65,9 @@ def main() -> int:
     for page in pages:
         problems += references.check_links(page)
         problems += references.check_messages(page, messages)
+    programs = command_programs(hook)
+    for name in commands.PAGES:
+        problems += commands.check(Page(ROOT / name), programs)
 
     found = [item for page in pages if page.path != INVALID_EXAMPLES for item in examples.find(page)]
     problems += [item for item in found if isinstance(item, Problem)]

@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from . import examples, helm, references
+from . import commands, examples, helm, references
 from .examples import Example
 from .markdown import Page, Problem
 
@@ -93,6 +93,25 @@ class Examples(PageTest):
             with self.subTest(output), mock.patch("subprocess.run", return_value=subprocess.CompletedProcess([], code, output, "reason")):
                 problems = examples.validate(Example(Path("page.md"), 1, "a", "x: 1"), Path("midships"), self.root)
                 self.assertEqual([problem.text for problem in problems], expected)
+
+
+class Commands(PageTest):
+    def test_continued_lines_pipelines_and_comments_are_split(self) -> None:
+        page = self.page("```sh\na 'b | c' \\\n  d | e   # f\n\n# g\nh\n```\n```text\ni\n```\n")
+        self.assertEqual(list(commands.find(page)), [(2, ["a", "b | c", "d"]), (2, ["e"]), (6, ["h"])])
+
+    def test_only_rejected_commands_are_reported(self) -> None:
+        scripts = {
+            "midships-hook": '[ "$*" = "doctor release" ] && echo "no kubeconfig" >&2 || echo "Usage: x" >&2; exit 64',
+            "kubectl": '[ "$*" = "exec pod --help" ]',
+        }
+        for name, script in scripts.items():
+            (self.root / name).write_text(f"#!/bin/sh\n{script}\n")
+            (self.root / name).chmod(0o755)
+        accepted = "kubectl midships doctor RELEASE\nkubectl exec POD -- ls -l | base64 -d"
+        rejected = "kubectl midships doctor\nkubectl exec POD --no-such-flag\nhelm status <release>\nredis-cli ping"
+        problems = commands.check(self.page(f"```sh\n{accepted}\n{rejected}\n```\n"), {name: self.root / name for name in scripts})
+        self.assertEqual([problem.line for problem in problems], [4, 5, 6, 7])
 
 
 class HelmFlags(unittest.TestCase):

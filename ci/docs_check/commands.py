@@ -1,0 +1,65 @@
+"""Parses the shell commands of the on-call pages with the programs that they name. No command reaches a cluster."""
+
+import os
+import re
+import shlex
+import subprocess
+import tempfile
+from collections.abc import Iterator
+from itertools import groupby
+from pathlib import Path
+
+from .markdown import Page, Problem
+
+PAGES = ("docs/runbook.md", "docs/recover.md")
+# Text filters, which need no cluster.
+UNCHECKED = {"base64", "openssl"}
+PLACEHOLDER = re.compile(r"(?<![\w$-])[A-Z]{3,}\b")
+SEPARATORS = {"|", "||", "&&", ";"}
+
+
+def find(page: Page) -> Iterator[tuple[int, list[str]]]:
+    """Yields the line and the words of each command in the page's shell blocks. A pipeline has several."""
+    for block in (block for block in page.blocks if block.language == "sh"):
+        for match in re.finditer(r"(?:\\\n|.)+", block.text):
+            words = shlex.split(match[0].replace("\\\n", " "), comments=True)
+            line = block.line + 1 + block.text.count("\n", 0, match.start())
+            yield from ((line, list(group)) for is_separator, group in groupby(words, SEPARATORS.__contains__) if not is_separator)
+
+
+def run(command: list[str]) -> subprocess.CompletedProcess[str]:
+    """Runs a command without a kubeconfig, a service account or a home directory."""
+    with tempfile.TemporaryDirectory() as directory:
+        environment = {"PATH": os.defpath, "HOME": directory, "KUBECONFIG": "missing", "NO_COLOR": "1"}
+        return subprocess.run(command, cwd=directory, env=environment, input="", capture_output=True, text=True, timeout=60, check=False)
+
+
+def usage_error(words: list[str], programs: dict[str, Path]) -> str:
+    """Why a command's program rejects its arguments. Empty if it accepts them, or if `programs` lacks it."""
+    if any(re.search(r"<\w+>", word) for word in words):
+        return "write placeholders in capitals, without angle brackets"
+    match [PLACEHOLDER.sub(lambda name: name[0].lower(), word) for word in words]:
+        case ["kubectl", "midships", *arguments]:
+            # With --help, clap would not report missing arguments. This way, the command stops at the missing kubeconfig.
+            errors = run([str(programs["midships-hook"]), *arguments]).stderr
+            return errors if "Usage: " in errors or "try '--help'" in errors else ""
+        case [("kubectl" | "helm") as name, *arguments]:
+            if name not in programs:
+                return ""
+            own = arguments[: arguments.index("--")] if "--" in arguments else arguments
+            result = run([str(programs[name]), *own, "--help"])
+            return result.stderr or "it is rejected" if result.returncode else ""
+        case [name, *_] if name not in UNCHECKED:
+            return "use kubectl, kubectl midships or helm"
+    return ""
+
+
+def check(page: Page, programs: dict[str, Path]) -> Iterator[Problem]:
+    """Yields a problem for each command that its program rejects."""
+    errors: dict[str, str] = {}
+    for line, words in find(page):
+        text = shlex.join(words)
+        if text not in errors:
+            errors[text] = " ".join(usage_error(words, programs).strip().split("\n\n")[0].split())
+        if errors[text]:
+            yield Problem(page.path, line, f"`{text}`: {errors[text]}")
