@@ -660,6 +660,22 @@ questions:
     min: 1
     max: 3600
     show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.certificateWarningHours
+    label: "阈值：证书到期警告 (h)"
+    description: "TLS 证书剩余有效期低于此值时发出警告。应短于签发方提前续期的时间。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 1
+    max: 9000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.certificateCriticalHours
+    label: "阈值：证书到期严重告警 (h)"
+    description: "TLS 证书剩余有效期低于此值时发出严重告警。设为 0 则在证书过期后才告警。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "int"
+    min: 0
+    max: 9000
+    show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
     label: "Webhook：启用 Webhook"
     description: "为此 Release 的告警创建 Alertmanager 路由和 Webhook 接收器。更改随升级生效，不重启任何 Pod。"
@@ -688,6 +704,90 @@ questions:
     type: "enum"
     options: ["info", "warning", "critical"]
     show_if: "alerts.enabled=true&&alerts.webhook.enabled=true"
+  - variable: alerts.dingTalk.enabled
+    label: "钉钉机器人：启用机器人"
+    description: "将此 Release 的告警发送到该机器人。需要 Alertmanager 0.32 或更高版本。安全设置请使用关键词 midships，不支持加签。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "boolean"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.dingTalk.secretName
+    label: "钉钉机器人：URL Secret"
+    description: "存有机器人 Webhook URL（含令牌）的 Secret 的名称。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "alerts.enabled=true&&alerts.dingTalk.enabled=true"
+  - variable: alerts.dingTalk.secretKey
+    label: "钉钉机器人：Secret 键"
+    description: "URL 在 Secret 中的键。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "alerts.enabled=true&&alerts.dingTalk.enabled=true"
+  - variable: alerts.dingTalk.minimumSeverity
+    label: "钉钉机器人：最低严重级别"
+    description: "只发送不低于此级别的告警。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "enum"
+    options: ["info", "warning", "critical"]
+    show_if: "alerts.enabled=true&&alerts.dingTalk.enabled=true"
+  - variable: alerts.feishu.enabled
+    label: "飞书机器人：启用机器人"
+    description: "将此 Release 的告警发送到该机器人。需要 Alertmanager 0.32 或更高版本。安全设置请使用关键词 midships，不支持加签。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "boolean"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.feishu.secretName
+    label: "飞书机器人：URL Secret"
+    description: "存有机器人 Webhook URL（含令牌）的 Secret 的名称。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "alerts.enabled=true&&alerts.feishu.enabled=true"
+  - variable: alerts.feishu.secretKey
+    label: "飞书机器人：Secret 键"
+    description: "URL 在 Secret 中的键。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "alerts.enabled=true&&alerts.feishu.enabled=true"
+  - variable: alerts.feishu.minimumSeverity
+    label: "飞书机器人：最低严重级别"
+    description: "只发送不低于此级别的告警。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "enum"
+    options: ["info", "warning", "critical"]
+    show_if: "alerts.enabled=true&&alerts.feishu.enabled=true"
+  - variable: alerts.weCom.enabled
+    label: "企业微信机器人：启用机器人"
+    description: "将此 Release 的告警发送到该机器人。需要 Alertmanager 0.32 或更高版本。安全设置请使用关键词 midships，不支持加签。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "boolean"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.weCom.secretName
+    label: "企业微信机器人：URL Secret"
+    description: "存有机器人 Webhook URL（含令牌）的 Secret 的名称。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "alerts.enabled=true&&alerts.weCom.enabled=true"
+  - variable: alerts.weCom.secretKey
+    label: "企业微信机器人：Secret 键"
+    description: "URL 在 Secret 中的键。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "string"
+    max_length: 253
+    show_if: "alerts.enabled=true&&alerts.weCom.enabled=true"
+  - variable: alerts.weCom.minimumSeverity
+    label: "企业微信机器人：最低严重级别"
+    description: "只发送不低于此级别的告警。更改随升级生效，不重启任何 Pod。"
+    group: "告警 – 高级"
+    type: "enum"
+    options: ["info", "warning", "critical"]
+    show_if: "alerts.enabled=true&&alerts.weCom.enabled=true"
   - variable: alerts.annotations
     label: "告警注解"
     description: "附加到每条告警的注解。取值为纯文本，不是模板。更改随升级生效，不重启任何 Pod。"

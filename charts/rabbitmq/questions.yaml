@@ -548,6 +548,22 @@ questions:
     min: 1
     max: 1000000000
     show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.certificateWarningHours
+    label: "Thresholds: Certificate warning (h)"
+    description: "Remaining validity of the TLS certificate below which a warning fires. Keep it shorter than the issuer's renewal period. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 1
+    max: 9000
+    show_if: "alerts.enabled=true"
+  - variable: alerts.thresholds.certificateCriticalHours
+    label: "Thresholds: Certificate critical alert (h)"
+    description: "Remaining validity of the TLS certificate below which a critical alert fires. With 0, it fires once the certificate has expired. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "int"
+    min: 0
+    max: 9000
+    show_if: "alerts.enabled=true"
   - variable: alerts.webhook.enabled
     label: "Webhook: Enable webhook"
     description: "Create an Alertmanager route and webhook receiver for this release's alerts. Changes apply without a restart."
@@ -576,6 +592,90 @@ questions:
     type: "enum"
     options: ["info", "warning", "critical"]
     show_if: "alerts.enabled=true&&alerts.webhook.enabled=true"
+  - variable: alerts.dingTalk.enabled
+    label: "DingTalk robot: Enable robot"
+    description: "Send this release's alerts to the robot. Requires Alertmanager 0.32 or later. Use the keyword midships, not a signature. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "boolean"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.dingTalk.secretName
+    label: "DingTalk robot: URL Secret"
+    description: "Name of the existing Secret that holds the robot's webhook URL, including its token. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "alerts.enabled=true&&alerts.dingTalk.enabled=true"
+  - variable: alerts.dingTalk.secretKey
+    label: "DingTalk robot: Secret key"
+    description: "Key of the URL in the Secret. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "alerts.enabled=true&&alerts.dingTalk.enabled=true"
+  - variable: alerts.dingTalk.minimumSeverity
+    label: "DingTalk robot: Minimum severity"
+    description: "Lowest severity that is sent. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "enum"
+    options: ["info", "warning", "critical"]
+    show_if: "alerts.enabled=true&&alerts.dingTalk.enabled=true"
+  - variable: alerts.feishu.enabled
+    label: "Feishu robot: Enable robot"
+    description: "Send this release's alerts to the robot. Requires Alertmanager 0.32 or later. Use the keyword midships, not a signature. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "boolean"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.feishu.secretName
+    label: "Feishu robot: URL Secret"
+    description: "Name of the existing Secret that holds the robot's webhook URL, including its token. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "alerts.enabled=true&&alerts.feishu.enabled=true"
+  - variable: alerts.feishu.secretKey
+    label: "Feishu robot: Secret key"
+    description: "Key of the URL in the Secret. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "alerts.enabled=true&&alerts.feishu.enabled=true"
+  - variable: alerts.feishu.minimumSeverity
+    label: "Feishu robot: Minimum severity"
+    description: "Lowest severity that is sent. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "enum"
+    options: ["info", "warning", "critical"]
+    show_if: "alerts.enabled=true&&alerts.feishu.enabled=true"
+  - variable: alerts.weCom.enabled
+    label: "WeCom robot: Enable robot"
+    description: "Send this release's alerts to the robot. Requires Alertmanager 0.32 or later. Use the keyword midships, not a signature. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "boolean"
+    show_if: "alerts.enabled=true"
+  - variable: alerts.weCom.secretName
+    label: "WeCom robot: URL Secret"
+    description: "Name of the existing Secret that holds the robot's webhook URL, including its token. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "string"
+    max_length: 253
+    required: true
+    show_if: "alerts.enabled=true&&alerts.weCom.enabled=true"
+  - variable: alerts.weCom.secretKey
+    label: "WeCom robot: Secret key"
+    description: "Key of the URL in the Secret. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "string"
+    max_length: 253
+    show_if: "alerts.enabled=true&&alerts.weCom.enabled=true"
+  - variable: alerts.weCom.minimumSeverity
+    label: "WeCom robot: Minimum severity"
+    description: "Lowest severity that is sent. Changes apply without a restart."
+    group: "Alerts – Advanced"
+    type: "enum"
+    options: ["info", "warning", "critical"]
+    show_if: "alerts.enabled=true&&alerts.weCom.enabled=true"
   - variable: alerts.annotations
     label: "Alert annotations"
     description: "Extra annotations of every alert. Values are plain text, not templates. Changes apply without a restart."

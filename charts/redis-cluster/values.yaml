@@ -381,12 +381,54 @@ alerts:
     # Time since a replica last acknowledged the replication stream. Redis disconnects it after
     # `repl-timeout`. Unit: s. Allowed: 1 to 3600.
     replicationLagSeconds: 10
+    # Remaining validity of the TLS certificate below which a warning fires. Keep it shorter than the issuer's
+    # renewal period. Unit: h. Allowed: 1 to 9000.
+    certificateWarningHours: 336
+    # Remaining validity of the TLS certificate below which a critical alert fires. With 0, it fires once the
+    # certificate has expired. Unit: h. Allowed: 0 to 9000.
+    certificateCriticalHours: 24
   # Delivery to an alerting platform.
   webhook:
     # Create an Alertmanager route and webhook receiver for this release's alerts. Allowed: true, false.
     enabled: false
     # Name of the existing Secret that holds the webhook URL. Allowed: a name in lower-case letters, digits,
     # dashes and dots, or empty.
+    secretName: ""
+    # Key of the URL in the Secret. Allowed: letters, digits, dashes, underscores and dots.
+    secretKey: url
+    # Lowest severity that is sent. Allowed: info, warning, critical.
+    minimumSeverity: warning
+  # Delivery to a DingTalk custom robot.
+  dingTalk:
+    # Send this release's alerts to the robot. Requires Alertmanager 0.32 or later. Use the keyword
+    # `midships`, not a signature. Allowed: true, false.
+    enabled: false
+    # Name of the existing Secret that holds the robot's webhook URL, including its token. Allowed: a name in
+    # lower-case letters, digits, dashes and dots, or empty.
+    secretName: ""
+    # Key of the URL in the Secret. Allowed: letters, digits, dashes, underscores and dots.
+    secretKey: url
+    # Lowest severity that is sent. Allowed: info, warning, critical.
+    minimumSeverity: warning
+  # Delivery to a Feishu or Lark custom bot.
+  feishu:
+    # Send this release's alerts to the robot. Requires Alertmanager 0.32 or later. Use the keyword
+    # `midships`, not a signature. Allowed: true, false.
+    enabled: false
+    # Name of the existing Secret that holds the robot's webhook URL, including its token. Allowed: a name in
+    # lower-case letters, digits, dashes and dots, or empty.
+    secretName: ""
+    # Key of the URL in the Secret. Allowed: letters, digits, dashes, underscores and dots.
+    secretKey: url
+    # Lowest severity that is sent. Allowed: info, warning, critical.
+    minimumSeverity: warning
+  # Delivery to a WeCom group robot.
+  weCom:
+    # Send this release's alerts to the robot. Requires Alertmanager 0.32 or later. Use the keyword
+    # `midships`, not a signature. Allowed: true, false.
+    enabled: false
+    # Name of the existing Secret that holds the robot's webhook URL, including its token. Allowed: a name in
+    # lower-case letters, digits, dashes and dots, or empty.
     secretName: ""
     # Key of the URL in the Secret. Allowed: letters, digits, dashes, underscores and dots.
     secretKey: url

@@ -46,7 +46,13 @@ APPLIED = 'kube_configmap_metadata_resource_version{configmap="F-after"}'
 LAST_BACKUP = 'kube_cronjob_status_last_successful_time{cronjob="F-backup"}'
 BACKUP_CREATED = 'kube_cronjob_created{cronjob="F-backup"}'
 BACKUP = {"backup": {"enabled": True, "destination": {"type": "PVC", "claimName": "backups"}}}
+TLS = {"tls": {"secretName": "certificates"}}
 HOUR = 3600
+
+
+def expiry(key: str, hours: int | None) -> State:
+    """When a key of the TLS Secret expires, in hours after the start of the test."""
+    return on("expiry-5d8f7c9b6d-x2x4k", "midships_certificate_expiry_timestamp_seconds", hours and hours * HOUR, f'key="{key}"')
 
 
 def failed_job(name: str, started: int) -> State:
@@ -55,7 +61,7 @@ def failed_job(name: str, started: int) -> State:
 
 
 def with_common(pod: str, own: Topology) -> Topology:
-    """Adds the series of kube-state-metrics and the kubelet, and the faults that they reveal."""
+    """Adds the series of kube-state-metrics, the kubelet and the certificate exporter, and the faults that they reveal."""
     claim = f'{{persistentvolumeclaim="data-F-{pod}"}}'
     healthy: State = {
         f"kubelet_volume_stats_capacity_bytes{claim}": 100,
@@ -67,6 +73,8 @@ def with_common(pod: str, own: Topology) -> Topology:
         **failed_job("backup-1", -48 * HOUR),
         **on(pod, "container_memory_rss", 2**26, 'container="server"'),
         **on(pod, "kube_pod_container_status_restarts_total", Rising(0)),
+        **expiry("tls.crt", 14 * 24 + 2),
+        **expiry("ca.crt", 9000),
     }
     faults: list[tuple[str, State]] = [
         ("VolumeFillingUp", {f"kubelet_volume_stats_available_bytes{claim}": 19}),
@@ -79,11 +87,16 @@ def with_common(pod: str, own: Topology) -> Topology:
         ("OperationFailed", failed_job("backup-2", 0)),
         ("OperationFailed", failed_job("backup-now", 0)),
         ("OperationFailed", failed_job("drill-x7k2p", 0)),
+        ("CertificateExpiring", expiry("tls.crt", 14 * 24)),
+        ("CertificateExpiring", expiry("ca.crt", 14 * 24)),
+        ("CertificateExpiryImminent", expiry("tls.crt", 24)),
+        ("CertificateExpiryImminent", expiry("tls.crt", -1)),
+        ("CertificateUnmonitored", expiry("tls.crt", None) | expiry("ca.crt", None)),
     ]
     first_day: State = {LAST_BACKUP: None, BACKUP_CREATED: 0, **dict.fromkeys(failed_job("backup-1", 0))}
     upgrading: State = {APPLIED: 9, 'kube_job_status_active{job_name="F-after"}': 1}
     harmless = own.harmless | first_day | upgrading
-    return Topology(own.chart, own.product, own.values | BACKUP, own.healthy | healthy, own.faults + faults, harmless)
+    return Topology(own.chart, own.product, own.values | BACKUP | TLS, own.healthy | healthy, own.faults + faults, harmless)
 
 
 def role(pods: str, name: str, value: int | None = 1, policy: str = "noeviction") -> State:

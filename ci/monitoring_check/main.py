@@ -1,4 +1,4 @@
-"""Renders the charts, and checks the result with promtool, amtool, the Prometheus Operator's CRDs and @grafana/schema."""
+"""Renders the charts, and checks the result with promtool, Alertmanager, the Prometheus Operator's CRDs and @grafana/schema."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from scenarios.bed import CACHE, ROOT, TESTBED, command_result, merged, output
 from scenarios.definitions import PROMETHEUS_DEFINITIONS
 from scenarios.trial import Failed
 
-from . import cases
+from . import cases, robots
 from .cases import Document
 from .rule_tests import NAMESPACE, RELEASE, fault_test, inputs, release_tests, scale_out_test
 
@@ -52,7 +52,7 @@ def helm_template(chart: str) -> list[object]:
 
 def render(chart: str, values: Document) -> dict[str, Document]:
     """The monitoring objects of a release, by the last word of their names."""
-    only = ["--show-only", "templates/metrics.yaml", "--show-only", "templates/monitoring.yaml"]
+    only = [f"--show-only=templates/{name}.yaml" for name in ("metrics", "monitoring", "receivers")]
     text = output([*helm_template(chart), *only], input=json.dumps(merged(ENABLED, values)))
     objects = [item for item in yaml.load_all(text, yaml.CSafeLoader) if item and item["kind"] != "Service"]
     return {item["metadata"]["name"].rpartition("-")[2]: item for item in objects}
@@ -146,6 +146,17 @@ class Check:
             receiver = output([*command, *labels]).strip()
             require(receiver == ("other" if change else "shop/orders-redis"), f"{labels} is routed to {receiver}")
 
+    def robots(self) -> int:
+        """Both formats hold the same payloads, and a real Alertmanager delivers them. Returns the number of messages."""
+        operator, plain = (render("redis", {"alerts": {**robots.VALUES, "format": kind}}) for kind in ("PrometheusRule", "ConfigMap"))
+        snippets = [yaml.safe_load(only_file(plain[kind])) for kind in robots.ROBOTS]
+        for kind, snippet in zip(robots.ROBOTS, snippets, strict=True):
+            self.resources.append(operator[kind])
+            [webhook] = operator[kind]["spec"]["receivers"][0]["webhookConfigs"]
+            require(webhook["payload"] == snippet["receivers"][0]["webhook_configs"][0]["payload"], f"{kind}: the formats differ")
+            require(webhook["urlSecret"] == {"name": "robots", "key": kind}, f"{kind}: the URL is not read from its Secret")
+        return robots.check_delivery(Path(tool("alertmanager")), self.directory, snippets)
+
     def add_dashboard(self, chart: str) -> None:
         """Checks the conventions of an importable dashboard, and queues its queries for evaluation."""
         dashboard = json.loads((ROOT / "charts" / chart / "monitoring/dashboard.json").read_text())
@@ -187,12 +198,13 @@ def node_packages() -> Path:
 
 
 def check_catalogs() -> int:
-    """Every alert has a fault case, and a runbook entry that states its defaults and its source. Returns the number of alerts."""
+    """Every alert has a fault case, and a complete runbook entry with its defaults and its source. Returns the number of alerts."""
     files = ROOT.glob("charts/*/monitoring/alert-templates.json")
     alerts = {alert["name"]: alert for file in files for alert in json.loads(file.read_text())["alerts"]}
     tested = {topology.product + name for topology in cases.TOPOLOGIES for name, _ in topology.faults}
     require(tested == set(alerts), f"alerts and fault cases differ: {sorted(tested ^ set(alerts))}")
-    entries = {name.lower(): line for name, line in re.findall(r"^### (\w+)\n\n(.*)", (ROOT / "docs/runbook.md").read_text(), re.M)}
+    sections = re.findall(r"^### (\w+)\n\n(.*?)(?=^##|\Z)", (ROOT / "docs/runbook.md").read_text(), re.M | re.S)
+    entries = {name.lower(): text for name, text in sections}
     for name, alert in alerts.items():
         source = ""
         if re.search(r"\bkube_", alert["expr"]):
@@ -201,7 +213,32 @@ def check_catalogs() -> int:
             source = ", needs kubelet metrics"
         expected = f"*{alert['severity'].capitalize()} after {alert['for']}{source}.*"
         require(entries.get(alert["anchor"], "").startswith(expected), f"docs/runbook.md: the entry for {name} must start with {expected}")
+        for part in ("**Impact:**", "```sh", "**Fix:**"):
+            require(part in entries[alert["anchor"]], f"docs/runbook.md: the entry for {name} lacks {part}")
     return len(alerts)
+
+
+def check_certificate_exporter() -> None:
+    """The exporter and its alerts exist together, and only where they can work. It is scraped, and gets no private key."""
+    tls = {"tls": {"secretName": "certificates"}}
+    unwatched: list[Document] = [
+        {},
+        {**tls, "hook": {"image": {"tag": "0.2.0"}}},
+        {**tls, "alerts": {"disabled": ["RedisCertificateExpiring", "RedisCertificateExpiryImminent"]}},
+    ]
+    for values in unwatched:
+        text = output(helm_template("redis"), input=json.dumps(merged(ENABLED, values)))
+        require("-expiry" not in text, f"the certificate exporter or one of its alerts is rendered for {values}")
+    for chart in {topology.chart for topology in cases.TOPOLOGIES}:
+        text = output([*helm_template(chart), "--show-only=templates/certificate-expiry.yaml"], input=json.dumps(merged(ENABLED, tls)))
+        objects = {item["kind"]: item for item in yaml.load_all(text, yaml.CSafeLoader) if item}
+        pod, service = objects["Deployment"]["spec"]["template"], objects["Service"]
+        selects = objects["ServiceMonitor"]["spec"]["selector"]["matchLabels"].items() <= service["metadata"]["labels"].items()
+        selects &= service["spec"]["selector"].items() <= pod["metadata"]["labels"].items()
+        selects &= service["spec"]["ports"][0]["targetPort"] == int(pod["spec"]["containers"][0]["args"][-1])
+        require(selects, f"{chart}: the ServiceMonitor does not reach the certificate exporter")
+        keys = [item["key"] for volume in pod["spec"]["volumes"] for item in volume["secret"]["items"]]
+        require(keys == ["ca.crt", "tls.crt"], f"{chart}: the certificate exporter mounts {keys}")
 
 
 def check_refusals() -> None:
@@ -216,9 +253,10 @@ def check_refusals() -> None:
 def main() -> int:
     """Runs all checks and returns the exit code."""
     try:
-        output([TESTBED, "build", "helm4", "promtool"])
+        output([TESTBED, "build", "helm4", "promtool", "alertmanager"])
         count = check_catalogs()
         check_refusals()
+        check_certificate_exporter()
         with tempfile.TemporaryDirectory(prefix="midships-monitoring-") as directory:
             check = Check(Path(directory))
             for topology in cases.TOPOLOGIES:
@@ -229,9 +267,11 @@ def main() -> int:
             check.add_scale_out(cases.rabbitmq(), {"replicas": 7})
             check.add_scale_out(cases.cluster(), {"shards": {"count": 7}})
             check.customized()
+            messages = check.robots()
             check.run()
     except Failed as failure:
         print(f"check-monitoring: {failure}", file=sys.stderr)
         return 1
     print(f"{count} alerts fire and resolve; {len(check.resources)} custom resources and {len(check.dashboards)} dashboards are valid")
+    print(f"the chat robots received {messages} valid messages")
     return 0

@@ -13,7 +13,7 @@ from .chart_release import ChartRelease
 from .prometheus import Monitoring
 from .trial import until
 
-PRODUCT_METRIC = re.compile(r"\b((?:redis|rocketmq|rabbitmq|kubelet|container)_\w+)\{")
+PRODUCT_METRIC = re.compile(r"\b((?:redis|rocketmq|rabbitmq|kubelet|container|midships)_\w+)\{")
 TIMEOUT = 300
 
 

@@ -106,8 +106,8 @@ class Monitoring:
         self.address, self._alertmanager = free_address(), free_address()
         self._directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="midships-prometheus-")))
         self._loaded: dict[str, str] = {}
-        bed.testbed("build", "prometheus")
-        self._programs = Path(bed.testbed("program", "prometheus").strip()).parent
+        bed.testbed("build", "prometheus", "alertmanager")
+        self._programs = {name: Path(bed.testbed("program", name).strip()) for name in ("prometheus", "alertmanager")}
         self._start_webhook()
         self._start_alertmanager()
         self._start_prometheus()
@@ -141,9 +141,9 @@ class Monitoring:
     def _start_alertmanager(self) -> None:
         self._write_routes("route:\nreceivers:\n")
         # Debian's build reads its templates from /usr/share. The mount is private to this command.
-        with_templates = ["sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', self._programs.parent / "share"]
+        with_templates = ["sh", "-c", 'mount --bind "$0" /usr/share && exec "$@"', self._programs["alertmanager"].parents[1] / "share"]
         flags = ["--config.file=alertmanager.yml", "--storage.path=silences", "--cluster.listen-address=", "--log.level=error"]
-        self._start(self.bed.net(*with_templates, self._programs / "alertmanager", *flags, f"--web.listen-address={self._alertmanager}"))
+        self._start(self.bed.net(*with_templates, self._programs["alertmanager"], *flags, f"--web.listen-address={self._alertmanager}"))
 
     def _start_prometheus(self) -> None:
         api = free_address()
@@ -159,7 +159,7 @@ class Monitoring:
         }
         (self._directory / "prometheus.yml").write_text(json.dumps(configuration))
         flags = ["--config.file=prometheus.yml", "--storage.tsdb.path=series", "--web.enable-lifecycle", "--log.level=error"]
-        self._start(self.bed.net(self._programs / "prometheus", *flags, f"--web.listen-address={self.address}"))
+        self._start(self.bed.net(self._programs["prometheus"], *flags, f"--web.listen-address={self.address}"))
 
     def load(self, full_name: str) -> None:
         """Loads the rule file and the route of a release with `alerts.format: ConfigMap`, if they have changed."""

@@ -107,14 +107,15 @@ def extras():
     """The parts that the bed runs without; each is built only when a scenario asks for it by name."""
     stamp = f"-X sigs.k8s.io/release-utils/version.gitVersion=v{COSIGN}"
     conda = ["micromamba", "create", "-y", "-q", "-p", "OUT", "-c", "conda-forge"]
-    monitoring, unpack = ["prometheus", "promtool", "alertmanager", "amtool"], ["python3", "-B", "monitoring.py", "OUT"]
+    unpack, script = ["python3", "-B", "monitoring.py"], [PARTS / "monitoring.py"]
     return [
         go_part("cosign", f"cosign {COSIGN}", "about 2 minutes", ["cosign"], ["github.com/sigstore/cosign/v3/cmd/cosign"], stamp),
         go_part("gitops", "Argo CD's sync library", "about 4 minutes", ["gitops"], ["."], ""),
         Part("helmfile", "helmfile", "a few seconds", ["helmfile", "kustomize"], [*conda, "helmfile=1.5.2", "kustomize=5.8.1"], [], "bin"),
         Part("seaweedfs", "SeaweedFS", "a few seconds", ["weed"], [*conda, "seaweedfs=4.18"], [], "bin"),
         Part("age", "age", "a few seconds", ["age", "age-keygen"], [*conda, "age=1.3.1"], [], "bin"),
-        Part("monitoring", "Prometheus and Alertmanager", "half a minute", monitoring, unpack, [PARTS / "monitoring.py"], "usr/bin"),
+        Part("prometheus", "Prometheus", "half a minute", ["prometheus", "promtool"], [*unpack, "prometheus", "OUT"], script, "usr/bin"),
+        Part("alertmanager", "Alertmanager", "15 seconds", ["alertmanager", "amtool"], [*unpack, "alertmanager", "OUT"], script, "usr/bin"),
     ]
 
 

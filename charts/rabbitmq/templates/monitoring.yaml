@@ -1,5 +1,5 @@
 {{- include "rabbitmq.prepare" . -}}
-{{/* Alert rules, their webhook receiver and the Grafana dashboard. */}}
+{{/* Alert rules and the Grafana dashboard. */}}
 {{- define "rabbitmq.alertParameters" -}}
 {{- $nodes := int .Values.replicas }}
 features:
@@ -27,6 +27,7 @@ sizes:
 {{- $backup := get .Values "backup" | default (dict) }}
 {{- $features := set $parameters.features "backup" (and $backup.enabled $backup.schedule) }}
 {{- $_ := set $features "guards" (not .midships.hasOldValues) }}
+{{- $_ := set $features "certificate" (include "rabbitmq.watchesCertificate" .) }}
 {{- $text := .Files.Get "monitoring/alert-templates.json" | replace "@namespace@" .Release.Namespace | replace "@fullName@" $name }}
 {{- range $key, $number := merge (dict) $parameters.sizes $alerts.thresholds }}
 {{- $text = replace (print "@" $key "@") (int64 $number | toString) $text }}
@@ -69,10 +70,10 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}-synced
-  namespace: {{ .Release.Namespace | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- mergeOverwrite (include "rabbitmq.labels" . | fromYaml) (dict) | toYaml | nindent 4 }}
-  {{- with merge (dict) (dict) .Values.commonAnnotations }}
+    {{- mergeOverwrite (include "rabbitmq.labels" $ | fromYaml) (dict) | toYaml | nindent 4 }}
+  {{- with merge (dict) (dict) $.Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -81,10 +82,10 @@ apiVersion: {{ ternary "monitoring.coreos.com/v1" "v1" $operator }}
 kind: {{ .Values.alerts.format }}
 metadata:
   name: {{ $name }}-alerts
-  namespace: {{ .Release.Namespace | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- mergeOverwrite (include "rabbitmq.labels" . | fromYaml) .Values.alerts.resourceLabels | toYaml | nindent 4 }}
-  {{- with merge (dict) (dict) .Values.commonAnnotations }}
+    {{- mergeOverwrite (include "rabbitmq.labels" $ | fromYaml) .Values.alerts.resourceLabels | toYaml | nindent 4 }}
+  {{- with merge (dict) (dict) $.Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -95,68 +96,6 @@ spec:
 data:
   {{ .Release.Namespace }}_{{ $name }}.rules.yaml: |
     {{- include "rabbitmq.alertRules" . | trim | nindent 4 }}
-{{- end }}
-{{- $webhook := .Values.alerts.webhook }}
-{{- if $webhook.enabled }}
-{{- $severities := get (dict "info" "info|warning|critical" "warning" "warning|critical" "critical" "critical") $webhook.minimumSeverity }}
----
-{{- if $operator }}
-apiVersion: monitoring.coreos.com/v1alpha1
-kind: AlertmanagerConfig
-metadata:
-  name: {{ $name }}-webhook
-  namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- mergeOverwrite (include "rabbitmq.labels" . | fromYaml) .Values.alerts.resourceLabels | toYaml | nindent 4 }}
-  {{- with merge (dict) (dict) .Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  route:
-    receiver: webhook
-    groupBy: [alertname]
-    matchers:
-      - {name: namespace, matchType: "=", value: {{ quote .Release.Namespace }}}
-      - {name: midships_cluster, matchType: "=", value: {{ quote $name }}}
-      - {name: severity, matchType: "=~", value: {{ quote $severities }}}
-  receivers:
-    - name: webhook
-      webhookConfigs:
-        - sendResolved: true
-          urlSecret:
-            name: {{ quote $webhook.secretName }}
-            key: {{ quote $webhook.secretKey }}
-{{- else }}
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: {{ $name }}-webhook
-  namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- mergeOverwrite (include "rabbitmq.labels" . | fromYaml) (dict) | toYaml | nindent 4 }}
-  {{- with merge (dict) (dict) .Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-data:
-  alertmanager.yaml: |
-    # Merge this into the Alertmanager configuration, and mount the Secret at the path in url_file.
-    route:
-      routes:
-        - receiver: {{ .Release.Namespace }}/{{ $name }}
-          group_by: [alertname]
-          continue: true
-          matchers:
-            - namespace={{ quote .Release.Namespace }}
-            - midships_cluster={{ quote $name }}
-            - severity=~{{ quote $severities }}
-    receivers:
-      - name: {{ .Release.Namespace }}/{{ $name }}
-        webhook_configs:
-          - send_resolved: true
-            url_file: /etc/alertmanager/secrets/{{ $webhook.secretName }}/{{ $webhook.secretKey }}
-{{- end }}
 {{- end }}
 {{- end }}
 {{- if .Values.grafanaDashboard.enabled }}
@@ -175,10 +114,10 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}-grafana
-  namespace: {{ .Release.Namespace | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- mergeOverwrite (include "rabbitmq.labels" . | fromYaml) (dict "grafana_dashboard" "1") .Values.grafanaDashboard.labels | toYaml | nindent 4 }}
-  {{- with merge (dict) .Values.grafanaDashboard.annotations .Values.commonAnnotations }}
+    {{- mergeOverwrite (include "rabbitmq.labels" $ | fromYaml) (dict "grafana_dashboard" "1") .Values.grafanaDashboard.labels | toYaml | nindent 4 }}
+  {{- with merge (dict) .Values.grafanaDashboard.annotations $.Values.commonAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}

@@ -2304,6 +2304,42 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) }}
 {{- $hidden = append $hidden "alerts.webhook.minimumSeverity" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.dingTalk" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).dingTalk.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.dingTalk.secretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).dingTalk.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.dingTalk.secretKey" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).dingTalk.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.dingTalk.minimumSeverity" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.feishu" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).feishu.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.feishu.secretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).feishu.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.feishu.secretKey" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).feishu.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.feishu.minimumSeverity" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.weCom" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).weCom.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.weCom.secretName" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).weCom.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.weCom.secretKey" }}
+{{- end }}
+{{- if not (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).weCom.enabled) (list "true"))) }}
+{{- $hidden = append $hidden "alerts.weCom.minimumSeverity" }}
+{{- end }}
 {{- if not (and true (has (toString (.Values.grafanaDashboard).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "grafanaDashboard.labels" }}
 {{- end }}
@@ -2414,6 +2450,15 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- end }}
 {{- if and (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).webhook.enabled) (list "true"))) (empty .Values.alerts.webhook.secretName) }}
 {{- $findings = append $findings "alerts.webhook.secretName: found no value; allowed: a value when alerts.enabled == true && alerts.webhook.enabled == true; set the field, or change alerts.webhook.enabled" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).dingTalk.enabled) (list "true"))) (empty .Values.alerts.dingTalk.secretName) }}
+{{- $findings = append $findings "alerts.dingTalk.secretName: found no value; allowed: a value when alerts.enabled == true && alerts.dingTalk.enabled == true; set the field, or change alerts.dingTalk.enabled" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).feishu.enabled) (list "true"))) (empty .Values.alerts.feishu.secretName) }}
+{{- $findings = append $findings "alerts.feishu.secretName: found no value; allowed: a value when alerts.enabled == true && alerts.feishu.enabled == true; set the field, or change alerts.feishu.enabled" }}
+{{- end }}
+{{- if and (and true (has (toString (.Values.alerts).enabled) (list "true")) (has (toString (.Values.alerts).weCom.enabled) (list "true"))) (empty .Values.alerts.weCom.secretName) }}
+{{- $findings = append $findings "alerts.weCom.secretName: found no value; allowed: a value when alerts.enabled == true && alerts.weCom.enabled == true; set the field, or change alerts.weCom.enabled" }}
 {{- end }}
 {{- if and (and true (has (toString (.Values.backup).enabled) (list "true")) (has (toString (.Values.backup).destination.type) (list "S3"))) (empty .Values.backup.destination.s3.bucket) }}
 {{- $findings = append $findings "backup.destination.s3.bucket: found no value; allowed: a value when backup.enabled == true && backup.destination.type == S3; set the field, or change backup.destination.type" }}

@@ -84,11 +84,20 @@ fn workloads(chart: &str, values: &Value) -> Vec<Workload> {
     }
 }
 
+/// The certificate exporter, under the conditions of the template `watchesCertificate`.
+fn certificate_exporter(values: &Value) -> Option<Workload> {
+    let disabled = values["alerts"]["disabled"].as_array()?.iter();
+    let disabled = disabled.filter(|name| word(name).contains("CertificateExpir"));
+    let is_wanted = values["alerts"]["enabled"] == true && disabled.count() < 2;
+    (is_wanted && values["tls"]["secretName"] != "").then_some((1, "hook", None))
+}
+
 /// The totals for complete, valid values of a built-in chart.
 pub(crate) fn of(chart: &str, values: &Value) -> Totals {
     let thousandths = |value: &Value| quantity::thousandths(&word(value));
     let mut totals = Totals::default();
-    for (pods, name, sidecar) in workloads(chart, values) {
+    let workloads = workloads(chart, values).into_iter();
+    for (pods, name, sidecar) in workloads.chain(certificate_exporter(values)) {
         let add = |sum: &mut u64, amount: Option<u128>, divisor: u128| {
             let amount = amount.unwrap_or(0).div_ceil(divisor) * u128::from(pods);
             *sum = sum.saturating_add(u64::try_from(amount).unwrap_or(u64::MAX));

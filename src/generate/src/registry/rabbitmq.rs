@@ -23,8 +23,10 @@ pub(super) const ENTRY: Entry = Entry {
     icon: include_str!("../templates/rabbitmq/icon.svg"),
     sources: sources!(
         "servers":
+        "templates/certificate-expiry.yaml",
         "templates/connection.yaml",
-        "templates/extra-services.yaml";
+        "templates/extra-services.yaml",
+        "templates/receivers.yaml";
         "rabbitmq":
         "about.md",
         "Chart.yaml",

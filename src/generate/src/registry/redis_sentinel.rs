@@ -29,8 +29,10 @@ pub(super) const ENTRY: Entry = Entry {
     sources: sources!(
         "shared": "scripts/namespace.sh";
         "servers":
+        "templates/certificate-expiry.yaml",
         "templates/connection.yaml",
-        "templates/extra-services.yaml";
+        "templates/extra-services.yaml",
+        "templates/receivers.yaml";
         "redis-sentinel":
         "about.md",
         "Chart.yaml",

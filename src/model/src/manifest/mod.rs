@@ -3,6 +3,7 @@
 //! They are added to each chart's description and marked `x-manifest`. The values structs and `desired.json` omit them, so they change
 //! neither plan fingerprints nor the input of an older hook image.
 
+mod alerts;
 mod egress;
 mod fields;
 mod kubernetes;
@@ -14,6 +15,7 @@ use schemars::generate::SchemaSettings;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
+use self::alerts::{CertificateThresholds, Robots};
 use self::egress::{OperationPolicy, Policy};
 use self::fields::{OtherResources, PodAdditions, Root, Security, ServerChecks};
 use self::servers::{EnvironmentSources, Liveness, Readiness, ServerRoot};
@@ -66,6 +68,8 @@ impl Extension {
                 Self::of::<ServerChecks>("selfHealing"),
                 Self::of::<ServerRoot>("imagePullSecrets").only(has_servers),
             ],
+            "alerts" => vec![Self::of::<Robots>("webhook")],
+            "thresholds" => vec![Self::of::<CertificateThresholds>("backupAgeHours")],
             "networkPolicy" => vec![Self::of::<Policy>("enabled")],
             "hook" => vec![Self::of::<Security>("tolerations")],
             "pod" => vec![

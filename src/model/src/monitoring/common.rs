@@ -1,9 +1,9 @@
-//! Alerts and panels that all families share. They read kube-state-metrics and the kubelet.
+//! Alerts and panels that all families share. They read kube-state-metrics, the kubelet and the certificate exporter.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::catalog::Severity::Warning;
+use super::catalog::Severity::{Critical, Warning};
 use super::catalog::Trigger::When;
 use super::catalog::{Alert, Panel, Unit};
 
@@ -127,6 +127,41 @@ pub(super) const ALERTS: &[Alert] = &[
         ),
         summary: "An operation failed",
         description: "Job {{ $labels.job_name }} failed. Its log gives the reason and the remedy.",
+    },
+    Alert {
+        name: "CertificateExpiring",
+        severity: Warning,
+        duration: "5m",
+        requires: "certificate",
+        trigger: When(
+            r#"min(midships_certificate_expiry_timestamp_seconds{@scope@,pod=~"@fullName@-expiry-.+"})
+            < time() + @certificateWarningHours@ * 3600"#,
+        ),
+        summary: "The TLS certificate is due for renewal",
+        description: "A certificate in the TLS Secret is valid only until {{ $value | humanizeTimestamp }}.",
+    },
+    Alert {
+        name: "CertificateExpiryImminent",
+        severity: Critical,
+        duration: "1m",
+        requires: "certificate",
+        trigger: When(
+            r#"min(midships_certificate_expiry_timestamp_seconds{@scope@,pod=~"@fullName@-expiry-.+"})
+            < time() + @certificateCriticalHours@ * 3600"#,
+        ),
+        summary: "The TLS certificate is about to expire or has expired",
+        description: "New TLS connections fail from {{ $value | humanizeTimestamp }}.",
+    },
+    Alert {
+        name: "CertificateUnmonitored",
+        severity: Warning,
+        duration: "15m",
+        requires: "certificate",
+        trigger: When(
+            r#"absent(midships_certificate_expiry_timestamp_seconds{@scope@,pod=~"@fullName@-expiry-.+"})"#,
+        ),
+        summary: "The expiry of the TLS certificate is unknown",
+        description: "The Deployment @fullName@-expiry is down, is not scraped, or cannot read the TLS Secret.",
     },
 ];
 

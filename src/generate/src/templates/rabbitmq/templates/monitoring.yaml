@@ -1,4 +1,4 @@
-{{/* Alert rules, their webhook receiver and the Grafana dashboard. */}}
+{{/* Alert rules and the Grafana dashboard. */}}
 {{- define "rabbitmq.alertParameters" -}}
 {{- $nodes := int .Values.replicas }}
 features:

@@ -1,4 +1,4 @@
-{{/* Alert rules, their webhook receiver and the Grafana dashboard. */}}
+{{/* Alert rules and the Grafana dashboard. */}}
 {{- define "<< chart >>.alertParameters" -}}
 <% if isCluster %>
 {{- $replicas := int .Values.shards.replicasPerShard }}

@@ -1,4 +1,4 @@
-{{/* Alert rules, their webhook receiver and the Grafana dashboard. */}}
+{{/* Alert rules and the Grafana dashboard. */}}
 {{- define "rocketmq.alertParameters" -}}
 {{- $groups := ternary (int .Values.brokers.groups) 0 .Values.brokers.enabled }}
 {{- $brokers := mul $groups (add1 .Values.brokers.replicasPerGroup) }}

@@ -1,0 +1,92 @@
+{{/* An Alertmanager route and receiver for the webhook and for each chat robot. */}}
+<% from "shared/macros" import monitoring_metadata %>
+{{/*
+An Alertmanager template that sets $text to a robot's message.
+- WeCom has the lowest limit, 2,048 bytes. Alerts that do not fit are counted in the length of $rest, as there is no arithmetic.
+- Alertmanager 0.32 and 0.33 expand each string of a payload again and parse it as YAML. So opening braces are separated, control
+  characters are removed, and the first line has no colon.
+*/}}
+{{- define "<< chart >>.robotText" -}}
+{{ `{{- $text := printf "midships [%s] %s (%s)" (toUpper .Status) .GroupLabels.alertname .CommonLabels.severity }}
+{{- with .CommonAnnotations.summary }}{{ $text = printf "%s\n%.100s" $text . }}{{ end }}
+{{- $end := printf "\nkubectl midships doctor %s -n %s" .CommonLabels.release .CommonLabels.namespace }}
+{{- with .CommonAnnotations.runbook_url }}{{ if lt (len .) 400 }}{{ $end = print $end "\n" . }}{{ end }}{{ end }}
+{{- $rest := "" }}
+{{- range $status := stringSlice "firing" "resolved" }}
+{{- range $.Alerts }}
+{{- if eq .Status $status }}
+{{- $longer := printf "%s\n- [%s] %.250s" $text $status .Annotations.description }}
+{{- $whole := print $longer $end | reReplaceAll "[{]" "{ " }}
+{{- if or $rest (gt (len $whole) 2000) }}{{ $rest = print $rest "." }}{{ else }}{{ $text = $longer }}{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if $rest }}{{ $text = printf "%s\n- and %d more" $text (len $rest) }}{{ end }}
+{{- $text = print $text $end | reReplaceAll "[{][{]" "{ {" | reReplaceAll "[{][{]" "{ {" }}
+{{- $text = reReplaceAll "[^\\P{Cc}\\n]|[\\x{fffe}\\x{ffff}]" " " $text -}}` }}
+{{- end }}
+{{- if .Values.alerts.enabled }}
+{{- $name := include "<< chart >>.fullName" . }}
+{{- $alerts := .Values.alerts }}
+{{- $receivers := dict "webhook" $alerts.webhook "dingtalk" $alerts.dingTalk "feishu" $alerts.feishu "wecom" $alerts.weCom }}
+{{- $message := `{"msgtype": "text", "text": {"content": {{ toJson $text }} } }` }}
+{{- $bodies := dict "dingtalk" $message "wecom" $message "feishu" `{"msg_type": "text", "content": {"text": {{ toJson $text }} } }` }}
+{{- range $kind, $receiver := $receivers }}
+{{- if $receiver.enabled }}
+{{- $severities := get (dict "info" "info|warning|critical" "warning" "warning|critical" "critical" "critical") $receiver.minimumSeverity }}
+{{- $body := get $bodies $kind }}
+---
+{{- if eq $alerts.format "PrometheusRule" }}
+apiVersion: monitoring.coreos.com/v1alpha1
+kind: AlertmanagerConfig
+<< monitoring_metadata("{{ $kind }}", "$alerts.resourceLabels") >>
+spec:
+  route:
+    receiver: {{ $kind }}
+    groupBy: [alertname]
+    matchers:
+      - {name: namespace, matchType: "=", value: {{ quote $.Release.Namespace }}}
+      - {name: midships_cluster, matchType: "=", value: {{ quote $name }}}
+      - {name: severity, matchType: "=~", value: {{ quote $severities }}}
+  receivers:
+    - name: {{ $kind }}
+      webhookConfigs:
+        - sendResolved: true
+          urlSecret:
+            name: {{ quote $receiver.secretName }}
+            key: {{ quote $receiver.secretKey }}
+          {{- with $body }}
+          payload: |-
+            {{- print (include "<< chart >>.robotText" $) "\n" . | nindent 12 }}
+          {{- end }}
+{{- else }}
+{{- $id := print $.Release.Namespace "/" $name (ternary "" (print "/" $kind) (not $body)) }}
+<# Without resourceLabels, so that a sidecar that collects rule files does not load this one. #>
+apiVersion: v1
+kind: ConfigMap
+<< monitoring_metadata("{{ $kind }}", "(dict)") >>
+data:
+  alertmanager.yaml: |
+    # Merge this into the Alertmanager configuration, and mount the Secret at the path in url_file.
+    route:
+      routes:
+        - receiver: {{ $id }}
+          group_by: [alertname]
+          continue: true
+          matchers:
+            - namespace={{ quote $.Release.Namespace }}
+            - midships_cluster={{ quote $name }}
+            - severity=~{{ quote $severities }}
+    receivers:
+      - name: {{ $id }}
+        webhook_configs:
+          - send_resolved: true
+            url_file: /etc/alertmanager/secrets/{{ $receiver.secretName }}/{{ $receiver.secretKey }}
+            {{- with $body }}
+            payload: |-
+              {{- print (include "<< chart >>.robotText" $) "\n" . | nindent 14 }}
+            {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
