@@ -1307,3 +1307,16 @@ questions:
     type: "int"
     min: 1
     max: 32
+  - variable: logFiles.enabled
+    label: "写入日志文件"
+    description: "同时将服务器日志写入数据卷上的轮转文件。kubectl logs 仍然可用。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    group: "日志文件 – 高级"
+    type: "boolean"
+  - variable: logFiles.sizeMegabytes
+    label: "总大小 (MB)"
+    description: "每个服务器的日志文件在其数据卷上最多占用的空间。用满后删除最旧的四分之一。更改会触发滚动重启，经典队列和单节点部署会中断服务。使用 EmptyDir 存储时，全部数据将丢失。"
+    group: "日志文件 – 高级"
+    type: "int"
+    min: 4
+    max: 256
+    show_if: "logFiles.enabled=true"

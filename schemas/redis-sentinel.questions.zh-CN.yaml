@@ -1690,3 +1690,16 @@ questions:
     type: "int"
     min: 1
     max: 32
+  - variable: logFiles.enabled
+    label: "写入日志文件"
+    description: "同时将服务器日志写入数据卷上的轮转文件。kubectl logs 仍然可用。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    group: "日志文件 – 高级"
+    type: "boolean"
+  - variable: logFiles.sizeMegabytes
+    label: "总大小 (MB)"
+    description: "每个服务器的日志文件在其数据卷上最多占用的空间。用满后删除最旧的四分之一。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
+    group: "日志文件 – 高级"
+    type: "int"
+    min: 4
+    max: 256
+    show_if: "logFiles.enabled=true"

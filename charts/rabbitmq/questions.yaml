@@ -1307,3 +1307,16 @@ questions:
     type: "int"
     min: 1
     max: 32
+  - variable: logFiles.enabled
+    label: "Write log files"
+    description: "Also write the server log to rotated files on the data volume. kubectl logs keeps working. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    group: "Log files – Advanced"
+    type: "boolean"
+  - variable: logFiles.sizeMegabytes
+    label: "Total size (MB)"
+    description: "Space that each server's log files can take on its data volume. The oldest quarter is deleted when it is used up. Changing this triggers a rolling restart, with downtime for classic queues and for a single node. With EmptyDir storage, all data is lost."
+    group: "Log files – Advanced"
+    type: "int"
+    min: 4
+    max: 256
+    show_if: "logFiles.enabled=true"

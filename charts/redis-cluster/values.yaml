@@ -735,5 +735,14 @@ podDisruptionBudget:
   # replica. Allowed: 1 to 32.
   maxUnavailable: 1
 
+# A copy of the server log on the data volume, which outlives the pod.
+logFiles:
+  # Also write the server log to rotated files on the data volume. `kubectl logs` keeps working. Allowed:
+  # true, false.
+  enabled: false
+  # Space that each server's log files can take on its data volume. The oldest quarter is deleted when it is
+  # used up. Unit: MB. Allowed: 4 to 256.
+  sizeMegabytes: 32
+
 # Global values of a parent chart: imageRegistry, imagePullSecrets and storageClass.
 global: {}

@@ -1467,3 +1467,16 @@ questions:
     type: "int"
     min: 1
     max: 32
+  - variable: logFiles.enabled
+    label: "Write log files"
+    description: "Also write the server log to rotated files on the data volume. kubectl logs keeps working. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
+    group: "Log files – Advanced"
+    type: "boolean"
+  - variable: logFiles.sizeMegabytes
+    label: "Total size (MB)"
+    description: "Space that each server's log files can take on its data volume. The oldest quarter is deleted when it is used up. Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
+    group: "Log files – Advanced"
+    type: "int"
+    min: 4
+    max: 256
+    show_if: "logFiles.enabled=true"

@@ -1244,6 +1244,9 @@ serviceAccount.name|{{ $.Values.serviceAccount.name }}
 {{- if not (and true (has (toString (.Values.migration).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "migration.timeoutMinutes" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.logFiles).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "logFiles.sizeMegabytes" }}
+{{- end }}
 {{- if and (and true (has (toString (.Values.authentication).source) (list "Secret"))) (empty .Values.authentication.secretName) }}
 {{- $findings = append $findings "authentication.secretName: found no value; allowed: a value when authentication.source == Secret; set the field, or change authentication.source" }}
 {{- end }}

@@ -266,7 +266,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
     verbs: [get, update]
   - apiGroups: [""]
     resources: [configmaps]
@@ -323,6 +323,13 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]
+  - apiGroups: [""]
+    resources: [pods/log]
+    resourceNames:
+      {{- range until 7 }}
+      - {{ $name }}-server-{{ . }}
+      {{- end }}
+    verbs: [get]
   # For the CLI commands that have no HTTP equivalent. A WebSocket exec needs get, and from Kubernetes 1.35 also create.
   - apiGroups: [""]
     resources: [pods/exec]
@@ -678,7 +685,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
     verbs: [get, update]
   {{- if $.midships.createsSecrets }}
   - apiGroups: [""]
@@ -723,6 +730,13 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]
+  - apiGroups: [""]
+    resources: [pods/log]
+    resourceNames:
+      {{- range until 7 }}
+      - {{ $name }}-server-{{ . }}
+      {{- end }}
+    verbs: [get]
   - apiGroups: [""]
     resources: [pods/eviction]
     resourceNames:

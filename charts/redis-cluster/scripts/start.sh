@@ -12,6 +12,12 @@ set -eu
 # A shell that is the first process of its container passes over a signal that it has no answer to.
 trap 'exit 143' TERM
 
+run_server() {
+  [ -n "${MIDSHIPS_LOG_FILE_BYTES:-}" ] || exec "$server" "$configuration"
+  . /scripts/logs.sh
+  run_with_log_files "$server" "$configuration"
+}
+
 refuse_copy "${MIDSHIPS_DOMAIN:-${MIDSHIPS_SERVERS:-}}"
 
 # With HostPath storage, the hook Job records the node of each pod's data. On another node the server would start empty.
@@ -68,4 +74,4 @@ if knew_others; then
   # Beside the server, which takes the place of this shell.
   sh /scripts/meet.sh &
 fi
-exec "$server" "$configuration"
+run_server

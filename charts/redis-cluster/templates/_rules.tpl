@@ -764,6 +764,9 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "restore.timeoutMinutes" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.logFiles).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "logFiles.sizeMegabytes" }}
+{{- end }}
 {{- if and (and true (has (toString (.Values.persistence).mode) (list "Snapshots" "Both"))) (empty .Values.persistence.savePoints) }}
 {{- $findings = append $findings "persistence.savePoints: found no value; allowed: a value when persistence.mode in [Snapshots, Both]; set the field, or change persistence.mode" }}
 {{- end }}

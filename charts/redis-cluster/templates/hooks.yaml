@@ -268,7 +268,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
     verbs: [get, update]
   - apiGroups: [""]
     resources: [configmaps]
@@ -334,6 +334,15 @@ rules:
       {{- end }}
       {{- end }}
     verbs: [create]
+  - apiGroups: [""]
+    resources: [pods/log]
+    resourceNames:
+      {{- range $shard := until 64 }}
+      {{- range $server := until 5 }}
+      - {{ $name }}-shard-{{ $shard }}-{{ $server }}
+      {{- end }}
+      {{- end }}
+    verbs: [get]
   {{- if $.Values.restore.enabled }}
   # To record that a running release does not keep clients out.
   - apiGroups: [""]
@@ -730,7 +739,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
     verbs: [get, update]
   - apiGroups: [""]
     resources: [configmaps]
@@ -782,6 +791,15 @@ rules:
       {{- end }}
       {{- end }}
     verbs: [create]
+  - apiGroups: [""]
+    resources: [pods/log]
+    resourceNames:
+      {{- range $shard := until 64 }}
+      {{- range $server := until 5 }}
+      - {{ $name }}-shard-{{ $shard }}-{{ $server }}
+      {{- end }}
+      {{- end }}
+    verbs: [get]
   # Helm does not delete a StatefulSet that only a failed revision created.
   - apiGroups: [apps]
     resources: [statefulsets]

@@ -242,6 +242,10 @@
                   fieldPath: status.hostIP
             - name: MIDSHIPS_NODE_PORTS_OF_SHARD
               value: "5"
+            {{- if .Values.logFiles.enabled }}
+            - name: MIDSHIPS_LOG_FILE_BYTES
+              value: {{ mul .Values.logFiles.sizeMegabytes 262144 | quote }}
+            {{- end }}
             {{- with .Values.server.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

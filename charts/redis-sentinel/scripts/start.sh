@@ -14,6 +14,12 @@ set -eu
 # A shell that is the first process of its container passes over a signal that it has no answer to.
 trap 'exit 143' TERM
 
+run_server() {
+  [ -n "${MIDSHIPS_LOG_FILE_BYTES:-}" ] || exec "$server" "$configuration"
+  . /scripts/logs.sh
+  run_with_log_files "$server" "$configuration"
+}
+
 refuse_copy "${MIDSHIPS_DOMAIN:-${MIDSHIPS_SERVERS:-}}"
 
 # With HostPath storage, the hook Job records the node of each pod's data. On another node the server would start empty.
@@ -72,7 +78,7 @@ if grep -q '^tls-port ' "$configuration"; then
   sh /scripts/certificates.sh &
 fi
 if is_standby; then
-  exec "$server" "$configuration"
+  run_server
 fi
 await_announced
 # In a shell of its own: the server needs no password in its environment.
@@ -86,4 +92,4 @@ await_announced
 stand_apart "$known" >>"$configuration"
 # Beside the server, which takes the place of this shell.
 sh /scripts/join.sh "$known" &
-exec "$server" "$configuration"
+run_server

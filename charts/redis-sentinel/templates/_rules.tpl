@@ -967,6 +967,9 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "restore.timeoutMinutes" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.logFiles).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "logFiles.sizeMegabytes" }}
+{{- end }}
 {{- if and (and true (has (toString (.Values.sentinels).storage.mode) (list "HostPath"))) (empty .Values.sentinels.storage.hostPath) }}
 {{- $findings = append $findings "sentinels.storage.hostPath: found no value; allowed: a value when sentinels.storage.mode == HostPath; set the field, or change sentinels.storage.mode" }}
 {{- end }}

@@ -280,7 +280,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
     verbs: [get, update]
   - apiGroups: [""]
     resources: [configmaps]
@@ -353,6 +353,16 @@ rules:
       - {{ $name }}-sentinel-{{ $sentinel }}
       {{- end }}
     verbs: [create]
+  - apiGroups: [""]
+    resources: [pods/log]
+    resourceNames:
+      {{- range $server := until 9 }}
+      - {{ $name }}-server-{{ $server }}
+      {{- end }}
+      {{- range $sentinel := until 9 }}
+      - {{ $name }}-sentinel-{{ $sentinel }}
+      {{- end }}
+    verbs: [get]
   {{- if $.Values.restore.enabled }}
   # To record that a running release does not keep clients out.
   - apiGroups: [""]
@@ -741,7 +751,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
     verbs: [get, update]
   {{- if $.midships.createsSecrets }}
   - apiGroups: [""]
@@ -802,6 +812,16 @@ rules:
       - {{ $name }}-sentinel-{{ $sentinel }}
       {{- end }}
     verbs: [create]
+  - apiGroups: [""]
+    resources: [pods/log]
+    resourceNames:
+      {{- range $server := until 9 }}
+      - {{ $name }}-server-{{ $server }}
+      {{- end }}
+      {{- range $sentinel := until 9 }}
+      - {{ $name }}-sentinel-{{ $sentinel }}
+      {{- end }}
+    verbs: [get]
   {{- if eq "HostPath" $.Values.persistence.storage.mode $.Values.sentinels.storage.mode }}
   # To pin pods to the nodes that hold their HostPath data.
   - apiGroups: [apps]

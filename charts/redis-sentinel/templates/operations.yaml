@@ -23,6 +23,19 @@ metadata:
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
+---
+# The Jobs add the logs of the pods that they replace.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "redis-sentinel.fullName" $ }}-logs
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "redis-sentinel.labels" $ | nindent 4 }}
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 {{- /* After a failed sync, Argo CD shows this pod's termination message in the Application's status. For a Job it shows only the exit code. */}}
 {{- if not .midships.isLive }}
 {{- $name := include "redis-sentinel.fullName" . }}

@@ -220,6 +220,10 @@
             - name: MIDSHIPS_HAS_SITES
               value: "true"
             {{- end }}
+            {{- if .Values.logFiles.enabled }}
+            - name: MIDSHIPS_LOG_FILE_BYTES
+              value: {{ mul .Values.logFiles.sizeMegabytes 262144 | quote }}
+            {{- end }}
             {{- with .Values.server.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -12,6 +12,12 @@ set -eu
 # A shell that is the first process of its container passes over a signal that it has no answer to.
 trap 'exit 143' TERM
 
+run_server() {
+  [ -n "${MIDSHIPS_LOG_FILE_BYTES:-}" ] || exec "$server" "$configuration"
+  . /scripts/logs.sh
+  run_with_log_files "$server" "$configuration"
+}
+
 # A single server runs on its own in any namespace, unless it would share the original's HostPath directory.
 [ -z "${MIDSHIPS_DATA_NODES:-}" ] || refuse_copy ''
 
@@ -68,4 +74,4 @@ if grep -q '^tls-port ' "$configuration"; then
   # Beside the server, which takes the place of this shell.
   sh /scripts/certificates.sh &
 fi
-exec "$server" "$configuration"
+run_server

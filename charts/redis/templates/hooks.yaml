@@ -278,7 +278,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
     verbs: [get, update]
   - apiGroups: [""]
     resources: [configmaps]
@@ -340,6 +340,11 @@ rules:
     resourceNames:
       - {{ $name }}-server-0
     verbs: [create]
+  - apiGroups: [""]
+    resources: [pods/log]
+    resourceNames:
+      - {{ $name }}-server-0
+    verbs: [get]
   {{- if $.Values.restore.enabled }}
   # To record that a running release does not keep clients out.
   - apiGroups: [""]
@@ -711,7 +716,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
     verbs: [get, update]
   {{- if $.midships.createsSecrets }}
   - apiGroups: [""]
@@ -761,6 +766,11 @@ rules:
     resourceNames:
       - {{ $name }}-server-0
     verbs: [create]
+  - apiGroups: [""]
+    resources: [pods/log]
+    resourceNames:
+      - {{ $name }}-server-0
+    verbs: [get]
   {{- if eq "HostPath" $.Values.persistence.storage.mode }}
   # To pin pods to the nodes that hold their HostPath data.
   - apiGroups: [apps]

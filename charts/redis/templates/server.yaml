@@ -151,6 +151,10 @@
                   fieldPath: metadata.name
             - name: MIDSHIPS_KEEPS
               value: {{ ternary "nothing" (ternary "append-only" "snapshots" (eq (include "redis.hasAppendOnlyFile" .) "yes")) (eq .Values.persistence.mode "None") }}
+            {{- if .Values.logFiles.enabled }}
+            - name: MIDSHIPS_LOG_FILE_BYTES
+              value: {{ mul .Values.logFiles.sizeMegabytes 262144 | quote }}
+            {{- end }}
             {{- with .Values.server.pod.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -284,7 +284,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
     verbs: [get, update]
   - apiGroups: [""]
     resources: [configmaps]
@@ -362,6 +362,22 @@ rules:
       {{- end }}
       {{- end }}
     verbs: [create]
+  - apiGroups: [""]
+    resources: [pods/log]
+    resourceNames:
+      {{- range $group := until 32 }}
+      {{- if $.Values.controllers.enabled }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master-0
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
+      {{- end }}
+      {{- end }}
+      {{- end }}
+    verbs: [get]
   {{- end }}
   {{- if and $.Values.brokers.enabled (int $.Values.brokers.replicasPerGroup) (not $.Values.controllers.enabled) }}
   # A master that has lost its volume is restored by copying a replica's files. WebSocket requests need both verbs.
@@ -383,6 +399,13 @@ rules:
       - {{ $name }}-controller-{{ $number }}
       {{- end }}
     verbs: [create]
+  - apiGroups: [""]
+    resources: [pods/log]
+    resourceNames:
+      {{- range $number := until 7 }}
+      - {{ $name }}-controller-{{ $number }}
+      {{- end }}
+    verbs: [get]
   {{- end }}
   {{- if eq .Values.nameServers.source "Own" }}
   - apiGroups: [""]
@@ -392,6 +415,13 @@ rules:
       - {{ $name }}-name-server-{{ $number }}
       {{- end }}
     verbs: [create]
+  - apiGroups: [""]
+    resources: [pods/log]
+    resourceNames:
+      {{- range $number := until 9 }}
+      - {{ $name }}-name-server-{{ $number }}
+      {{- end }}
+    verbs: [get]
   {{- end }}
   # Volume expansion patches PVCs and recreates StatefulSets. Only PVCs that were never bound are deleted.
   {{- if $.Values.brokers.enabled }}
@@ -945,7 +975,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations"]
+    resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
     verbs: [get, update]
   - apiGroups: [""]
     resources: [configmaps]
@@ -1009,6 +1039,22 @@ rules:
       {{- end }}
       {{- end }}
     verbs: [create]
+  - apiGroups: [""]
+    resources: [pods/log]
+    resourceNames:
+      {{- range $group := until 32 }}
+      {{- if $.Values.controllers.enabled }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master-0
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
+      {{- end }}
+      {{- end }}
+      {{- end }}
+    verbs: [get]
   {{- end }}
   {{- if and $.Values.brokers.enabled (int $.Values.brokers.replicasPerGroup) (not $.Values.controllers.enabled) }}
   # A master that has lost its volume is restored by copying a replica's files. WebSocket requests need both verbs.
@@ -1030,6 +1076,13 @@ rules:
       - {{ $name }}-controller-{{ $number }}
       {{- end }}
     verbs: [create]
+  - apiGroups: [""]
+    resources: [pods/log]
+    resourceNames:
+      {{- range $number := until 7 }}
+      - {{ $name }}-controller-{{ $number }}
+      {{- end }}
+    verbs: [get]
   {{- end }}
   {{- if eq .Values.nameServers.source "Own" }}
   - apiGroups: [""]
@@ -1039,6 +1092,13 @@ rules:
       - {{ $name }}-name-server-{{ $number }}
       {{- end }}
     verbs: [create]
+  - apiGroups: [""]
+    resources: [pods/log]
+    resourceNames:
+      {{- range $number := until 9 }}
+      - {{ $name }}-name-server-{{ $number }}
+      {{- end }}
+    verbs: [get]
   {{- end }}
   {{- if $.Values.brokers.enabled }}
   # Helm does not delete a StatefulSet that only a failed revision created.

@@ -247,3 +247,50 @@ fn the_probe_locks_a_standby_that_its_agent_left_unlocked() {
         assert_eq!(in_pod(script, &files, &program), expected);
     }
 }
+
+/// Runs a shell program as the server, with log files of 100 bytes in `logs`. It stands in for the container's first process.
+fn with_log_files(directory: &Path, logs: &str, server: &str) -> std::process::Output {
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/templates/redis/scripts/logs.sh");
+    let program = r#". "$1"; run=. log_directory="$2"; size_of() { wc -c <"$1"; }; run_with_log_files sh -c "$3""#;
+    Command::new("sh")
+        .args(["-euc", program, "sh"])
+        .arg(script)
+        .args([logs, server])
+        .current_dir(directory)
+        .env("MIDSHIPS_LOG_FILE_BYTES", "100")
+        .output()
+        .unwrap()
+}
+
+#[test]
+fn log_files_rotate_across_restarts_and_standard_output_gets_every_line() {
+    let directory = tempfile::tempdir().unwrap();
+    let lines = |range: std::ops::RangeInclusive<u32>| {
+        range.fold(String::new(), |text, number| {
+            text + &number.to_string() + "\n"
+        })
+    };
+    for (first, last) in [(1000, 1089), (1090, 1104)] {
+        let server = format!("seq {first} {last}; exit 3");
+        let output = with_log_files(directory.path(), "logs", &server);
+        assert_eq!(output.status.code(), Some(3));
+        assert_eq!(output.stdout, lines(first..=last).as_bytes());
+    }
+    let logs = directory.path().join("logs");
+    assert_eq!(logs.read_dir().unwrap().count(), 4);
+    let read = |suffix| std::fs::read_to_string(logs.join(format!("server.log{suffix}"))).unwrap();
+    assert_eq!(
+        [".3", ".2", ".1", ""].map(read).concat(),
+        lines(1040..=1104)
+    );
+}
+
+#[test]
+fn the_server_gets_sigterm_and_logs_its_shutdown_even_if_the_volume_is_unwritable() {
+    let directory = tempfile::tempdir().unwrap();
+    std::fs::write(directory.path().join("file"), "").unwrap();
+    let server = "trap 'sleep 0.2; echo saved; exit 0' TERM; sleep 0.2; kill $PPID; for i in $(seq 100); do sleep 0.1; done; exit 9";
+    let output = with_log_files(directory.path(), "file/logs", server);
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(output.stdout, b"saved\n");
+}

@@ -46,6 +46,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/exporter.sh",
         "scripts/gate.sh",
         "scripts/haproxy.sh",
+        "scripts/logs.sh",
         "scripts/preflight.sh",
         "scripts/probe.sh",
         "scripts/repair.sh",
@@ -92,7 +93,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": false,
         "isSentinel": false,
         "scripts": [
-            "cli.sh", "modules.sh", "namespace.sh", "standby.sh", "users.sh",
+            "cli.sh", "logs.sh", "modules.sh", "namespace.sh", "standby.sh", "users.sh",
             "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
     })))

@@ -46,6 +46,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/data.sh",
         "scripts/exporter.sh",
         "scripts/gate.sh",
+        "scripts/logs.sh",
         "scripts/preflight.sh",
         "scripts/probe.sh",
         "scripts/repair.sh",
@@ -87,7 +88,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": true,
         "isSentinel": false,
         "scripts": [
-            "cli.sh", "modules.sh", "namespace.sh", "users.sh",
+            "cli.sh", "logs.sh", "modules.sh", "namespace.sh", "users.sh",
             "certificates.sh", "cluster.sh", "data.sh", "exporter.sh", "gate.sh", "leave.sh", "meet.sh", "probe.sh", "repair.sh", "server.sh", "start.sh",
         ],
         "busAbove": redis_cluster::BUS_ABOVE,

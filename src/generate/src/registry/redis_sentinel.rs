@@ -56,6 +56,7 @@ pub(super) const ENTRY: Entry = Entry {
         "scripts/exporter.sh",
         "scripts/gate.sh",
         "scripts/haproxy.sh",
+        "scripts/logs.sh",
         "scripts/preflight.sh",
         "scripts/probe.sh",
         "scripts/repair.sh",
@@ -108,7 +109,7 @@ fn facts(values: &Value) -> Result<Facts, serde_json::Error> {
         "isCluster": false,
         "isSentinel": true,
         "scripts": [
-            "cli.sh", "modules.sh", "namespace.sh", "standby.sh", "users.sh",
+            "cli.sh", "logs.sh", "modules.sh", "namespace.sh", "standby.sh", "users.sh",
             "certificates.sh", "data.sh", "exporter.sh", "gate.sh", "haproxy.sh", "join.sh", "leave.sh", "probe.sh", "repair.sh", "sentinel-probe.sh",
             "sentinel.sh", "sentinels.sh",
             "server-of-set.sh", "server.sh", "start.sh", "this-sentinel.sh", "watch.sh",

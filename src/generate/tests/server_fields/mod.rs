@@ -201,3 +201,62 @@ fn a_misspelled_reference_gets_a_suggestion() {
     let findings = midships_generate::validate("redis", values, None).unwrap();
     assert_eq!(findings[0].hint, "did you mean `optional`?");
 }
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn a_job_can_save_the_log_of_every_pod_that_it_can_evict() {
+    let (root, program) = (checkout(), &helms()[0]);
+    for model in server_charts() {
+        let values = all_workloads(model).to_string();
+        let objects = render(model.chart, program, root.path(), &values);
+        let names = |role: &Value, resource: &str| -> Vec<Value> {
+            let rules = role["rules"].as_array().unwrap().iter();
+            rules
+                .filter(|rule| rule["resources"] == json!([resource]))
+                .filter_map(|rule| rule["resourceNames"].as_array().cloned())
+                .flatten()
+                .collect()
+        };
+        let is_store = |object: &&Value| {
+            object["metadata"]["name"]
+                .as_str()
+                .unwrap()
+                .ends_with("-logs")
+        };
+        let store = objects.iter().find(is_store).unwrap();
+        // Helm deletes it on uninstall only if it is not a hook.
+        assert_eq!(store["metadata"]["annotations"], Value::Null);
+        let roles = objects.iter().filter(|object| object["kind"] == "Role");
+        let evicting: Vec<_> = roles
+            .filter(|role| !names(role, "pods/eviction").is_empty())
+            .collect();
+        assert!(!evicting.is_empty());
+        for role in evicting {
+            assert_eq!(names(role, "pods/log"), names(role, "pods/eviction"));
+            assert!(names(role, "configmaps").contains(&store["metadata"]["name"]));
+        }
+    }
+}
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn log_files_restart_the_servers_and_each_takes_a_quarter_of_the_size() {
+    let (root, program) = (checkout(), &helms()[0]);
+    for model in server_charts()
+        .into_iter()
+        .filter(|model| model.chart != "rocketmq")
+    {
+        let [off, on] = ["{}", "logFiles: {enabled: true, sizeMegabytes: 256}"]
+            .map(|values| render(model.chart, program, root.path(), values));
+        assert_ne!(templates(&on), templates(&off));
+        assert_eq!(
+            stored(&on, "desired.json")["values"],
+            stored(&off, "desired.json")["values"]
+        );
+        let expected = match model.chart {
+            "rabbitmq" => "log.file.rotation.size = 67108864",
+            _ => r#"{"name":"MIDSHIPS_LOG_FILE_BYTES","value":"67108864"}"#,
+        };
+        assert!(json!(on).to_string().contains(expected), "{}", model.chart);
+    }
+}

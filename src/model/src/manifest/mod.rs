@@ -7,6 +7,7 @@ mod alerts;
 mod egress;
 mod fields;
 mod kubernetes;
+mod log_files;
 mod servers;
 mod services;
 
@@ -18,6 +19,7 @@ use serde_json::{Map, Value, json};
 use self::alerts::{CertificateThresholds, Robots};
 use self::egress::{OperationPolicy, Policy};
 use self::fields::{OtherResources, PodAdditions, Root, Security, ServerChecks};
+use self::log_files::LogFilesRoot;
 use self::servers::{EnvironmentSources, Liveness, Readiness, ServerRoot};
 use crate::fields::quantity::BYTES_OR_ZERO_PATTERN;
 
@@ -67,6 +69,9 @@ impl Extension {
                 Self::of::<OperationPolicy>("target"),
                 Self::of::<ServerChecks>("selfHealing"),
                 Self::of::<ServerRoot>("imagePullSecrets").only(has_servers),
+                // RocketMQ always writes log files.
+                Self::of::<LogFilesRoot>("imagePullSecrets")
+                    .only(|chart| has_servers(chart) && chart != "rocketmq"),
             ],
             "alerts" => vec![Self::of::<Robots>("webhook")],
             "thresholds" => vec![Self::of::<CertificateThresholds>("backupAgeHours")],

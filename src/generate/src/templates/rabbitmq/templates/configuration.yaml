@@ -13,7 +13,14 @@
 cluster_name: {{ include "rabbitmq.fullName" . }}.{{ .Release.Namespace }}
 log.console: true
 log.console.use_colors: "off"
+{{- if .Values.logFiles.enabled }}
+# Not log.dir, which would also move erl_crash.dump to the data volume.
+log.file: /var/lib/rabbitmq/logs/rabbit.log
+log.file.rotation.size: {{ mul .Values.logFiles.sizeMegabytes 262144 }}
+log.file.rotation.count: 3
+{{- else }}
 log.file: false
+{{- end }}
 loopback_users.guest: false
 total_memory_available_override_value: {{ $memory }}
 vm_memory_high_watermark.absolute: {{ $watermark }}

@@ -1,7 +1,7 @@
 {{/* The hook Jobs that run operations before and after an install, upgrade or rollback, with their RBAC objects. */}}
 <% from "shared/macros" import hook_job %>
 <% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods %>
-<% from "shared/hooks" import bound, common_rules, object, on_demand, removals %>
+<% from "shared/hooks" import bound, common_rules, log_rule, object, on_demand, removals %>
 <# Every pod that a release can have. The values alone do not name the pods that a scale-in removes. #>
 <% macro pods(prefix="") %>
       {{- range until << maxReplicas >> }}
@@ -29,6 +29,7 @@ kind: Role
 << object(phase, needs, 2) >>
 rules:
 << common_rules(phase) >>
+<< log_rule(pods()) >>
 <% if phase == "after" %>
   - apiGroups: [""]
     resources: [pods/eviction]

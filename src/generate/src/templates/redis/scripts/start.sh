@@ -20,6 +20,12 @@ set -eu
 # A shell that is the first process of its container passes over a signal that it has no answer to.
 trap 'exit 143' TERM
 
+run_server() {
+  [ -n "${MIDSHIPS_LOG_FILE_BYTES:-}" ] || exec "$server" "$configuration"
+  . /scripts/logs.sh
+  run_with_log_files "$server" "$configuration"
+}
+
 <% if isCluster or isSentinel %>
 refuse_copy "${MIDSHIPS_DOMAIN:-${MIDSHIPS_SERVERS:-}}"
 <% else %>
@@ -104,7 +110,7 @@ fi
 <% endif %>
 <% if isSentinel %>
 if is_standby; then
-  exec "$server" "$configuration"
+  run_server
 fi
 await_announced
 # In a shell of its own: the server needs no password in its environment.
@@ -119,4 +125,4 @@ stand_apart "$known" >>"$configuration"
 # Beside the server, which takes the place of this shell.
 sh /scripts/join.sh "$known" &
 <% endif %>
-exec "$server" "$configuration"
+run_server

@@ -1,6 +1,6 @@
 <% from "shared/macros" import hook_job %>
 <% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, prepares_install, pruning_rules %>
-<% from "shared/hooks" import bound, common_rules, object, on_demand, pinning_rules, removals %>
+<% from "shared/hooks" import bound, common_rules, log_rule, object, on_demand, pinning_rules, removals %>
 <# Every pod that a release can have, with a prefix. The values alone do not name the pods that a scale-in removes. #>
 <% macro pods(prefix, shards=none) %>
 <% if isCluster %>
@@ -77,6 +77,7 @@ rules:
     resourceNames:
 << pods("") >>
     verbs: [create]
+<< log_rule(pods("")) >>
 <% if phase == "before" %>
   {{- if $.Values.restore.enabled }}
   # To record that a running release does not keep clients out.

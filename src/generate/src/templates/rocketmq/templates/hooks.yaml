@@ -1,6 +1,6 @@
 <% from "shared/macros" import hook_job %>
 <% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, prepares_install, pruning_rules %>
-<% from "shared/hooks" import bound, common_rules, object, on_demand, pinning_rules, removals %>
+<% from "shared/hooks" import bound, common_rules, log_rule, object, on_demand, pinning_rules, removals %>
 <# Every broker that a release may have, not only those of its values, which no longer name what leaves; with text around. #>
 <% macro brokers(before, after, is_elected="$.Values.controllers.enabled") %>
       {{- range $group := until << mostGroups >> }}
@@ -75,6 +75,7 @@ rules:
     resourceNames:
 << brokers("", "-0") >>
     verbs: [create]
+<< log_rule(brokers("", "-0")) >>
   {{- end }}
   {{- if and $.Values.brokers.enabled (int $.Values.brokers.replicasPerGroup) (not $.Values.controllers.enabled) }}
   # A master that has lost its volume is restored by copying a replica's files. WebSocket requests need both verbs.
@@ -94,6 +95,7 @@ rules:
     resourceNames:
 << counted("", "controller", controller.most) >>
     verbs: [create]
+<< log_rule(counted("", "controller", controller.most)) >>
   {{- end }}
   {{- if eq .Values.nameServers.source "Own" }}
   - apiGroups: [""]
@@ -101,6 +103,7 @@ rules:
     resourceNames:
 << counted("", "name-server", mostNameServers) >>
     verbs: [create]
+<< log_rule(counted("", "name-server", mostNameServers)) >>
   {{- end }}
 <% if phase == "before" %>
   # Volume expansion patches PVCs and recreates StatefulSets. Only PVCs that were never bound are deleted.
