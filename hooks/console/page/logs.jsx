@@ -9,26 +9,24 @@ import { useWords } from "./words.js";
 const MOST = 2_000_000;
 /** The log before the last restart, beside the names of files that were rotated. */
 const PREVIOUS = "previous";
+/** Prefixes of the ID of a saved log, and of the name of a log file in the pod. */
+const SAVED = "saved:";
+const FILE = "file:";
+/** How many lines of a log file are shown. A download has all of them. */
+const FILE_LINES = 10_000;
 
-/** The files of a container that its node has rotated away, and whether one may see them. */
-function useRotated(place) {
-  const [files, setFiles] = useState([]);
-  const [isRefused, setIsRefused] = useState(false);
+/** The list in a field of a response, and the problem if there is none. It is read again when `version` changes. */
+function useList(path, field, version) {
+  const [list, setList] = useState({});
   useEffect(() => {
     const ending = new AbortController();
-    const take = (found, refused) => {
-      if (!ending.signal.aborted) {
-        setFiles(found);
-        setIsRefused(refused);
-      }
-    };
-    take([], false);
-    if (place) {
-      ask(place, { signal: ending.signal }).then((answer) => take(answer.files, false), (problem) => take([], problem.status === 403));
+    const take = (items, problem) => ending.signal.aborted || setList({ path, items, problem });
+    if (path) {
+      ask(path, { signal: ending.signal }).then((answer) => take(answer[field]), (problem) => take([], problem));
     }
     return () => ending.abort();
-  }, [place]);
-  return [files, isRefused];
+  }, [path, field, version]);
+  return path && list.path === path ? [list.items, list.problem] : [[]];
 }
 
 export function Logs({ release, place }) {
@@ -36,10 +34,14 @@ export function Logs({ release, place }) {
   // Servers first: pods of operations come and go.
   const pods = [...(release.pods ?? [])].sort((one, other) => (one.component === "hook") - (other.component === "hook"));
   const there = pods.flatMap((pod) => pod.containers.map((container) => `${pod.name}/${container}`));
+  // The lists are read each time the menu opens. Listing files runs a command in the pod, so it waits for that.
+  const [menu, setMenu] = useState({ opened: 0 });
+  const [allSaved] = useList(`${place}/saved-logs`, "logs", menu.opened);
+  const savedOf = (name) => allSaved.filter((log) => `${log.pod}/${log.container}` === name).reverse();
   const [wanted, setWanted] = useState(there[0] ?? "");
   const chosen = wanted || there[0] || "";
-  // One whose pod is being replaced comes back.
-  const containers = there.includes(chosen) || !chosen ? there : [chosen, ...there];
+  // One whose pod is being replaced comes back, and a deleted pod may have saved logs.
+  const containers = [...new Set([...there, chosen, ...allSaved.map((log) => `${log.pod}/${log.container}`)])].filter(Boolean);
   const [isFollowed, setIsFollowed] = useState(true);
   const [part, setPart] = useState("");
   const [filter, setFilter] = useState("");
@@ -49,7 +51,14 @@ export function Logs({ release, place }) {
   const [pod, container] = chosen.split("/");
   const ofPod = `namespaces/${release.namespace}/pods/${pod}`;
   const older = `${ofPod}/rotated-logs/${container}`;
-  const [rotated, isRefused] = useRotated(chosen && older);
+  const [rotated, rotatedProblem] = useList(chosen && older, "files");
+  const [files, filesProblem] = useList(menu.of === chosen && there.includes(chosen) && `${place}/pods/${pod}/log-files`, "files", menu.opened);
+  const fileName = part.startsWith(FILE) && part.slice(FILE.length);
+  const file = fileName && `${place}/pods/${pod}/log-file?${new URLSearchParams({ name: fileName })}`;
+  const saved = part.startsWith(SAVED) && `${place}/saved-logs/${part.slice(SAVED.length)}`;
+  const hint = ((file || saved) && word("maskedLog"))
+    || (filesProblem && (filesProblem.status === 403 ? word("filesRefused") : filesProblem.message))
+    || (rotatedProblem?.status === 403 && word("rotatedRefused"));
   useEffect(() => {
     if (!chosen) {
       return undefined;
@@ -57,7 +66,7 @@ export function Logs({ release, place }) {
     const ending = new AbortController();
     const goesOn = isFollowed && !part;
     const query = new URLSearchParams({ container, previous: part === PREVIOUS, follow: goesOn });
-    const log = part && part !== PREVIOUS ? `${older}/${part}` : `${ofPod}/log?${query}`;
+    const log = saved || (file && `${file}&lines=${FILE_LINES}`) || (part && part !== PREVIOUS ? `${older}/${part}` : `${ofPod}/log?${query}`);
     const take = (more) => setText((before) => (before + more).slice(-MOST));
     setText("");
     setProblem(undefined);
@@ -76,10 +85,14 @@ export function Logs({ release, place }) {
   }, [shown, isFollowed]);
   const choose = (name) => {
     setWanted(name);
-    // Files are those of one container.
-    setPart("");
+    // Files are those of one container, and a deleted pod has only saved logs.
+    const [newest] = there.includes(name) ? [] : savedOf(name);
+    setPart(newest ? SAVED + newest.id : "");
   };
-  const keep = () => save(new Blob([text], { type: "text/plain" }), `${chosen.replace("/", "-")}.log`);
+  const keep = () => (file
+    ? download(file, `${pod}-${fileName.split("/").pop().replace(/\.gz$/, "")}`).catch(setProblem)
+    : save(new Blob([text], { type: "text/plain" }), `${chosen.replace("/", "-")}.log`));
+  const openMenu = () => setMenu({ of: chosen, opened: menu.opened + 1 });
   const keepAll = () => download(`${place}/logs`, `${release.fullName}.tar.gz`).catch(setProblem);
   return (
     <>
@@ -88,9 +101,15 @@ export function Logs({ release, place }) {
           {containers.map((name) => <MenuItem key={name} value={name}>{name}</MenuItem>)}
         </TextField>
         <TextField select size="small" label={word("part")} value={part} onChange={(event) => setPart(event.target.value)} sx={{ minWidth: 220 }}
-          helperText={isRefused && word("rotatedRefused")} slotProps={{ select: { displayEmpty: true }, inputLabel: { shrink: true } }}>
+          helperText={hint} slotProps={{ select: { displayEmpty: true, onOpen: openMenu }, inputLabel: { shrink: true } }}>
           <MenuItem value="">{word("written")}</MenuItem>
           <MenuItem value={PREVIOUS}>{word("previous")}</MenuItem>
+          {savedOf(chosen).map((log) => (
+            <MenuItem key={log.id} value={SAVED + log.id}>{word("savedLog")} {log.time}{log.isPrevious && ` (${word("previous")})`}</MenuItem>
+          ))}
+          {files.filter((found) => found.container === container).map(({ name, bytes }) => (
+            <MenuItem key={FILE + name} value={FILE + name}>{word("serverFile")} {name} ({Math.ceil(bytes / 1024)} KiB)</MenuItem>
+          ))}
           {rotated.map((name) => <MenuItem key={name} value={name}>{name}</MenuItem>)}
         </TextField>
         <TextField size="small" label={word("filter")} value={filter} onChange={(event) => setFilter(event.target.value)} />

@@ -42,4 +42,5 @@ mod routes;
 pub mod server;
 pub mod starting;
 mod state;
+mod stored_logs;
 mod terminal;

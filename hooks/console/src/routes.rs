@@ -60,6 +60,7 @@ fn written(
 pub(crate) fn endpoints() -> ApiRouter<Shared> {
     of_releases()
         .merge(of_pods())
+        .merge(of_stored_logs())
         .api_route(
             &format!("{RELEASE}/diagnosis"),
             get_with(
@@ -254,6 +255,36 @@ fn of_pods() -> ApiRouter<Shared> {
                     "text/plain",
                 ),
             ),
+        )
+}
+
+/// The endpoints for saved logs and log files.
+fn of_stored_logs() -> ApiRouter<Shared> {
+    use crate::stored_logs::{file, list_files, list_saved, saved};
+
+    let about_saved = "List the logs that Jobs saved before they replaced pods.";
+    let about_files =
+        "List a pod's log files. Requires `create` and `get` permission on `pods/exec`.";
+    let about_file = "Get a log file, decompressed and with credentials and user data masked.";
+    ApiRouter::new()
+        .api_route(
+            &format!("{RELEASE}/saved-logs"),
+            get_with(list_saved, told("listSavedLogs", about_saved)),
+        )
+        .api_route(
+            &format!("{RELEASE}/saved-logs/{{id}}"),
+            get_with(
+                saved,
+                written("getSavedLog", "Get a saved log.", "text/plain"),
+            ),
+        )
+        .api_route(
+            &format!("{RELEASE}/pods/{{pod}}/log-files"),
+            get_with(list_files, told("listLogFiles", about_files)),
+        )
+        .api_route(
+            &format!("{RELEASE}/pods/{{pod}}/log-file"),
+            get_with(file, written("getLogFile", about_file, "text/plain")),
         )
 }
 

@@ -16,6 +16,7 @@ pub mod growth;
 pub mod inventory;
 pub mod job;
 mod kubeconfig;
+pub mod logs;
 pub mod objects;
 pub mod pinning;
 pub mod release;

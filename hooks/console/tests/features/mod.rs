@@ -3,6 +3,7 @@
 mod backups;
 mod local_form;
 mod monitoring;
+mod stored_logs;
 mod terminal;
 
 use axum::body::Body;

@@ -3,10 +3,12 @@
 mod actions;
 mod count_nodes;
 mod doctor;
+mod logs;
 mod make_password;
 mod place;
 mod plan;
 mod releases;
+mod report;
 mod report_failure;
 mod status;
 mod unlock;
@@ -80,6 +82,10 @@ enum Action {
     Topology(releases::TopologyOf),
     /// Show a release's journal and lease holder.
     Status(status::Status),
+    /// Print a release's container logs, saved logs or log files, with credentials and user data masked.
+    Logs(logs::Logs),
+    /// Write an archive for a bug report, without credentials or user data.
+    Report(report::Report),
     /// Follow the progress of a release's operations until they finish.
     Watch(watch::Watch),
     /// Mark a pending-install, pending-upgrade or pending-rollback release as failed, to unblock `helm upgrade`.
@@ -152,6 +158,8 @@ pub fn dispatch() -> Result<Exit, clap::Error> {
         Action::Operations(arguments) => releases::operations(&arguments),
         Action::Topology(arguments) => releases::topology(&arguments),
         Action::Status(arguments) => status::status(&arguments),
+        Action::Logs(arguments) => logs::logs(&arguments),
+        Action::Report(arguments) => report::report(&arguments),
         Action::Watch(arguments) => watch::watch(&arguments),
         Action::Unlock(arguments) => unlock::unlock(&arguments),
         Action::Backup(command) => backup::run(&command),

@@ -29,6 +29,11 @@ pub trait Adapter {
         kubernetes: &Client,
         command: &Self::Command,
     ) -> impl Future<Output = Result<(), CommandFault>>;
+
+    /// The pods that a command evicts or deletes, whose logs are saved.
+    fn removed_pods(_command: &Self::Command) -> Vec<String> {
+        Vec::new()
+    }
 }
 
 /// A list of operations, in order.

@@ -4,6 +4,7 @@ pub mod adapter;
 pub mod background;
 pub mod execution;
 mod log_filter;
+pub mod log_saver;
 mod preview;
 pub mod reporter;
 pub mod session;

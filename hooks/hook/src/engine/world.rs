@@ -17,6 +17,7 @@ use tokio::runtime::Runtime;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::adapter::Adapter;
+use super::log_saver::LogSaver;
 use super::reporter::Reporter;
 use super::succession::Succession;
 use crate::kubernetes::connection::{identity, runtime};
@@ -43,6 +44,8 @@ pub struct RealWorld<F> {
     succession: Option<Succession>,
     /// Whether Helm applies the revision when this run ends. A failed operation clears it.
     pub announces_apply: bool,
+    /// Saves the logs of the pods that commands remove.
+    pub log_saver: Option<LogSaver>,
     /// Whether this world is only looked at: nothing is told, no Event written and nothing waited for.
     glance: bool,
     /// What a look would have waited for.
@@ -79,6 +82,7 @@ impl<F: Adapter> RealWorld<F> {
             stopped: None,
             succession: None,
             announces_apply: true,
+            log_saver: None,
             glance: false,
             awaited: None,
         })
@@ -264,6 +268,10 @@ impl<F: Adapter> World for RealWorld<F> {
 
     fn perform(&mut self, command: &Self::Command, permit: &Permit) -> Result<(), CommandFault> {
         self.check().map_err(CommandFault::Interrupted)?;
+        let client = self.store.client();
+        let logs = self
+            .runtime
+            .block_on(LogSaver::capture(client, &F::removed_pods(command)));
         if !in_time(self.clock.now(), permit.until()) {
             return Err(CommandFault::Declined(Unanswered {
                 object: "lease".to_owned(),
@@ -271,8 +279,13 @@ impl<F: Adapter> World for RealWorld<F> {
             }));
         }
         // To its end, even if a signal comes: the lease is given back only when nothing is under way.
-        self.runtime
-            .block_on(self.family.perform(self.store.client(), command))
+        let result = self.runtime.block_on(self.family.perform(client, command));
+        if let Some(saver) = &self.log_saver
+            && !matches!(result, Err(CommandFault::Declined(_)))
+        {
+            self.runtime.block_on(saver.store(client, logs));
+        }
+        result
     }
 
     fn read_journal(&mut self) -> Result<Stored, StoreFault> {

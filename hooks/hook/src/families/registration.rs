@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use crate::backup::subject::Subject;
 use crate::engine::adapter::{Adapter, Work};
+use crate::engine::log_saver::LogSaver;
 use crate::engine::session::Session;
 use crate::engine::world::RealWorld;
 use crate::input::arguments::{Access, Phase};
@@ -90,15 +91,10 @@ impl Context<'_> {
         S: Step,
         A: Adapter<Query = S::Query, Answer = S::Answer, Command = S::Command> + 'static,
     {
-        Ok(Box::new((
-            RealWorld::connect(
-                self.clock,
-                namespace,
-                |client| Store::new(client, full_name),
-                adapter,
-            )?,
-            work,
-        )))
+        let store = |client| Store::new(client, full_name);
+        let mut world = RealWorld::connect(self.clock, namespace, store, adapter)?;
+        world.log_saver = Some(LogSaver::new(full_name, self.access.credentials.as_deref()));
+        Ok(Box::new((world, work)))
     }
 }
 

@@ -10,6 +10,7 @@ pub mod details;
 pub mod doctor;
 pub mod families;
 pub mod family;
+pub mod logs;
 pub mod operations;
 mod partial;
 mod places;

@@ -17,6 +17,7 @@ use midships_operations_rabbitmq::{Activity, Answer, Command, Inspection, Query,
 use super::nodes::Nodes;
 use crate::engine::adapter::Adapter;
 use crate::engine::background::Background;
+use crate::engine::log_saver::pods_removed_by;
 
 /// How long the result of a slow read is reused, so that one observation can combine several of them.
 const SLOW_READ_LIFETIME: Duration = Duration::from_secs(15);
@@ -153,6 +154,13 @@ impl Adapter for Rabbitmq {
             }
         };
         answer.map_err(|error| error.unanswered())
+    }
+
+    fn removed_pods(command: &Command) -> Vec<String> {
+        match command {
+            Command::Change(change) => pods_removed_by(change),
+            _ => Vec::new(),
+        }
     }
 
     async fn perform(&self, kubernetes: &Client, command: &Command) -> Result<(), CommandFault> {

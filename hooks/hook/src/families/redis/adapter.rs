@@ -15,6 +15,7 @@ use midships_operations_redis::{Answer, Command, Desired, Query};
 
 use super::source;
 use crate::engine::adapter::{self, Adapter, CallFault as _};
+use crate::engine::log_saver::pods_removed_by;
 use crate::output::log;
 
 /// How long slots are moved in one go. What is begun then is finished as far as the limit of a command allows, and else by the next
@@ -227,6 +228,14 @@ impl Adapter for Redis {
                 .await
                 .map(Answer::Redis)
                 .map_err(|error| error.unanswered(address)),
+        }
+    }
+
+    fn removed_pods(command: &Command) -> Vec<String> {
+        match command {
+            Command::Restart(clearance) => vec![clearance.pod().to_owned()],
+            Command::Change(change) => pods_removed_by(change),
+            _ => Vec::new(),
         }
     }
 

@@ -9,6 +9,7 @@ use midships_engine::world::CommandFault;
 use midships_operations_rocketmq::{Answer, Command, Desired, Query};
 
 use crate::engine::adapter::{self, Adapter, CallFault as _};
+use crate::engine::log_saver::pods_removed_by;
 
 /// The addresses of a release's brokers and name servers.
 pub fn addresses(desired: &Desired) -> Vec<String> {
@@ -77,6 +78,14 @@ impl Adapter for Rocketmq {
                 .await
                 .map(Answer::Rocketmq)
                 .map_err(|error| error.unanswered(address)),
+        }
+    }
+
+    fn removed_pods(command: &Command) -> Vec<String> {
+        match command {
+            Command::Restart(clearance) => vec![clearance.pod().to_owned()],
+            Command::Change(change) => pods_removed_by(change),
+            _ => Vec::new(),
         }
     }
 

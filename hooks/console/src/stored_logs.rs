@@ -1,0 +1,158 @@
+//! The logs that Jobs saved, and the log files in a release's pods. Both are redacted.
+
+use axum::Json;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
+use futures::StreamExt;
+use k8s_openapi::api::core::v1::Pod;
+use midships_questions_releases::Place;
+use midships_questions_releases::api::labelled;
+use midships_questions_releases::details::CLUSTER;
+use midships_questions_releases::logs::files::{Directory, LogFile};
+use midships_questions_releases::logs::saved::{SavedLog, SavedLogs};
+use midships_questions_releases::logs::secrets;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::caller::Caller;
+use crate::cluster::Cluster;
+use crate::pods::Whose;
+use crate::problem::{Problem, Result};
+use crate::releases::Which;
+use crate::request::{Asked, At, Count, Label, Name};
+use crate::state::Shared;
+
+const TEXT: [(header::HeaderName, &str); 1] = [(header::CONTENT_TYPE, "text/plain; charset=utf-8")];
+
+/// The saved logs of a release.
+#[derive(Debug, JsonSchema, Serialize)]
+pub(crate) struct SavedLogList {
+    /// By pod, oldest first.
+    logs: Vec<SavedLog>,
+}
+
+/// Selects a saved log.
+#[derive(Debug, Deserialize, JsonSchema)]
+pub(crate) struct SavedLogPath {
+    /// Release namespace.
+    namespace: Label,
+    /// The release's `fullName`, from the release list.
+    release: Label,
+    /// The log's `id`, from the list of saved logs.
+    id: String,
+}
+
+/// The log files of a pod.
+#[derive(Debug, JsonSchema, Serialize)]
+pub(crate) struct LogFileList {
+    /// Empty if the pod writes none.
+    files: Vec<LogFile>,
+}
+
+/// Selects a pod of a release.
+#[derive(Debug, Deserialize, JsonSchema)]
+pub(crate) struct PodPath {
+    /// Release namespace.
+    namespace: Label,
+    /// The release's `fullName`, from the release list.
+    release: Label,
+    /// Pod name.
+    pod: Name,
+}
+
+/// Selects a log file.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct FileOptions {
+    /// The file's `name`, from the list of log files.
+    name: String,
+    /// Number of lines from the end of an uncompressed file. Defaults to the whole file.
+    lines: Option<Count<1, 1_000_000>>,
+}
+
+fn place(namespace: &Label, release: &Label) -> Place {
+    Place {
+        namespace: namespace.to_string(),
+        full_name: release.to_string(),
+    }
+}
+
+impl PodPath {
+    async fn find(self, cluster: &Cluster, caller: &Caller) -> Result<Pod> {
+        let whose = Whose {
+            namespace: self.namespace,
+            pod: self.pod,
+        };
+        let pod = whose.find(cluster, caller).await?;
+        if labelled(&pod.metadata, CLUSTER) != Some(self.release.as_str()) {
+            return Err(Problem::absent(format!(
+                "pod {} does not belong to release {}",
+                whose.pod, self.release
+            )));
+        }
+        Ok(pod)
+    }
+}
+
+/// Lists a release's saved logs.
+pub(crate) async fn list_saved(
+    State(shared): State<Shared>,
+    caller: Caller,
+    At(which): At<Which>,
+) -> Result<Json<SavedLogList>> {
+    let saved = SavedLogs::read(&shared.cluster().asked_by(&caller), &which.place()).await?;
+    Ok(Json(SavedLogList { logs: saved.list() }))
+}
+
+/// Returns one saved log.
+pub(crate) async fn saved(
+    State(shared): State<Shared>,
+    caller: Caller,
+    At(path): At<SavedLogPath>,
+) -> Result<Response> {
+    let api = shared.cluster().asked_by(&caller);
+    let place = place(&path.namespace, &path.release);
+    let saved = SavedLogs::read(&api, &place).await?;
+    let (redactor, _) = Box::pin(secrets::redactor(&api, &place)).await;
+    Ok((TEXT, saved.text(&path.id, &redactor)?).into_response())
+}
+
+/// Lists a pod's log files.
+pub(crate) async fn list_files(
+    State(shared): State<Shared>,
+    caller: Caller,
+    At(path): At<PodPath>,
+) -> Result<Json<LogFileList>> {
+    let pod = path.find(shared.cluster(), &caller).await?;
+    let files = match Directory::of(&pod) {
+        Some(directory) => directory.list(&shared.cluster().asked_by(&caller)).await?,
+        None => Vec::new(),
+    };
+    Ok(Json(LogFileList { files }))
+}
+
+/// Streams one log file.
+pub(crate) async fn file(
+    State(shared): State<Shared>,
+    caller: Caller,
+    At(path): At<PodPath>,
+    Asked(options): Asked<FileOptions>,
+) -> Result<Response> {
+    let watcher = shared.watcher()?;
+    let place = place(&path.namespace, &path.release);
+    let pod = path.find(shared.cluster(), &caller).await?;
+    let directory = Directory::of(&pod).ok_or_else(|| {
+        Problem::absent("this pod writes no log files; read its container logs instead")
+    })?;
+    let api = shared.cluster().asked_by(&caller);
+    let (redactor, _) = Box::pin(secrets::redactor(&api, &place)).await;
+    let lines = options.lines.map(|lines| lines.0);
+    let pieces = Box::pin(directory.read(&api, &options.name, lines, redactor)).await?;
+    let pieces = pieces.inspect(move |_| {
+        // Counts against the limit of open streams until the download ends.
+        let _ = &watcher;
+    });
+    Ok((TEXT, Body::from_stream(pieces)).into_response())
+}

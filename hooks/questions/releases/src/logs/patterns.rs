@@ -1,0 +1,163 @@
+//! What credentials and user data look like in the logs and settings of Redis, RabbitMQ, RocketMQ and the hook.
+
+use std::sync::LazyLock;
+
+use regex::bytes::{Regex, RegexBuilder};
+
+/// How the name of a credential ends.
+macro_rules! credential_name {
+    () => {
+        r"(?i:password|passwd|passphrase|[_.-]pass|[_.-]pwd|secret|token|signature|credentials?|cookie|authorization|(?:secret|access|api|private)[_.-]?key)"
+    };
+}
+
+/// A pattern whose group `x` is masked.
+pub(super) struct Rule {
+    pub(super) regex: Regex,
+    pub(super) scope: Scope,
+}
+
+/// Where a rule applies.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub(super) enum Scope {
+    /// Any line.
+    Line,
+    /// Any line. The data can contain line breaks, so the following lines are masked up to the next record.
+    Record,
+    /// Only lines of RabbitMQ.
+    Erlang,
+}
+
+/// A group `keep` exempts a match.
+const RULES: &[(Scope, &str)] = &[
+    // Redis crash reports: the current command, its key, and raw memory.
+    (Scope::Record, r"argv\[[1-9]\d*\](?::| =) (?<x>.*)"),
+    (Scope::Record, r"Object raw string content: (?<x>.*)"),
+    (Scope::Line, r"\([0-9a-f]{8,16}\) -> (?<x>[0-9a-f]+)"),
+    (Scope::Line, r"\b[A-Z][A-Z0-9 ]{1,2}:(?<x>[0-9a-f]{16})\b"),
+    // Redis protocol and replication errors quote commands. Redis and the hook quote key names.
+    (
+        Scope::Record,
+        r"(?:during protocol error:|with args beginning with:|Latest backlog is:|is sending an error to its \w+:|empty key:|key found in RDB:) (?<x>.*)",
+    ),
+    (Scope::Record, r"\b[Kk]ey:? (?<x>'.*)"),
+    (Scope::Line, r#"\b[Kk]ey:? (?<x>".*)"#),
+    (Scope::Line, r"to keep both copies, for example (?<x>.*)"),
+    // RocketMQ prints whole requests and messages, as Java objects or as Protocol Buffers text.
+    (
+        Scope::Record,
+        r"(?<keep>db\d+:keys=)|\b(?:extFields=|properties=|body=|keys=|KEYS=|body is |string2Properties error |, data:)(?<x>.*)",
+    ),
+    (Scope::Line, r#"\b(?:body|keys|value): (?<x>".*)"#),
+    // Erlang terms hold payloads as binaries or strings. Long byte lists wrap over many lines.
+    (
+        Scope::Line,
+        r#"<<(?<x>(?:"(?:[^"\\]|\\.)*(?:"|\\?$)|[^>"])+)"#,
+    ),
+    (Scope::Line, r"(?<x>(?:\d{1,3}, ?){7,}\d*|[\d,.]+>>)"),
+    (
+        Scope::Erlang,
+        r#"(?<keep>\{file,"[\w/.-]+\.erl")|(?:[\[{,>]|[=*]) *"(?<x>(?:[^"\\]|\\.)*)"#,
+    ),
+    (Scope::Erlang, r"> +\[?(?<x>\d[\d,]*)\]*[},]*$"),
+    // With RabbitMQ's JSON formatter, the quotes of those strings are escaped.
+    (Scope::Line, r#""msg":"[^"]*\\"(?<x>.*)"#),
+    // Redis directives.
+    (
+        Scope::Line,
+        r"\b(?:requirepass|masterauth|primaryauth|auth-pass|sentinel-pass|key-file-pass|rename-command \w+) (?<x>.*)",
+    ),
+    (
+        Scope::Line,
+        r"(?i:\b(?:set)?user) \S+ (?:\S+ )*?[>#<](?<x>\S.*)",
+    ),
+    // `NAME=VALUE` and its relatives. An unquoted value can contain anything, so it ends with the line.
+    (Scope::Line, ASSIGNMENT),
+    (
+        Scope::Line,
+        concat!(r"(?:\{\w*|key: \w*)", credential_name!(), r",(?<x>.*)"),
+    ),
+    (
+        Scope::Line,
+        concat!(r"--[\w.-]*", credential_name!(), r" (?<x>.*)"),
+    ),
+    // URLs: user information, the query, and the paths of chat webhooks.
+    (Scope::Line, r"://(?<x>\S*)@"),
+    (Scope::Line, r#"://[^\s"'?]*\?(?<x>[^\s"']+)"#),
+    (
+        Scope::Line,
+        r#"://[^\s"']*/(?:hook|hooks\.slack\.com/services|webhookb2)/(?<x>[^\s"']+)"#,
+    ),
+    (Scope::Line, r"\b(?:Bearer|Basic) (?<x>[\w.+/=~-]{12,})"),
+    (Scope::Line, r"(?<x>eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*)"),
+    (Scope::Record, r"-----BEGIN [A-Z ]*PRIVATE KEY-----(?<x>.*)"),
+];
+
+/// Messages about a Secret begin with its name, which often ends with `password`.
+const ASSIGNMENT: &str = concat!(
+    r"(?<keep>Secret [a-z0-9.-]+: |\bSecret: )|",
+    credential_name!(),
+    r#"\\?["']? *(?:=>|[=:]) *(?<x>\S.*)"#
+);
+
+/// The start of a log record of Redis, RabbitMQ, RocketMQ or the hook, or of a part of a Redis crash report.
+const RECORD: &str = r#"^(?:\d+:[A-Z] \d\d [A-Z][a-z]{2} |(?:\{"time":")?\d{4}-\d\d-\d\d[ T]\d\d:\d\d|------ [A-Z]|=== [A-Z]|argv\[\d|>>> [A-Z]+: )"#;
+
+/// The compiled patterns.
+pub(super) struct Patterns {
+    pub(super) rules: Vec<Rule>,
+    /// The timestamp that the API server puts before each line.
+    pub(super) timestamp: Regex,
+    pub(super) record: Regex,
+    /// A frame of a Java stack trace, which follows its record and has no data.
+    pub(super) frame: Regex,
+    /// The level and process ID in a line of RabbitMQ.
+    pub(super) erlang: Regex,
+    pub(super) credential_name: Regex,
+    /// A credential within a Secret's file of accounts or ACL rules.
+    pub(super) embedded: Regex,
+}
+
+/// `None` only if a pattern is invalid, which a test rules out.
+pub(super) static PATTERNS: LazyLock<Option<Patterns>> = LazyLock::new(|| compile().ok());
+
+fn compile() -> Result<Patterns, regex::Error> {
+    let regex = |pattern| RegexBuilder::new(pattern).unicode(false).build();
+    let rules = RULES
+        .iter()
+        .map(|&(scope, pattern)| regex(pattern).map(|regex| Rule { regex, scope }));
+    Ok(Patterns {
+        rules: rules.collect::<Result<_, _>>()?,
+        timestamp: regex(r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}(?:Z|[+-]\d\d:\d\d) ")?,
+        record: regex(RECORD)?,
+        frame: regex(r"^\tat [\w.$/<>]+\([\w .:]+\)")?,
+        erlang: regex(r"\] <\d+\.\d+\.\d+>")?,
+        credential_name: regex(concat!(
+            r"(?:",
+            credential_name!(),
+            r"|^(?i:pass|pwd)|requirepass|masterauth|primaryauth)$"
+        ))?,
+        embedded: regex(concat!(
+            r"(?m:^|\s)[>#](?<x>\S{4,})|",
+            credential_name!(),
+            r#"["']? *[=:] *["']?(?<y>[^\s"',}]+)"#
+        ))?,
+    })
+}
+
+/// Whether a field, variable or flag with this name holds a credential.
+pub(super) fn is_credential(name: &str) -> bool {
+    PATTERNS
+        .as_ref()
+        .is_none_or(|patterns| patterns.credential_name.is_match(name.as_bytes()))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn every_pattern_compiles_and_has_a_group_to_mask() {
+        for rule in super::compile().unwrap().rules {
+            assert!(rule.regex.capture_names().any(|name| name == Some("x")));
+        }
+    }
+}
