@@ -19,6 +19,8 @@ impl Kind {
     pub const CLAIM: Self = Self::new("api/v1", "PersistentVolumeClaim");
     /// ConfigMaps.
     pub const CONFIG_MAP: Self = Self::new("api/v1", "ConfigMap");
+    /// Deployments.
+    pub const DEPLOYMENT: Self = Self::new("apis/apps/v1", "Deployment");
     /// Jobs.
     pub const JOB: Self = Self::new("apis/batch/v1", "Job");
     /// Pods.
@@ -144,6 +146,24 @@ impl Objects<'_> {
             })
             .await,
         )
+        .map(drop)
+    }
+
+    /// Sends a strategic merge patch to a subresource.
+    ///
+    /// # Errors
+    /// When the request fails, also if the object or the subresource does not exist.
+    pub async fn patch_subresource(
+        self,
+        name: &str,
+        subresource: &str,
+        patch: Value,
+    ) -> Result<()> {
+        let (parameters, patch) = (PatchParams::apply(FIELD_MANAGER), Patch::Strategic(patch));
+        self.send(name, |path| {
+            path.patch_subresource(subresource, name, &parameters, &patch)
+        })
+        .await
         .map(drop)
     }
 

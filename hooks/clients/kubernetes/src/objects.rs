@@ -16,6 +16,9 @@ const REVISION_LABEL: &str = "controller-revision-hash";
 /// The annotation in which the chart writes a digest of the pod that a `StatefulSet` makes.
 const TEMPLATE_ANNOTATION: &str = "midships/template";
 
+/// The pod annotation that asks for a restart of this one pod. Operations then see it as outdated.
+pub const RESTART_ANNOTATION: &str = "midships/restart-requested";
+
 /// What can be asked. Every query is about the client's own namespace.
 #[derive(Clone, Debug, Eq, PartialEq, Ord, PartialOrd, Hash, Serialize, Deserialize)]
 pub enum Query {
@@ -280,11 +283,21 @@ impl From<core::Pod> for Pod {
         });
         let has_run = has_run && !has_refused;
         let labels = pod.metadata.labels.unwrap_or_default();
+        let is_requested = pod
+            .metadata
+            .annotations
+            .is_some_and(|all| all.contains_key(RESTART_ANNOTATION));
         let spec = pod.spec.unwrap_or_default();
         Self {
             name: pod.metadata.name.unwrap_or_default(),
             uid: pod.metadata.uid.unwrap_or_default(),
-            revision: labels.get(REVISION_LABEL).cloned(),
+            revision: labels.get(REVISION_LABEL).map(|revision| {
+                if is_requested {
+                    format!("{revision}, restart requested")
+                } else {
+                    revision.clone()
+                }
+            }),
             labels,
             ip: status.pod_ip.filter(|ip| !ip.is_empty()),
             image: first_image(&spec),

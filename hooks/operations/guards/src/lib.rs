@@ -7,6 +7,7 @@ pub mod objects;
 mod operation;
 mod plans;
 pub mod rendering;
+mod resources;
 mod rollout;
 mod snapshot;
 pub mod steps;

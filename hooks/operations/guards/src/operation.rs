@@ -7,7 +7,7 @@ use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::step::{Limits, Operation, Planning, Problem, Seen};
 
 use crate::objects::Object;
-use crate::plans::{chart_update, claims, protection, revisions};
+use crate::plans::{chart_update, claims, protection, resize, revisions};
 use crate::rollout::Rollout;
 use crate::snapshot::{Scope, Snapshot};
 use crate::steps::{Goal, GuardStep, Kind, Target, observed};
@@ -20,6 +20,8 @@ pub enum Stage {
     Protect,
     /// Before a first install.
     Install,
+    /// After the apply, before any pod is restarted.
+    Resize,
     /// After the checks, and before the family's operations.
     Prepare,
     /// After the family's operations have succeeded.
@@ -64,6 +66,7 @@ impl<'a> Guard<'a> {
                 Goal::BlankClaimsDeleted,
                 claims::of_workloads(rollout, live),
             )],
+            Stage::Resize => vec![(Goal::PodsResized, resize::targets(rollout, live))],
             Stage::Prepare => vec![
                 (Goal::PodsRelabeled, revisions::relabel(rollout, live)),
                 (
@@ -111,6 +114,7 @@ impl Operation for Guard<'_> {
         match self.stage {
             Stage::Protect => "protect_members",
             Stage::Install => "delete_blank_claims",
+            Stage::Resize => "resize_pods",
             Stage::Prepare => "keep_pods",
             Stage::Finish if self.rollout.applied.is_some() => "prepare_apply",
             Stage::Finish => "delete_removed_objects",

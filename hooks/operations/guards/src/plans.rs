@@ -3,4 +3,5 @@
 pub mod chart_update;
 pub mod claims;
 pub mod protection;
+pub mod resize;
 pub mod revisions;

@@ -34,6 +34,8 @@ pub struct Rendering {
     pub pod_labels: Vec<BTreeMap<String, String>>,
     /// Whether the Role allows relabeling pods, which it does only where a chart update could restart them.
     pub(crate) keeps_pods: bool,
+    /// Whether the Role allows resizing pods in place.
+    pub(crate) resizes_pods: bool,
     /// The Service and the ConfigMap that own the protected members.
     pub(crate) owners: Option<(String, String)>,
     /// The Jobs of hooks that are turned off. Helm keeps one that has failed.
@@ -88,6 +90,22 @@ pub struct Connection {
 }
 
 impl Rendering {
+    /// Whether the values stop the release.
+    #[must_use]
+    pub fn is_stopped(&self) -> bool {
+        self.is_set("stopped")
+    }
+
+    /// Whether self-healing performs pending restarts.
+    #[must_use]
+    pub fn heals_restarts(&self) -> bool {
+        self.is_set("selfHealing.restarts")
+    }
+
+    fn is_set(&self, field: &str) -> bool {
+        self.manifest.values.get(field) == Some(&Value::Bool(true))
+    }
+
     /// Reads the keys of a hook ConfigMap of any chart version.
     ///
     /// # Errors

@@ -3,19 +3,25 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use midships_client_kubernetes::Claim;
 use midships_client_kubernetes::inventory::Volume;
-use midships_engine::step::{Direction, Seen, Step, Verdict};
-use midships_operations_workloads::verdict::{act, wait};
+use midships_engine::step::{Direction, Limits, Seen, Step, Verdict};
+use midships_operations_workloads::verdict::{act, remembering, wait};
 use serde::{Deserialize, Serialize};
 
-use crate::objects::Object;
+use crate::objects::{Object, REVISION};
+use crate::resources::{Resources, is_applied, is_requested};
 use crate::snapshot::{Scope, Snapshot};
 
 /// Marks the PVC of a pod that the pre-upgrade Job has drained.
 pub(crate) const DRAINED: &str = "midships/drained";
+
+/// Records on a pod for which revision the API server has refused a resize.
+pub const RESIZE_REFUSED: &str = "midships/resize-refused";
+/// How long a kubelet may take to resize its pods before they are left to the rolling restart, in milliseconds.
+const RESIZE_MILLISECONDS: i64 = 60_000;
 
 /// The kinds that the guards change.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -48,6 +54,9 @@ pub struct Target {
     pub annotations: BTreeMap<String, Option<String>>,
     /// The complete list of owners, if it changes.
     pub owners: Option<Vec<OwnerReference>>,
+    /// The new resources of a pod's containers.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub resources: Resources,
 }
 
 impl Target {
@@ -60,6 +69,7 @@ impl Target {
             labels: BTreeMap::new(),
             annotations: BTreeMap::new(),
             owners: None,
+            resources: Resources::new(),
         }
     }
 
@@ -109,6 +119,8 @@ impl Target {
 pub enum Command {
     /// Sets the metadata of an object.
     Edit(Target),
+    /// Requests new resources for a running pod, or records that this is not possible.
+    Resize(Target),
     /// Deletes a Service or a Job.
     Delete(Target),
     /// Deletes a StatefulSet and leaves its pods running.
@@ -122,6 +134,7 @@ pub enum Command {
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Goal {
     MembersProtected,
+    PodsResized,
     PodsRelabeled,
     RestartsSkipped,
     DrainedClaimsMarked,
@@ -137,6 +150,7 @@ impl Goal {
     fn reason(self) -> &'static str {
         match self {
             Self::MembersProtected => "protecting members from an apply without hooks",
+            Self::PodsResized => "resizing pods in place, without a restart",
             Self::PodsRelabeled => {
                 "these pods keep running, and get the new chart's pod template at their next restart"
             }
@@ -216,14 +230,33 @@ impl GuardStep {
                 (!has_broker).then(|| Command::Delete(target.clone()))
             }
             Goal::JobsDeleted => Some(Command::Delete(target.clone())),
+            Goal::PodsResized => match Self::unresized(target, snapshot)? {
+                pod if !is_requested(pod, &target.resources) => {
+                    Some(Command::Resize(target.clone()))
+                }
+                pod => is_applied(pod, &target.resources).then(|| Command::Edit(target.clone())),
+            },
             _ => target
                 .differs_from(object)
                 .then(|| Command::Edit(target.clone())),
         }
     }
 
-    /// Whether a deletion has to finish, because the apply creates an object with the same name.
+    /// The pod, while it may still be resized and has not been labeled as up to date.
+    fn unresized<'a>(target: &Target, snapshot: &'a Snapshot) -> Option<&'a Pod> {
+        let pod = snapshot
+            .pods
+            .iter()
+            .find(|pod| pod.uid() == target.uid && target.differs_from(*pod))?;
+        (target.labels.get(REVISION).map(String::as_str) != Some(pod.annotation(RESIZE_REFUSED)))
+            .then_some(pod)
+    }
+
+    /// Whether a resize has to finish, or a deletion because the apply creates an object with the same name.
     fn awaits(&self, target: &Target, snapshot: &Snapshot) -> bool {
+        if self.goal == Goal::PodsResized {
+            return Self::unresized(target, snapshot).is_some();
+        }
         matches!(
             self.goal,
             Goal::StatefulSetsOrphaned | Goal::BlankClaimsDeleted
@@ -287,6 +320,20 @@ impl Step for GuardStep {
             .iter()
             .find(|target| self.awaits(target, snapshot))
         {
+            Some(target) if commands.is_empty() && self.goal == Goal::PodsResized => {
+                let now = i64::try_from(seen.now).unwrap_or_default();
+                match seen.memory.get("since").copied().unwrap_or(now) {
+                    since if now - since > RESIZE_MILLISECONDS => Verdict::Done,
+                    since => remembering(
+                        format!(
+                            "the kubelet has not resized pod {} yet; it is restarted if that fails",
+                            target.name
+                        ),
+                        "since",
+                        since,
+                    ),
+                }
+            }
             Some(target) if commands.is_empty() => {
                 wait(format!("{} is being deleted", target.name))
             }
@@ -294,6 +341,20 @@ impl Step for GuardStep {
                 commands,
                 format!("{}: {}", self.goal.reason(), names.join(", ")),
             ),
+        }
+    }
+
+    fn limits(&self) -> Limits {
+        // Kubelets finish their resizes at different times, and each result is recorded as it arrives.
+        let more = if self.goal == Goal::PodsResized {
+            u32::try_from(self.targets.len()).unwrap_or_default()
+        } else {
+            0
+        };
+        Limits {
+            attempts: Limits::default().attempts + more,
+            seconds: Limits::default().seconds + u64::from(more) * 60,
+            ..Limits::default()
         }
     }
 

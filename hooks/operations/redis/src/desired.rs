@@ -267,7 +267,8 @@ impl Desired {
     }
 
     /// Whether its servers replicate from another release.
-    pub(crate) fn is_standby(&self) -> bool {
+    #[must_use]
+    pub fn is_standby(&self) -> bool {
         self.requirements.replication.role == Role::Standby
     }
 

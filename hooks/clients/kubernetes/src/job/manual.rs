@@ -1,6 +1,6 @@
 //! Starts a Job from a CronJob, as `kubectl create job --from` does, and follows it.
 
-use k8s_openapi::api::batch::v1::{CronJob, Job};
+use k8s_openapi::api::batch::v1::{CronJob, Job, JobSpec};
 use k8s_openapi::api::core::v1::{Pod, PodSpec, PodStatus};
 use kube::Resource;
 use kube::api::{Api, ListParams, LogParams};
@@ -8,7 +8,7 @@ use kube::api::{Api, ListParams, LogParams};
 use crate::client::{Client, writing};
 use crate::error::Result;
 
-/// The state of a Job that has one pod.
+/// The state of a Job's newest pod.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Run {
     /// Its container has not started, for this reason.
@@ -36,10 +36,27 @@ impl Client {
         counts: bool,
         edit: impl FnOnce(&mut Vec<String>),
     ) -> Result<Option<String>> {
-        self.start_edited(cron_job, counts, |pod| {
-            if let Some(container) = pod.containers.first_mut() {
-                edit(container.args.get_or_insert_default());
-            }
+        let job = self
+            .start_edited(cron_job, counts, |job| {
+                edit(arguments(without_retries(job)));
+            })
+            .await?;
+        Ok(job.and_then(|job| job.metadata.name))
+    }
+
+    /// Starts a Job that keeps the retries of its template, with more container arguments. Kubernetes deletes it ten minutes after
+    /// it ends. Returns `None` if the CronJob does not exist.
+    ///
+    /// # Errors
+    /// When a request fails.
+    pub async fn start_resumable_job(
+        &self,
+        cron_job: &str,
+        more: Vec<String>,
+    ) -> Result<Option<Job>> {
+        self.start_edited(cron_job, false, |job| {
+            job.ttl_seconds_after_finished = Some(600);
+            arguments(job.template.spec.get_or_insert_default()).extend(more);
         })
         .await
     }
@@ -66,16 +83,20 @@ impl Client {
             .into_iter();
         let newest = pods.max_by_key(|pod| pod.metadata.creation_timestamp.clone());
         let parent = newest.and_then(|pod| pod.spec).unwrap_or_default();
-        self.start_edited(cron_job, true, |pod| place_beside(pod, parent, argument))
-            .await
+        let job = self
+            .start_edited(cron_job, true, |job| {
+                place_beside(without_retries(job), parent, argument);
+            })
+            .await?;
+        Ok(job.and_then(|job| job.metadata.name))
     }
 
     async fn start_edited(
         &self,
         cron_job: &str,
         counts: bool,
-        edit: impl FnOnce(&mut PodSpec),
-    ) -> Result<Option<String>> {
+        edit: impl FnOnce(&mut JobSpec),
+    ) -> Result<Option<Job>> {
         let api: Api<CronJob> = Api::namespaced(self.api.clone(), &self.namespace);
         let Some(found) = self
             .bounded(format!("CronJob {cron_job}"), api.get_opt(cron_job))
@@ -95,22 +116,19 @@ impl Client {
         );
         metadata.generate_name = Some(format!("{cron_job}-"));
         metadata.owner_references = Some(Vec::from_iter(owner));
-        (spec.backoff_limit, spec.pod_failure_policy) = (Some(0), None);
         if !counts {
             spec.ttl_seconds_after_finished = Some(60);
         }
-        edit(spec.template.spec.get_or_insert_default());
+        edit(&mut spec);
         let job = Job {
             metadata,
             spec: Some(spec),
             status: None,
         };
         let api: Api<Job> = Api::namespaced(self.api.clone(), &self.namespace);
-        Ok(self
-            .bounded("Jobs".to_owned(), api.create(&writing(), &job))
-            .await?
-            .metadata
-            .name)
+        self.bounded("Jobs".to_owned(), api.create(&writing(), &job))
+            .await
+            .map(Some)
     }
 
     /// The state of a Job that [`Client::start_job`] created.
@@ -125,7 +143,8 @@ impl Client {
             .bounded("Pods".to_owned(), api.list(&selector))
             .await?
             .items
-            .pop()
+            .into_iter()
+            .max_by_key(|pod| pod.metadata.creation_timestamp.clone())
             .unwrap_or_default();
         let (name, status) = (
             pod.metadata.name.unwrap_or_default(),
@@ -167,6 +186,18 @@ impl Client {
 }
 
 const CONTAINER: &str = "hook";
+
+fn without_retries(job: &mut JobSpec) -> &mut PodSpec {
+    (job.backoff_limit, job.pod_failure_policy) = (Some(0), None);
+    job.template.spec.get_or_insert_default()
+}
+
+fn arguments(pod: &mut PodSpec) -> &mut Vec<String> {
+    if pod.containers.is_empty() {
+        pod.containers.push(<_>::default());
+    }
+    pod.containers[0].args.get_or_insert_default()
+}
 
 fn place_beside(pod: &mut PodSpec, parent: PodSpec, argument: &str) {
     let claims = |pod: &PodSpec| -> Vec<String> {

@@ -440,3 +440,21 @@ fn a_chart_update_keeps_the_only_copy_and_recreates_a_claim_template() {
     let end = run(Stage::Prepare, &rollout, applied, &["pods_relabeled"], &[]);
     assert_eq!(end.live.pods[0].label(REVISION), "two");
 }
+
+#[test]
+fn a_pod_that_only_grows_is_resized_or_else_left_to_the_rolling_restart() {
+    let rollout = revision(1, 2, &json!({"keepsPods": true, "resizesPods": true}));
+    let spec = |memory| json!({"containers": [{"name": "server", "resources": {"limits": {"memory": memory}}}]});
+    for (refuses_resizes, label) in [(false, "two"), (true, "one")] {
+        let mut start = running(1, 2);
+        start.refuses_resizes = refuses_resizes;
+        start.live.sets[0].status = parse(json!({"updateRevision": "two"}));
+        start.live.templates =
+            parse(json!({"one": {"spec": spec("1Gi")}, "two": {"spec": spec("2Gi")}}));
+        for pod in &mut start.live.pods {
+            pod.spec = parse(spec("1Gi"));
+        }
+        let end = run(Stage::Resize, &rollout, start, &["pods_resized"], &[]);
+        assert!(end.live.pods.iter().all(|pod| pod.label(REVISION) == label));
+    }
+}

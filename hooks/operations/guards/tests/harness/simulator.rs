@@ -7,8 +7,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference}
 use midships_engine::simulation::Simulation;
 use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
-use midships_operations_guards::objects::Object;
-use midships_operations_guards::steps::{Command, Kind};
+use midships_operations_guards::objects::{Object, REVISION};
+use midships_operations_guards::steps::{Command, Kind, RESIZE_REFUSED};
 use midships_operations_guards::{Scope, Snapshot};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -37,6 +37,8 @@ pub struct Cluster {
     pub live: Snapshot,
     /// The UIDs of the objects that must survive.
     pub precious: BTreeSet<String>,
+    /// Whether the API server lacks the `resize` subresource.
+    pub refuses_resizes: bool,
     /// The UIDs of deleted objects, with the time at which each is gone.
     deleted: Vec<(String, Moment)>,
 }
@@ -134,6 +136,23 @@ impl Simulation for Cluster {
                 }
                 self.delete(&claim.uid, now);
             }
+            Command::Resize(target) => {
+                for pod in self
+                    .live
+                    .pods
+                    .iter_mut()
+                    .filter(|pod| pod.uid() == target.uid)
+                {
+                    if self.refuses_resizes {
+                        pod.metadata.annotations =
+                            parse(json!({RESIZE_REFUSED: target.labels[REVISION]}));
+                    } else {
+                        pod.spec = parse(
+                            json!({"containers": [{"name": "server", "resources": target.resources["server"]}]}),
+                        );
+                    }
+                }
+            }
             Command::Edit(target) => {
                 if let Some(metadata) = self.metadata(&target.uid) {
                     metadata
@@ -164,6 +183,11 @@ impl Simulation for Cluster {
                 .iter()
                 .any(|(uid, gone)| uid == object.uid() && *gone <= to)
         };
+        for pod in &mut self.live.pods {
+            if let (Some(spec), Some(status)) = (&pod.spec, &mut pod.status) {
+                status.container_statuses = parse(json!(spec.containers));
+            }
+        }
         self.live.sets.retain(|it| stays(it));
         self.live.claims.retain(|it| stays(it));
         self.live.services.retain(|it| stays(it));

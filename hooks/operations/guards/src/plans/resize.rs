@@ -1,0 +1,112 @@
+//! Gives running pods more CPU or memory where that is the only change, so that they need no restart.
+//!
+//! A resized pod is labeled as up to date. Only then does it get new settings, so `maxmemory` never exceeds the real limit.
+
+use k8s_openapi::api::core::v1::PodTemplateSpec;
+
+use crate::objects::{Object, REVISION, is_ready};
+use crate::resources::{Resources, amounts};
+use crate::rollout::Rollout;
+use crate::snapshot::Snapshot;
+use crate::steps::{Kind, Target};
+
+/// The new resources of each container that grows, if nothing else changes.
+fn growth(old: &PodTemplateSpec, new: &PodTemplateSpec) -> Option<Resources> {
+    let (mut grown, mut changed) = (old.clone(), Resources::new());
+    let (own, wanted) = (grown.spec.as_mut()?, new.spec.as_ref()?);
+    // The chart derives this from the memory limit. It cannot change in place, and applies from the next restart.
+    own.termination_grace_period_seconds = wanted.termination_grace_period_seconds;
+    for (container, wanted) in own
+        .containers
+        .iter_mut()
+        .zip(&wanted.containers)
+        .filter(|(old, new)| old.resources != new.resources)
+    {
+        let (before, after) = (
+            amounts(container.resources.as_ref()?),
+            amounts(wanted.resources.as_ref()?),
+        );
+        let is_allowed = |(key, amount): (&(bool, &str), _)| {
+            amount == &before[key] || (amount > &before[key] && ["cpu", "memory"].contains(&key.1))
+        };
+        (before.keys().eq(after.keys()) && after.iter().all(is_allowed)).then_some(())?;
+        container.resources.clone_from(&wanted.resources);
+        changed.insert(container.name.clone(), wanted.resources.clone()?);
+    }
+    (grown == *new && !changed.is_empty()).then_some(changed)
+}
+
+/// The ready pods that only need to grow, each with the label that it gets afterward.
+pub fn targets(rollout: &Rollout, live: &Snapshot) -> Vec<Target> {
+    let due = live.outdated().filter(|(set, pod, _)| {
+        rollout.rendering.resizes_pods && rollout.workload(*set).is_some() && is_ready(pod)
+    });
+    let targets = due.filter_map(|(_, pod, next)| {
+        let resources = growth(
+            live.templates.get(pod.label(REVISION))?,
+            live.templates.get(next)?,
+        )?;
+        Some(Target {
+            labels: [(REVISION.to_owned(), next.to_owned())].into(),
+            resources,
+            ..Target::new(Kind::Pod, pod)
+        })
+    });
+    targets.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::objects::parse;
+
+    #[test]
+    fn only_more_cpu_or_memory_is_a_growth() {
+        let pod = |image: &str, limits: Value| {
+            parse(
+                json!({"spec": {"containers": [{"name": "server", "image": image, "resources": {"limits": limits}}]}}),
+            )
+        };
+        let old = pod("a", json!({"memory": "1Gi", "ephemeral-storage": "1Gi"}));
+        for (image, limits, expected) in [
+            (
+                "a",
+                json!({"memory": "1500Mi", "ephemeral-storage": "1Gi"}),
+                true,
+            ),
+            (
+                "b",
+                json!({"memory": "2Gi", "ephemeral-storage": "1Gi"}),
+                false,
+            ),
+            (
+                "a",
+                json!({"memory": "512Mi", "ephemeral-storage": "1Gi"}),
+                false,
+            ),
+            (
+                "a",
+                json!({"memory": "2Gi", "ephemeral-storage": "2Gi"}),
+                false,
+            ),
+            (
+                "a",
+                json!({"memory": "2Gi", "ephemeral-storage": "1Gi", "cpu": "1"}),
+                false,
+            ),
+            (
+                "a",
+                json!({"memory": "1Gi", "ephemeral-storage": "1Gi"}),
+                false,
+            ),
+        ] {
+            assert_eq!(
+                growth(&old, &pod(image, limits.clone())).is_some(),
+                expected,
+                "{image} {limits}"
+            );
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! Compares the CPU and memory of containers.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::core::v1::{Pod, ResourceRequirements};
+use midships_model::fields::quantity::thousandths;
+
+use crate::objects::spec;
+
+/// The resources of some containers, by name.
+pub type Resources = BTreeMap<String, ResourceRequirements>;
+
+/// Each amount by side and name. An absent amount is not comparable: for a limit it means unlimited.
+pub fn amounts(resources: &ResourceRequirements) -> BTreeMap<(bool, &str), Option<u128>> {
+    let sides = [(false, &resources.requests), (true, &resources.limits)].into_iter();
+    sides
+        .flat_map(|(side, all)| {
+            all.iter()
+                .flatten()
+                .map(move |(name, amount)| ((side, name.as_str()), thousandths(&amount.0)))
+        })
+        .collect()
+}
+
+/// Whether each container has the amounts that it should. A `LimitRange` may have added others.
+fn has<'a>(wanted: &Resources, actual: impl Fn(&str) -> Option<&'a ResourceRequirements>) -> bool {
+    wanted.iter().all(|(name, wanted)| {
+        actual(name).map(amounts).is_some_and(|own| {
+            amounts(wanted)
+                .iter()
+                .all(|(key, amount)| own.get(key) == Some(amount))
+        })
+    })
+}
+
+/// Whether the resize has been requested.
+pub fn is_requested(pod: &Pod, wanted: &Resources) -> bool {
+    has(wanted, |name| {
+        spec(pod)
+            .containers
+            .iter()
+            .find(|container| container.name == name)?
+            .resources
+            .as_ref()
+    })
+}
+
+/// Whether the kubelet has carried it out.
+pub fn is_applied(pod: &Pod, wanted: &Resources) -> bool {
+    has(wanted, |name| {
+        pod.status
+            .as_ref()?
+            .container_statuses
+            .as_ref()?
+            .iter()
+            .find(|status| status.name == name)?
+            .resources
+            .as_ref()
+    })
+}

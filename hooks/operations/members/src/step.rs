@@ -1,0 +1,139 @@
+//! The stored steps, and their connection to the engine.
+
+use midships_engine::step::{Direction, Limits, Seen, Step, Verdict};
+use midships_operations_workloads::verdict::{act, remembering, wait};
+use serde::{Deserialize, Serialize};
+
+use crate::group::{Command, Group};
+use crate::rebuild;
+use crate::switchover::{self, Next};
+
+/// Remembers that the previous observation already called for a command.
+const DUE: &str = "due";
+
+pub(crate) type Observation = Seen<String, Group>;
+
+/// What a step establishes.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Goal {
+    MasterSwitched {
+        from: String,
+        to: String,
+    },
+    /// `claim` is the UID of the PVC that the user has asked to discard.
+    VolumeDiscarded {
+        pod: String,
+        claim: String,
+    },
+    MemberRefilled {
+        pod: String,
+    },
+    WritesStopped,
+}
+
+/// A step of a switchover or a rebuild.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct MemberStep {
+    pub(crate) group: String,
+    pub(crate) goal: Goal,
+}
+
+/// The response about a group, or why there is none.
+pub(crate) fn observed<'a>(seen: &'a Observation, group: &String) -> Result<&'a Group, String> {
+    match seen.answer(group) {
+        Some(Ok(group)) => Ok(group),
+        Some(Err(fault)) => Err(format!("{}: {}", fault.object, fault.why)),
+        None => Err("the observation is incomplete".to_owned()),
+    }
+}
+
+impl MemberStep {
+    fn next(&self, seen: &Observation) -> Result<Next, String> {
+        let group = observed(seen, &self.group)?;
+        let member = |pod: &str| {
+            group
+                .member(pod)
+                .ok_or_else(|| format!("pod {pod} is not in the values"))
+        };
+        match &self.goal {
+            Goal::MasterSwitched { from, to } => switchover::next(group, from, to, seen.now),
+            Goal::VolumeDiscarded { pod, claim } => {
+                rebuild::next(group, member(pod)?, claim, seen.now)
+            }
+            Goal::MemberRefilled { pod } if rebuild::is_refilled(group, member(pod)?) => {
+                Ok(Next::Done)
+            }
+            Goal::MemberRefilled { pod } => Err(format!("pod {pod} is copying its data")),
+            Goal::WritesStopped => switchover::stop_writes(group, seen.now),
+        }
+    }
+}
+
+impl Step for MemberStep {
+    type Query = String;
+    type Answer = Group;
+    type Command = Command;
+
+    fn name(&self) -> String {
+        match &self.goal {
+            Goal::MasterSwitched { to, .. } => format!("master_switched/{to}"),
+            Goal::VolumeDiscarded { pod, .. } => format!("volume_discarded/{pod}"),
+            Goal::MemberRefilled { pod } => format!("member_refilled/{pod}"),
+            Goal::WritesStopped => format!("writes_stopped/{}", self.group),
+        }
+    }
+
+    fn limits(&self) -> Limits {
+        let seconds = match self.goal {
+            Goal::MasterSwitched { .. } | Goal::WritesStopped => 180,
+            Goal::VolumeDiscarded { .. } => 900,
+            Goal::MemberRefilled { .. } => 3600,
+        };
+        Limits {
+            seconds,
+            attempts: 30,
+            poll_milliseconds: 500,
+            ..Limits::default()
+        }
+    }
+
+    fn observe(&self, _: Direction, seen: &Observation) -> Vec<String> {
+        seen.unasked([self.group.clone()])
+    }
+
+    fn assess(&self, _: Direction, seen: &Observation) -> Verdict<Command> {
+        match self.next(seen) {
+            Ok(Next::Done) => Verdict::Done,
+            Ok(Next::Act(commands, why)) if seen.memory.contains_key(DUE) => act(commands, why),
+            // One observation may be older than the last command, which also needs time to take effect.
+            Ok(Next::Act(_, why)) => remembering(why, DUE, 1),
+            Ok(Next::Wait(why)) | Err(why) => wait(why),
+        }
+    }
+
+    fn undoable(&self) -> bool {
+        false
+    }
+
+    fn relief(&self, seen: &Observation) -> Vec<Command> {
+        let Ok(group) = observed(seen, &self.group) else {
+            return Vec::new();
+        };
+        // A master whose PVC is being deleted must not take writes that would go with it.
+        let is_doomed = group
+            .members
+            .iter()
+            .any(|member| member.is_claim_deleted && member.fenced_until.is_some());
+        if is_doomed || group.master().is_err() {
+            Vec::new()
+        } else {
+            switchover::releases(group)
+        }
+    }
+
+    // Every intermediate state serves, so another request plans from what it finds.
+    fn severable(&self) -> bool {
+        true
+    }
+}

@@ -1,0 +1,120 @@
+//! Moves the master role to a replica without losing an acknowledged write.
+
+use midships_engine::step::Moment;
+
+use crate::group::{Command, Group, Kind, Member, Order, Role};
+
+/// How long a fence blocks sends if the Job dies.
+const FENCE: Moment = 120_000;
+/// A fence with less time left is renewed, so that it cannot end during an election.
+const FENCE_LEFT: Moment = 60_000;
+/// How long a broker may still store the messages that it had accepted before the fence.
+const IN_FLIGHT: Moment = 3_000;
+
+/// What to do next.
+pub(crate) enum Next {
+    Done,
+    Act(Vec<Command>, String),
+    Wait(String),
+}
+
+fn order(member: &Member, order: Order, why: String) -> Next {
+    Next::Act(vec![Command::Server(member.pod.clone(), order)], why)
+}
+
+/// The commands that undo every fence and preference.
+pub(crate) fn releases(group: &Group) -> Vec<Command> {
+    let changed = group
+        .members
+        .iter()
+        .filter(|member| member.is_preferred || member.fenced_until.is_some());
+    changed
+        .map(|member| Command::Server(member.pod.clone(), Order::Release))
+        .collect()
+}
+
+/// Closes a master, and is done when the replica has all its data.
+pub(crate) fn hand_over(master: &Member, replica: &Member, now: Moment) -> Next {
+    match master
+        .fenced_until
+        .filter(|until| *until >= now + FENCE_LEFT)
+    {
+        None => order(
+            master,
+            Order::Fence(now + FENCE),
+            format!("stopping writes to pod {}", master.pod),
+        ),
+        Some(until) if now + FENCE < until + IN_FLIGHT => {
+            Next::Wait(format!("pod {} is finishing in-flight writes", master.pod))
+        }
+        Some(_) if master.offset.is_none() || replica.offset < master.offset => {
+            Next::Wait(format!("pod {} is catching up", replica.pod))
+        }
+        Some(_) => Next::Done,
+    }
+}
+
+/// Closes the master, and is done when every replica in sync has all its data.
+pub(crate) fn stop_writes(group: &Group, now: Moment) -> Result<Next, String> {
+    let followers = group.members.iter().filter(|member| member.follows());
+    let last = followers
+        .min_by_key(|member| member.offset)
+        .ok_or("no replica is in sync")?;
+    Ok(hand_over(group.master()?, last, now))
+}
+
+/// The next move toward `to` being the master, with `from` as its replica.
+pub(crate) fn next(group: &Group, from: &str, to: &str, now: Moment) -> Result<Next, String> {
+    let master = group.master()?;
+    if master.pod == to {
+        return Ok(finish(group, master, from));
+    }
+    let target = group
+        .member(to)
+        .filter(|member| member.follows())
+        .ok_or_else(|| format!("pod {to} is not a ready replica in sync"))?;
+    let prepared = match group.kind {
+        Kind::Monitored if group.announced.as_ref() != Some(&master.pod) => {
+            Next::Wait("the Sentinels do not agree on the master".to_owned())
+        }
+        Kind::Monitored if !target.is_preferred => order(
+            target,
+            Order::Prefer,
+            format!("making pod {to} the first choice of the Sentinels"),
+        ),
+        Kind::Monitored if !target.is_favorite => Next::Wait(format!(
+            "the Sentinels have not seen the new priority of pod {to}"
+        )),
+        Kind::Elected => hand_over(master, target, now),
+        _ => Next::Done,
+    };
+    Ok(match prepared {
+        Next::Done => order(
+            target,
+            Order::Promote,
+            format!("switching over from pod {} to pod {to}", master.pod),
+        ),
+        next => next,
+    })
+}
+
+fn finish(group: &Group, master: &Member, from: &str) -> Next {
+    if group.kind == Kind::Monitored && group.announced.as_ref() != Some(&master.pod) {
+        return order(
+            master,
+            Order::Announce,
+            format!("making the Sentinels announce pod {}", master.pod),
+        );
+    }
+    // A former master that does not respond may still take itself for the master, so it stays fenced.
+    match (
+        group.member(from).map(|member| member.role),
+        releases(group),
+    ) {
+        (Some(Role::Replica { .. }), commands) if !commands.is_empty() => {
+            Next::Act(commands, "restoring the servers' settings".to_owned())
+        }
+        (Some(Role::Replica { is_in_sync: true }), _) => Next::Done,
+        _ => Next::Wait(format!("pod {from} is not a replica in sync yet")),
+    }
+}

@@ -1,0 +1,190 @@
+//! Each request runs in the crash harness, whose invariant is that no acknowledged write is lost.
+
+use std::sync::{Arc, Mutex};
+
+use midships_engine::harness::{Scenario, exercise_sampled};
+use midships_engine::report::Outcome;
+use midships_engine::runner;
+use midships_engine::simulation::{Ground, SimulatedWorld, locked};
+use midships_operations_members::{Kind, MemberOperation, Request, Role};
+
+use crate::simulator::Servers;
+
+fn operation(request: &Request, start: &Servers) -> MemberOperation {
+    MemberOperation::new(request.clone(), vec![start.group.clone()], "job")
+}
+
+fn once(request: &Request, start: Servers) -> (Outcome, Servers) {
+    let (operation, ground) = (
+        operation(request, &start),
+        Arc::new(Mutex::new(Ground::new(start))),
+    );
+    let outcome = runner::run(&mut SimulatedWorld::new(&ground, "run"), &operation, "run").unwrap();
+    (outcome, locked(&ground).simulation.clone())
+}
+
+/// Runs a request through the harness, which also checks that repeating it changes nothing, and then once without faults.
+fn exercise(request: &Request, start: Servers) -> Servers {
+    let (name, operation) = (
+        format!("{request:?} of {:?}", start.group.kind),
+        operation(request, &start),
+    );
+    let steps: &[&str] = match (request, start.group.kind) {
+        (Request::Stop, _) => &["writes_stopped"],
+        (Request::Switchover(_), _) => &["master_switched"],
+        (_, Kind::Coordinated | Kind::Elected) => &["master_switched", "volume_discarded"],
+        _ => &["volume_discarded"],
+    };
+    let scenario = Scenario {
+        name: &name,
+        start: start.clone(),
+        operation: &operation,
+        cannot_act: &[],
+        cannot_undo: steps,
+        schedules: 8,
+        only: None,
+    };
+    if let Err(failure) = exercise_sampled(scenario) {
+        panic!("{failure}");
+    }
+    let (outcome, end) = once(request, start);
+    assert_eq!(outcome, Outcome::Done { changed: true });
+    end
+}
+
+fn discard(pod: &str) -> Request {
+    Request::Discard(pod.to_owned(), "old".to_owned())
+}
+
+#[test]
+fn a_switchover_loses_no_write_and_leaves_no_setting_behind() {
+    for kind in [Kind::Coordinated, Kind::Monitored, Kind::Elected] {
+        let mut end = exercise(
+            &Request::Switchover(Some("b".to_owned())),
+            Servers::new(kind, 3),
+        );
+        assert_eq!(end.member("b").role, Role::Master);
+        assert!(
+            end.group
+                .members
+                .iter()
+                .all(|member| !member.is_preferred && member.fenced_until.is_none())
+        );
+        assert_eq!(
+            once(&Request::Switchover(None), Servers::new(kind, 2))
+                .1
+                .member("b")
+                .role,
+            Role::Master
+        );
+    }
+}
+
+#[test]
+fn before_a_stop_every_electable_replica_has_all_writes() {
+    let mut end = exercise(&Request::Stop, Servers::new(Kind::Elected, 3));
+    assert!(end.member("a").fenced_until.is_some());
+    assert!(
+        end.group
+            .members
+            .iter()
+            .all(|member| member.offset == end.group.members[0].offset)
+    );
+    assert_eq!(
+        once(&Request::Stop, Servers::new(Kind::Monitored, 3)).0,
+        Outcome::Done { changed: false }
+    );
+}
+
+#[test]
+fn a_rebuild_replaces_one_volume_and_loses_no_write() {
+    for (kind, size, pod) in [
+        (Kind::Coordinated, 2, "a"),
+        (Kind::Monitored, 2, "b"),
+        (Kind::Elected, 2, "a"),
+        (Kind::Fixed, 2, "a"),
+        (Kind::Voters, 3, "c"),
+    ] {
+        let end = exercise(&discard(pod), Servers::new(kind, size));
+        let (outcome, end) = once(&Request::Refill(pod.to_owned()), end);
+        assert!(matches!(outcome, Outcome::Done { .. }), "{outcome}");
+        for member in &end.group.members {
+            assert!(member.is_ready);
+            assert_eq!(
+                member.claim.as_ref().unwrap().uid == "new",
+                member.pod == pod
+            );
+        }
+    }
+}
+
+#[test]
+fn a_request_that_would_lose_data_or_a_quorum_is_refused() {
+    let with = |kind, size, pod, change: fn(&mut midships_operations_members::Member)| {
+        let mut servers = Servers::new(kind, size);
+        change(servers.member(pod));
+        servers
+    };
+    for (request, start, expected) in [
+        (discard("a"), Servers::new(Kind::Fixed, 1), "the only copy"),
+        (
+            discard("a"),
+            Servers::new(Kind::Voters, 2),
+            "lose their quorum",
+        ),
+        (
+            discard("a"),
+            with(Kind::Voters, 3, "b", |it| it.is_ready = false),
+            "lose their quorum",
+        ),
+        (
+            discard("a"),
+            with(Kind::Voters, 3, "a", |it| {
+                it.sole_copies = vec!["orders".to_owned()];
+            }),
+            "such as orders",
+        ),
+        (
+            discard("a"),
+            with(Kind::Peers, 2, "b", |it| it.is_ready = false),
+            "no other",
+        ),
+        (
+            discard("a"),
+            with(Kind::Coordinated, 2, "b", |it| it.is_ready = false),
+            "no ready replica",
+        ),
+        (
+            discard("b"),
+            with(Kind::Fixed, 2, "a", |it| it.role = Role::Unknown),
+            "may hold the newest data",
+        ),
+        (
+            discard("b"),
+            with(Kind::Monitored, 2, "a", |it| it.is_ready = false),
+            "may hold the only copy",
+        ),
+        (
+            Request::Switchover(Some("b".to_owned())),
+            with(Kind::Elected, 3, "b", |it| it.is_ready = false),
+            "not a ready replica",
+        ),
+        (
+            Request::Switchover(None),
+            Servers::new(Kind::Fixed, 2),
+            "can switch over",
+        ),
+    ] {
+        let (outcome, end) = once(&request, start);
+        assert!(
+            matches!(&outcome, Outcome::Refused(problem) if problem.why.contains(expected)),
+            "{expected}: {outcome}"
+        );
+        assert!(
+            end.group
+                .members
+                .iter()
+                .all(|member| !member.is_claim_deleted && member.uid.as_deref() == Some("old"))
+        );
+    }
+}

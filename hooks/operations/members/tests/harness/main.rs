@@ -1,0 +1,5 @@
+//! Switchover and rebuild against a simulated group under constant writes.
+#![cfg(test)]
+
+mod cases;
+mod simulator;

@@ -1,0 +1,211 @@
+//! One group whose master acknowledges a write at every tick, and whose replicas lag by one.
+
+use midships_client_kubernetes::Claim;
+use midships_engine::simulation::Simulation;
+use midships_engine::step::{Moment, Unanswered};
+use midships_engine::world::CommandFault;
+use midships_operations_members::{Command, Group, Kind, Member, Order, Role};
+
+const REPLICA: Role = Role::Replica { is_in_sync: true };
+const TICK: Moment = 700;
+
+#[derive(Clone, Debug)]
+pub struct Servers {
+    pub group: Group,
+    /// The offset of the last acknowledged write.
+    acknowledged: u64,
+    ticked: Option<Moment>,
+    violation: Option<String>,
+}
+
+fn claim(uid: &str) -> Claim {
+    Claim {
+        uid: uid.to_owned(),
+        ..Claim::default()
+    }
+}
+
+impl Servers {
+    /// The pods `a`, `b` and so on. In a group with roles, `a` is the master.
+    pub fn new(kind: Kind, size: usize) -> Self {
+        let mut group = Group::new(
+            "group",
+            kind,
+            ["a", "b", "c"].into_iter().take(size).map(str::to_owned),
+        );
+        for member in &mut group.members {
+            (member.uid, member.is_ready, member.claim, member.offset) =
+                (Some("old".to_owned()), true, Some(claim("old")), Some(1));
+            if !matches!(kind, Kind::Voters | Kind::Peers) {
+                member.role = if member.pod == "a" {
+                    Role::Master
+                } else {
+                    REPLICA
+                };
+            }
+        }
+        group.announced = Some("a".to_owned());
+        Self {
+            group,
+            acknowledged: 1,
+            ticked: None,
+            violation: None,
+        }
+    }
+
+    pub fn member(&mut self, pod: &str) -> &mut Member {
+        self.group
+            .members
+            .iter_mut()
+            .find(|member| member.pod == pod)
+            .unwrap()
+    }
+
+    fn promote(&mut self, pod: &str) {
+        let acknowledged = self.acknowledged;
+        // Redis pauses writes until the replica has them. RocketMQ elects at once.
+        if self.group.kind != Kind::Elected {
+            self.member(pod).offset = Some(acknowledged);
+        }
+        if self.member(pod).offset < Some(acknowledged) {
+            self.violation = Some(format!("{pod} was elected without all writes"));
+        }
+        for member in self
+            .group
+            .members
+            .iter_mut()
+            .filter(|member| member.role == Role::Master)
+        {
+            member.role = REPLICA;
+        }
+        self.member(pod).role = Role::Master;
+    }
+
+    fn tick(&mut self) {
+        let (kind, copied) = (self.group.kind, self.acknowledged);
+        for member in &mut self.group.members {
+            member.is_favorite = member.is_preferred;
+            match member.role {
+                _ if member.uid.is_none() && member.is_claim_deleted => {
+                    (member.claim, member.is_claim_deleted) = (None, false);
+                }
+                _ if member.claim.is_none() => {
+                    (member.claim, member.uid) = (Some(claim("new")), Some("new".to_owned()));
+                }
+                Role::Unknown if member.uid.as_deref() == Some("new") && !member.is_ready => {
+                    (member.is_ready, member.offset) = (true, Some(copied));
+                    member.role = match kind {
+                        Kind::Voters | Kind::Peers => Role::Unknown,
+                        Kind::Fixed if member.pod == "a" => Role::Master,
+                        _ => REPLICA,
+                    };
+                }
+                Role::Master if member.fenced_until.is_none() => {
+                    self.acknowledged += 1;
+                    member.offset = Some(self.acknowledged);
+                }
+                Role::Replica { .. } => member.offset = Some(copied),
+                _ => {}
+            }
+        }
+    }
+}
+
+impl Simulation for Servers {
+    type Query = String;
+    type Answer = Group;
+    type Command = Command;
+
+    fn ask(&mut self, _: Moment, _: &String) -> Result<Group, Unanswered> {
+        Ok(self.group.clone())
+    }
+
+    fn perform(&mut self, _: Moment, command: &Command) -> Result<(), CommandFault> {
+        match command {
+            Command::Server(pod, Order::Prefer) => self.member(pod).is_preferred = true,
+            Command::Server(pod, Order::Fence(until)) => {
+                self.member(pod).fenced_until = Some(*until);
+            }
+            Command::Server(pod, Order::Release) => {
+                (self.member(pod).is_preferred, self.member(pod).fenced_until) = (false, None);
+            }
+            Command::Server(pod, Order::Promote) => self.promote(pod),
+            Command::Server(pod, Order::Announce) => {
+                if self.group.announced.as_ref() != Some(pod) && !self.member(pod).is_favorite {
+                    self.violation =
+                        Some("the monitors may have promoted another replica".to_owned());
+                }
+                self.group.announced = Some(pod.clone());
+            }
+            Command::DeleteClaim(claim) => {
+                let member = self.member(&claim.name);
+                member.is_claim_deleted |= member
+                    .claim
+                    .as_ref()
+                    .is_some_and(|own| own.uid == claim.uid);
+            }
+            Command::Evict(pod, uid) if self.member(pod).uid.as_ref() == Some(uid) => {
+                let member = self.member(pod);
+                (member.uid, member.is_ready, member.role) = (None, false, Role::Unknown);
+                (member.offset, member.fenced_until) = (None, None);
+            }
+            Command::Evict(..) => {}
+        }
+        Ok(())
+    }
+
+    fn advance(&mut self, to: Moment) {
+        while *self.ticked.get_or_insert(to) + TICK <= to {
+            self.ticked = self.ticked.map(|time| time + TICK);
+            self.tick();
+        }
+        for member in &mut self.group.members {
+            if let Some(claim) = &mut member.claim {
+                claim.name.clone_from(&member.pod);
+            }
+        }
+    }
+
+    fn fingerprint(&self) -> String {
+        let state = |it: &Member| {
+            (
+                it.claim.as_ref().map(|claim| claim.uid.clone()),
+                it.is_preferred,
+                it.fenced_until.is_some(),
+            )
+        };
+        let master = self
+            .group
+            .members
+            .iter()
+            .find(|it| it.role == Role::Master && self.group.kind != Kind::Fixed)
+            .map(|it| &it.pod);
+        format!(
+            "{master:?} {:?} {:?}",
+            self.group.announced,
+            self.group.members.iter().map(state).collect::<Vec<_>>()
+        )
+    }
+
+    fn appearance(&self) -> String {
+        let states: Vec<_> = self
+            .group
+            .members
+            .iter()
+            .map(|it| (&it.uid, it.role, it.is_claim_deleted, it.is_favorite))
+            .collect();
+        format!("{} {states:?}", self.fingerprint())
+    }
+
+    fn invariant(&self) -> Result<(), String> {
+        if self
+            .group
+            .members
+            .iter()
+            .all(|member| member.offset < Some(self.acknowledged))
+        {
+            return Err("no member has the last acknowledged write".to_owned());
+        }
+        self.violation.clone().map_or(Ok(()), Err)
+    }
+}
