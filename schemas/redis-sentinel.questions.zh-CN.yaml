@@ -35,6 +35,17 @@ questions:
     description: "所有对象（不含 Pod 与卷）的注解。更改随升级生效，不重启任何 Pod。"
     group: "常规 – 高级"
     type: "map[string]"
+  - variable: stopped
+    label: "停止"
+    description: "停止所有 Pod，保留 Service、Secret 和 PVC。备份、自愈和告警随之暂停。设为 false 即可重新启动。更改会停止或启动所有 Pod。Release 停止期间客户端无法连接。"
+    group: "常规 – 高级"
+    type: "boolean"
+  - variable: allowDataLossOnStop
+    label: "允许停止时丢失数据"
+    description: "数据仅存于内存或 EmptyDir 时仍允许停止，这些数据将丢失。更改随升级生效，不重启任何 Pod。"
+    group: "常规 – 高级"
+    type: "boolean"
+    show_if: "stopped=true"
   - variable: clusterDomain
     label: "集群域名"
     description: "Kubernetes 集群的 DNS 域名。安装后不能更改。"
@@ -299,6 +310,11 @@ questions:
     group: "服务器 – 高级"
     type: "string"
     max_length: 253
+  - variable: server.resizeInPlace
+    label: "原地扩容"
+    description: "在 Kubernetes 支持时，不重启即可为运行中的 Pod 增加 CPU 或内存。启用此项需要 pods/resize 的 patch 权限。更改随升级生效，不重启任何 Pod。"
+    group: "服务器 – 高级"
+    type: "boolean"
   - variable: server.image.pullPolicy
     label: "镜像：拉取策略"
     description: "kubelet 何时拉取镜像（imagePullPolicy）。更改会触发滚动重启和主从切换。没有多余副本时会造成服务中断，既无副本又未持久化的数据将丢失。"
@@ -1221,6 +1237,12 @@ questions:
     group: "自愈 – 高级"
     type: "string"
     max_length: 255
+    show_if: "selfHealing.enabled=true"
+  - variable: selfHealing.restarts
+    label: "执行待处理的重启"
+    description: "同时执行 kubectl rollout restart 或 Reloader 请求的滚动重启，会丢失数据的除外。更改随升级生效，不重启任何 Pod。"
+    group: "自愈 – 高级"
+    type: "boolean"
     show_if: "selfHealing.enabled=true"
   - variable: backup.enabled
     label: "启用备份"

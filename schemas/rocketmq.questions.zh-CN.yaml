@@ -21,6 +21,17 @@ questions:
     description: "所有对象（不含 Pod 与卷）的注解。更改随升级生效，不重启任何 Pod。"
     group: "常规 – 高级"
     type: "map[string]"
+  - variable: stopped
+    label: "停止"
+    description: "停止所有 Pod，保留 Service、Secret 和 PVC。备份、自愈和告警随之暂停。设为 false 即可重新启动。更改会停止或启动所有 Pod。Release 停止期间客户端无法连接。"
+    group: "常规 – 高级"
+    type: "boolean"
+  - variable: allowDataLossOnStop
+    label: "允许停止时丢失数据"
+    description: "数据仅存于内存或 EmptyDir 时仍允许停止，这些数据将丢失。更改随升级生效，不重启任何 Pod。"
+    group: "常规 – 高级"
+    type: "boolean"
+    show_if: "stopped=true"
   - variable: clusterDomain
     label: "集群域名"
     description: "Kubernetes 集群的 DNS 域名。安装后不能更改。"
@@ -1493,6 +1504,12 @@ questions:
     group: "自愈 – 高级"
     type: "string"
     max_length: 255
+    show_if: "selfHealing.enabled=true"
+  - variable: selfHealing.restarts
+    label: "执行待处理的重启"
+    description: "同时执行 kubectl rollout restart 或 Reloader 请求的滚动重启，会丢失数据的除外。更改随升级生效，不重启任何 Pod。"
+    group: "自愈 – 高级"
+    type: "boolean"
     show_if: "selfHealing.enabled=true"
   - variable: backup.enabled
     label: "启用备份"

@@ -446,6 +446,9 @@ selfHealing:
   # When repairs run, in cron format (`spec.schedule` of the `CronJob`). Allowed: a cron schedule such as "*/5
   # * * * *" (minute 0-59, hour 0-23, day 1-31, month 1-12, weekday 0-6) or a macro such as @hourly.
   schedule: "*/5 * * * *"
+  # Also perform the rolling restarts that `kubectl rollout restart` or Reloader request, unless they would
+  # lose data. Allowed: true, false.
+  restarts: false
 
 # Backups of definitions, such as users, queues and policies. Messages are not included.
 backup:
@@ -747,6 +750,13 @@ platform:
 # Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and
 # pulled. Allowed: true, false.
 checkReplacements: true
+
+# Stop all pods, and keep the Services, Secrets and PVCs. Backups, self-healing and alerts pause. Set to false
+# to start again. Allowed: true, false.
+stopped: false
+
+# Allow a stop that loses the data, because it is only in memory or on an `EmptyDir`. Allowed: true, false.
+allowDataLossOnStop: false
 
 # Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service
 # selects that label. Allowed: lower-case letters, digits and dashes, or empty.

@@ -28,6 +28,17 @@ questions:
     description: "Annotations for all objects except pods and PVCs. Changes apply without a restart."
     group: "General – Advanced"
     type: "map[string]"
+  - variable: stopped
+    label: "Stopped"
+    description: "Stop all pods, and keep the Services, Secrets and PVCs. Backups, self-healing and alerts pause. Set to false to start again. Changing this stops or starts all pods. Clients cannot connect while the release is stopped."
+    group: "General – Advanced"
+    type: "boolean"
+  - variable: allowDataLossOnStop
+    label: "Allow data loss on stop"
+    description: "Allow a stop that loses the data, because it is only in memory or on an EmptyDir. Changes apply without a restart."
+    group: "General – Advanced"
+    type: "boolean"
+    show_if: "stopped=true"
   - variable: clusterDomain
     label: "Cluster domain"
     description: "DNS domain of the Kubernetes cluster. Cannot be changed after installation."
@@ -146,6 +157,11 @@ questions:
     group: "Server – Advanced"
     type: "string"
     max_length: 253
+  - variable: server.resizeInPlace
+    label: "Resize in place"
+    description: "Give running pods more CPU or memory without a restart, where Kubernetes can. You need patch on pods/resize to enable it. Changes apply without a restart."
+    group: "Server – Advanced"
+    type: "boolean"
   - variable: server.image.pullPolicy
     label: "Image: Pull policy"
     description: "When the kubelet pulls the image (imagePullPolicy). Changing this triggers a rolling restart with failover. Without a spare replica it causes downtime, and data that is neither replicated nor persisted is lost."
@@ -847,6 +863,12 @@ questions:
     group: "Self-healing – Advanced"
     type: "string"
     max_length: 255
+    show_if: "selfHealing.enabled=true"
+  - variable: selfHealing.restarts
+    label: "Perform pending restarts"
+    description: "Also perform the rolling restarts that kubectl rollout restart or Reloader request, unless they would lose data. Changes apply without a restart."
+    group: "Self-healing – Advanced"
+    type: "boolean"
     show_if: "selfHealing.enabled=true"
   - variable: backup.enabled
     label: "Enable backups"

@@ -123,6 +123,9 @@ server:
     readinessProbe: {}
     # Overrides the timing and thresholds of the main container's liveness probe, such as `failureThreshold`.
     livenessProbe: {}
+  # Give running pods more CPU or memory without a restart, where Kubernetes can. You need `patch` on
+  # `pods/resize` to enable it. Allowed: true, false.
+  resizeInPlace: false
 
 # Memory available for data, and the eviction policy.
 memory:
@@ -462,6 +465,9 @@ selfHealing:
   # When repairs run, in cron format (`spec.schedule` of the `CronJob`). Allowed: a cron schedule such as "*/5
   # * * * *" (minute 0-59, hour 0-23, day 1-31, month 1-12, weekday 0-6) or a macro such as @hourly.
   schedule: "*/5 * * * *"
+  # Also perform the rolling restarts that `kubectl rollout restart` or Reloader request, unless they would
+  # lose data. Allowed: true, false.
+  restarts: false
 
 # Backups to S3-compatible storage or a PVC.
 backup:
@@ -712,6 +718,13 @@ platform:
 # Before a rolling restart, use a short-lived pod to check that the new pods can be admitted, scheduled and
 # pulled. Allowed: true, false.
 checkReplacements: true
+
+# Stop all pods, and keep the Services, Secrets and PVCs. Backups, self-healing and alerts pause. Set to false
+# to start again. Allowed: true, false.
+stopped: false
+
+# Allow a stop that loses the data, because it is only in memory or on an `EmptyDir`. Allowed: true, false.
+allowDataLossOnStop: false
 
 # Replaces the chart name in the pod label `app.kubernetes.io/name`. Set it if another system's Service
 # selects that label. Allowed: lower-case letters, digits and dashes, or empty.

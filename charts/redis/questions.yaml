@@ -28,6 +28,17 @@ questions:
     description: "Annotations for all objects except pods and PVCs. Changes apply without a restart."
     group: "General – Advanced"
     type: "map[string]"
+  - variable: stopped
+    label: "Stopped"
+    description: "Stop all pods, and keep the Services, Secrets and PVCs. Backups, self-healing and alerts pause. Set to false to start again. Changing this stops or starts all pods. Clients cannot connect while the release is stopped."
+    group: "General – Advanced"
+    type: "boolean"
+  - variable: allowDataLossOnStop
+    label: "Allow data loss on stop"
+    description: "Allow a stop that loses the data, because it is only in memory or on an EmptyDir. Changes apply without a restart."
+    group: "General – Advanced"
+    type: "boolean"
+    show_if: "stopped=true"
   - variable: nameOverride
     label: "Name override"
     description: "Replaces the chart name in object names (RELEASE-NAME). Required when a parent chart includes this chart twice. Cannot be changed after installation."
@@ -103,6 +114,11 @@ questions:
     group: "Server – Advanced"
     type: "string"
     max_length: 253
+  - variable: server.resizeInPlace
+    label: "Resize in place"
+    description: "Give running pods more CPU or memory without a restart, where Kubernetes can. You need patch on pods/resize to enable it. Changes apply without a restart."
+    group: "Server – Advanced"
+    type: "boolean"
   - variable: server.image.pullPolicy
     label: "Image: Pull policy"
     description: "When the kubelet pulls the image (imagePullPolicy). Changing this restarts the only Redis pod, which causes downtime. With EmptyDir storage or no persistence, all data is lost."
@@ -184,7 +200,7 @@ questions:
     show_if: "persistence.storage.mode=StorageClass"
   - variable: persistence.storage.onScaleIn
     label: "Storage: PVC retention on scale-in"
-    description: "Whether to keep the PVC if the StatefulSet is scaled to zero (whenScaled). Changes apply without a restart."
+    description: "Has no effect: a standalone server does not scale in, and a stop keeps its PVC. Changes apply without a restart."
     group: "Persistence – Advanced"
     type: "enum"
     options: ["Retain", "Delete"]
@@ -998,6 +1014,12 @@ questions:
     group: "Self-healing – Advanced"
     type: "string"
     max_length: 255
+    show_if: "selfHealing.enabled=true"
+  - variable: selfHealing.restarts
+    label: "Perform pending restarts"
+    description: "Also perform the rolling restarts that kubectl rollout restart or Reloader request, unless they would lose data. Changes apply without a restart."
+    group: "Self-healing – Advanced"
+    type: "boolean"
     show_if: "selfHealing.enabled=true"
   - variable: backup.enabled
     label: "Enable backups"

@@ -961,6 +961,12 @@ serviceAccount.name|{{ $.Values.serviceAccount.name }}
 {{- end }}
 {{- end }}
 
+{{- define "rabbitmq.rule.stop-keeps-data" -}}
+{{- if (and $.Values.stopped (not $.Values.allowDataLossOnStop) (eq $.Values.persistence.storage.mode "EmptyDir")) }}
+stopped|{{ $.Values.stopped }}
+{{- end }}
+{{- end }}
+
 {{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
 {{- define "rabbitmq.unprintable" -}}
 {{- $path := first . }}
@@ -1136,6 +1142,9 @@ serviceAccount.name|{{ $.Values.serviceAccount.name }}
 {{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "selfHealing.schedule" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "selfHealing.restarts" }}
+{{- end }}
 {{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "backup.schedule" }}
 {{- end }}
@@ -1243,6 +1252,9 @@ serviceAccount.name|{{ $.Values.serviceAccount.name }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.migration).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "migration.timeoutMinutes" }}
+{{- end }}
+{{- if not (and true (has (toString .Values.stopped) (list "true"))) }}
+{{- $hidden = append $hidden "allowDataLossOnStop" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.logFiles).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "logFiles.sizeMegabytes" }}
@@ -1965,6 +1977,13 @@ serviceAccount.name|{{ $.Values.serviceAccount.name }}
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a name that the chart does not use for its Jobs; choose another name, or leave it empty" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rabbitmq.rule.stop-keeps-data" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: true only if the data is on volumes that outlive the pods; keep the release running, or set allowDataLossOnStop to true to start empty later" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

@@ -287,7 +287,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  suspend: {{ empty $backup.schedule }}
+  suspend: {{ or $.Values.stopped (empty $backup.schedule) }}
   schedule: {{ $backup.schedule | default "0 0 1 1 *" | quote }}
   startingDeadlineSeconds: 3600
   concurrencyPolicy: Forbid
@@ -332,7 +332,7 @@ spec:
   {{- include "rabbitmq.storeJob" $before | nindent 2 }}
 {{- end }}
 {{- end }}
-{{- if $restore.enabled }}
+{{- if and $restore.enabled (not $.Values.stopped) }}
 {{- $load := dict "root" $ "command" "restore" "account" (print $name "-restore") "desired" (print $name "-after") "location" $restore.source "identity" $restore.identitySecretName "minutes" $restore.timeoutMinutes }}
 ---
 apiVersion: v1

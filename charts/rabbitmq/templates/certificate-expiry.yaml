@@ -19,7 +19,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  replicas: 1
+  replicas: {{ ternary 0 1 $.Values.stopped }}
   strategy:
     type: RollingUpdate
   selector:

@@ -357,8 +357,11 @@ rules:
     verbs: [patch]
   {{- $isOffline := not $.midships.isLive }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") false | empty | not) }}
+  {{- if and $.Values.stopped $.midships.hasOlderHook }}
+  {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+  {{- end }}
   {{- if $rendering.keepsPods }}
-  # To label pods as up to date when only the chart has changed.
+  # To label pods as up to date when only the chart has changed, or after a resize.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [list]
@@ -768,8 +771,11 @@ rules:
     verbs: [patch]
   {{- $isOffline := not $.midships.isLive }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") true | empty | not) }}
+  {{- if and $.Values.stopped $.midships.hasOlderHook }}
+  {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+  {{- end }}
   {{- if $rendering.keepsPods }}
-  # To label pods as up to date when only the chart has changed.
+  # To label pods as up to date when only the chart has changed, or after a resize.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [list]
@@ -917,7 +923,7 @@ metadata:
 spec:
   {{- $healing := $.Values.selfHealing | default (dict) }}
   {{- if $healing.enabled }}
-  suspend: false
+  suspend: {{ $.Values.stopped }}
   schedule: {{ $healing.schedule | default "*/5 * * * *" | quote }}
   startingDeadlineSeconds: 300
   {{- else }}

@@ -1,6 +1,6 @@
 {{- include "rabbitmq.prepare" . -}}
 {{/* The Job that migrates definitions and messages from another cluster. */}}
-{{- if .Values.migration.enabled }}
+{{- if and .Values.migration.enabled (not .Values.stopped) }}
 {{- $name := include "rabbitmq.fullName" . }}
 {{- $job := (include "rabbitmq.plainJob" . | fromYaml).spec }}
 {{- $pod := $job.template.spec }}

@@ -371,7 +371,7 @@ metadata:
     {{- end }}
 spec:
   serviceName: {{ $name }}-nodes
-  replicas: {{ int .Values.replicas }}
+  replicas: {{ ternary 0 (int .Values.replicas) $.Values.stopped }}
   # After a full outage no node becomes ready without its peers, so all must start together.
   podManagementPolicy: Parallel
   updateStrategy:

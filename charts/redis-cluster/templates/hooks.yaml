@@ -388,8 +388,11 @@ rules:
   {{- end }}
   {{- $isOffline := not $.midships.isLive }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
+  {{- if and $.Values.stopped $.midships.hasOlderHook }}
+  {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+  {{- end }}
   {{- if $rendering.keepsPods }}
-  # To label pods as up to date when only the chart has changed.
+  # To label pods as up to date when only the chart has changed, or after a resize.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [list]
@@ -840,8 +843,23 @@ rules:
   {{- end }}
   {{- $isOffline := not $.midships.isLive }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
+  {{- if and $.Values.server.resizeInPlace (not $.midships.hasOlderHook) }}
+  {{- $_ := set (set $rendering "keepsPods" true) "resizesPods" true }}
+  - apiGroups: [""]
+    resources: [pods/resize]
+    resourceNames:
+      {{- range $shard := until (int $.Values.shards.count) }}
+      {{- range $server := until 5 }}
+      - {{ $name }}-shard-{{ $shard }}-{{ $server }}
+      {{- end }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
+  {{- if and $.Values.stopped $.midships.hasOlderHook }}
+  {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+  {{- end }}
   {{- if $rendering.keepsPods }}
-  # To label pods as up to date when only the chart has changed.
+  # To label pods as up to date when only the chart has changed, or after a resize.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [list]
@@ -1015,7 +1033,7 @@ metadata:
 spec:
   {{- $healing := $.Values.selfHealing | default (dict) }}
   {{- if $healing.enabled }}
-  suspend: false
+  suspend: {{ $.Values.stopped }}
   schedule: {{ $healing.schedule | default "*/5 * * * *" | quote }}
   startingDeadlineSeconds: 300
   {{- else }}

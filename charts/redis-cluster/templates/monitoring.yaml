@@ -48,7 +48,7 @@ groups:
         labels:
           {{- toYaml $scope | nindent 10 }}
       {{- range $catalog.alerts }}
-      {{- if and (or (not .requires) (get $features .requires)) (not (has .name $alerts.disabled)) }}
+      {{- if and (not $.Values.stopped) (or (not .requires) (get $features .requires)) (not (has .name $alerts.disabled)) }}
       - alert: {{ .name }}
         expr: {{ squote .expr }}
         for: {{ get $alerts.durations .name | default .for }}

@@ -571,6 +571,12 @@ serviceAccount.name|{{ $.Values.serviceAccount.name }}
 {{- end }}
 {{- end }}
 
+{{- define "redis-sentinel.rule.stop-keeps-data" -}}
+{{- if (and $.Values.stopped (not $.Values.allowDataLossOnStop) (or (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None"))) }}
+stopped|{{ $.Values.stopped }}
+{{- end }}
+{{- end }}
+
 {{- define "redis-sentinel.rule.image-matches-version" -}}
 {{- $image := .Values.server.image }}
 {{- $other := ternary "valkey/valkey" "library/redis" (hasPrefix "Redis" .Values.version) }}
@@ -886,6 +892,9 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "selfHealing.schedule" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "selfHealing.restarts" }}
+{{- end }}
 {{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "backup.schedule" }}
 {{- end }}
@@ -966,6 +975,9 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- end }}
 {{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "restore.timeoutMinutes" }}
+{{- end }}
+{{- if not (and true (has (toString .Values.stopped) (list "true"))) }}
+{{- $hidden = append $hidden "allowDataLossOnStop" }}
 {{- end }}
 {{- if not (and true (has (toString (.Values.logFiles).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "logFiles.sizeMegabytes" }}
@@ -1566,6 +1578,13 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a name that the chart does not use for its Jobs; choose another name, or leave it empty" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "redis-sentinel.rule.stop-keeps-data" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: true only if the data is on volumes that outlive the pods; keep the release running, or set allowDataLossOnStop to true to start empty later" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

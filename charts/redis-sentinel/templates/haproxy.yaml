@@ -261,7 +261,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  replicas: {{ int .Values.haproxy.replicas }}
+  replicas: {{ ternary 0 (int .Values.haproxy.replicas) $.Values.stopped }}
   # One goes when another one has come.
   strategy:
     type: RollingUpdate

@@ -408,8 +408,11 @@ rules:
   {{- end }}
   {{- $isOffline := not $.midships.isLive }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
+  {{- if and $.Values.stopped $.midships.hasOlderHook }}
+  {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+  {{- end }}
   {{- if $rendering.keepsPods }}
-  # To label pods as up to date when only the chart has changed.
+  # To label pods as up to date when only the chart has changed, or after a resize.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [list]
@@ -867,8 +870,24 @@ rules:
   {{- end }}
   {{- $isOffline := not $.midships.isLive }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
+  {{- if and $.Values.server.resizeInPlace (not $.midships.hasOlderHook) }}
+  {{- $_ := set (set $rendering "keepsPods" true) "resizesPods" true }}
+  - apiGroups: [""]
+    resources: [pods/resize]
+    resourceNames:
+      {{- range $server := until 9 }}
+      - {{ $name }}-server-{{ $server }}
+      {{- end }}
+      {{- range $sentinel := until 9 }}
+      - {{ $name }}-sentinel-{{ $sentinel }}
+      {{- end }}
+    verbs: [patch]
+  {{- end }}
+  {{- if and $.Values.stopped $.midships.hasOlderHook }}
+  {{- fail "stopped: the hook image is too old to stop a release. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+  {{- end }}
   {{- if $rendering.keepsPods }}
-  # To label pods as up to date when only the chart has changed.
+  # To label pods as up to date when only the chart has changed, or after a resize.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [list]
@@ -1025,7 +1044,7 @@ metadata:
 spec:
   {{- $healing := $.Values.selfHealing | default (dict) }}
   {{- if $healing.enabled }}
-  suspend: false
+  suspend: {{ $.Values.stopped }}
   schedule: {{ $healing.schedule | default "*/5 * * * *" | quote }}
   startingDeadlineSeconds: 300
   {{- else }}

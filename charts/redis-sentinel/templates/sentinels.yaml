@@ -551,7 +551,7 @@ metadata:
     {{- end }}
 spec:
   serviceName: {{ $name }}-pods
-  replicas: {{ int .Values.sentinels.count }}
+  replicas: {{ ternary 0 (int .Values.sentinels.count) $.Values.stopped }}
   podManagementPolicy: Parallel
   updateStrategy:
     type: OnDelete

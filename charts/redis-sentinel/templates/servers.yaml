@@ -585,7 +585,7 @@ metadata:
     {{- end }}
 spec:
   serviceName: {{ $name }}-pods
-  replicas: {{ add (int .Values.servers.replicas) 1 }}
+  replicas: {{ ternary 0 (add (int .Values.servers.replicas) 1) $.Values.stopped }}
   # None waits for another one: it may be the one without which that is not ready.
   podManagementPolicy: Parallel
   updateStrategy:

@@ -85,7 +85,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  replicas: 1
+  replicas: {{ ternary 0 1 $.Values.stopped }}
   # Two agents with different values would undo each other's decisions.
   strategy:
     type: Recreate

@@ -104,5 +104,6 @@ elif [ "$signs" = yes ]; then
 fi
 
 mkdir -p /data/store/commitlog
+pause_retention
 record_version "$broker_version" "$configuration" &
 become org.apache.rocketmq.broker.BrokerStartup -c "$configuration"

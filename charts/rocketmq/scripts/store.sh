@@ -77,6 +77,22 @@ file_size_settings() {
   [ -z "$batch" ] || echo "mapperFileSizeBatchConsumeQueue=$batch"
 }
 
+# Commit log files expire by their modification time. After a long stop, they would be deleted before consumers could read them, so
+# the time without a broker is added. A running broker writes its consumer offsets every few seconds.
+pause_retention() {
+  heartbeat=/data/store/config/consumerOffset.json
+  now="$(date +%s)"
+  downtime=$((now - $(date -r "$heartbeat" +%s 2>/dev/null || echo "$now")))
+  [ "$downtime" -ge 3600 ] || return 0
+  for file in /data/store/commitlog/0*; do
+    [ -f "$file" ] || continue
+    shifted=$(($(date -r "$file" +%s) + downtime))
+    touch -d "@$((shifted < now ? shifted : now))" "$file" || touch "$file"
+  done
+  touch "$heartbeat"
+  echo "the broker was down for $((downtime / 3600)) h; message retention is extended by that time"
+}
+
 version_record=/data/store/midships-version
 
 # Prints a version's series as a number that can be compared: 5.4.0 becomes 504.

@@ -1837,6 +1837,12 @@ serviceAccount.name|{{ $.Values.serviceAccount.name }}
 {{- end }}
 {{- end }}
 
+{{- define "rocketmq.rule.stop-keeps-data" -}}
+{{- if (and $.Values.stopped (not $.Values.allowDataLossOnStop) (and $.Values.brokers.enabled (eq $.Values.brokers.storage.mode "EmptyDir"))) }}
+stopped|{{ $.Values.stopped }}
+{{- end }}
+{{- end }}
+
 {{- define "rocketmq.rule.configuration-key-is-known.brokers" -}}
 {{- $section := .Values.brokers }}
 {{- $tag := $section.image.tag }}
@@ -2352,6 +2358,9 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "selfHealing.schedule" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "selfHealing.restarts" }}
+{{- end }}
 {{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "backup.schedule" }}
 {{- end }}
@@ -2426,6 +2435,9 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- end }}
 {{- if not (and true (has (toString (.Values.restore).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "restore.timeoutMinutes" }}
+{{- end }}
+{{- if not (and true (has (toString .Values.stopped) (list "true"))) }}
+{{- $hidden = append $hidden "allowDataLossOnStop" }}
 {{- end }}
 {{- if and (and true (has (toString (.Values.nameServers).source) (list "Release"))) (empty .Values.nameServers.release.name) }}
 {{- $findings = append $findings "nameServers.release.name: found no value; allowed: a value when nameServers.source == Release; set the field, or change nameServers.source" }}
@@ -3390,6 +3402,13 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: a name that the chart does not use for its Jobs; choose another name, or leave it empty" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "rocketmq.rule.stop-keeps-data" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: true only if the data is on volumes that outlive the pods; keep the release running, or set allowDataLossOnStop to true to start empty later" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

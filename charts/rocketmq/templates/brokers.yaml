@@ -568,7 +568,7 @@ metadata:
     {{- end }}
 spec:
   serviceName: {{ $service }}
-  replicas: 1
+  replicas: {{ ternary 0 1 $.Values.stopped }}
   updateStrategy:
     type: OnDelete
   {{- if eq $.Values.brokers.storage.mode "StorageClass" }}

@@ -86,7 +86,7 @@ metadata:
   {{- end }}
 spec:
   # Who has logged in stands in its memory.
-  replicas: 1
+  replicas: {{ ternary 0 1 $.Values.stopped }}
   strategy:
     type: RollingUpdate
     rollingUpdate:

@@ -147,7 +147,7 @@ metadata:
   {{- end }}
 spec:
   serviceName: {{ $name }}
-  replicas: {{ int .Values.controllers.count }}
+  replicas: {{ ternary 0 (int .Values.controllers.count) $.Values.stopped }}
   podManagementPolicy: Parallel
   # One at a time, and the next one only when those that stand have had the time to agree with it again.
   minReadySeconds: 15

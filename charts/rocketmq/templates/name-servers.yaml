@@ -353,7 +353,7 @@ metadata:
     {{- end }}
 spec:
   serviceName: {{ $name }}
-  replicas: {{ int .Values.nameServers.count }}
+  replicas: {{ ternary 0 (int .Values.nameServers.count) $.Values.stopped }}
   podManagementPolicy: Parallel
   updateStrategy:
     type: OnDelete

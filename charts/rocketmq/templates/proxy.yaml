@@ -122,7 +122,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  replicas: {{ int .Values.proxy.replicas }}
+  replicas: {{ ternary 0 (int .Values.proxy.replicas) $.Values.stopped }}
   # A proxy goes when another one has come.
   strategy:
     type: RollingUpdate

@@ -65,7 +65,7 @@ export function when(instant, language) {
 }
 
 /** A button for what cannot be taken back by another click: it says what happens, and does it when told so again. */
-export function Sure({ label, what, onSure, children, ...looks }) {
+export function Sure({ label, what, onSure, children = label, ...looks }) {
   const word = useWords();
   const [isAsked, setIsAsked] = useState(false);
   const act = () => {
@@ -74,7 +74,7 @@ export function Sure({ label, what, onSure, children, ...looks }) {
   };
   return (
     <>
-      <Button {...looks} onClick={() => setIsAsked(true)}>{children ?? label}</Button>
+      <Button {...looks} onClick={() => setIsAsked(true)}>{children}</Button>
       <Dialog open={isAsked} onClose={() => setIsAsked(false)} aria-labelledby="sure">
         <DialogTitle id="sure">{label}</DialogTitle>
         <DialogContent><DialogContentText>{what}</DialogContentText></DialogContent>

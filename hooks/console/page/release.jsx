@@ -1,6 +1,7 @@
 // One release, as it changes: its pods on their nodes, its operations, and what else can be asked.
 import { useContext, useState } from "react";
 import { Box, Button, Card, CardContent, Chip, Link, Tab, Tabs, Typography } from "@mui/material";
+import { Actions } from "./actions.jsx";
 import { ask, order } from "./api.js";
 import { Backups } from "./backups.jsx";
 import { Events } from "./events.jsx";
@@ -75,6 +76,7 @@ function Overview({ release, family, place, onView }) {
         )}
         <Button variant="outlined" onClick={() => onView("settings")}>{word("scale")}</Button>
       </Box>
+      {family && <Actions release={release} place={place} />}
       <Section title={word("workloads")} rows={release.workloads} columns={[
         [word("name"), (workload) => workload.name],
         [word("kind"), (workload) => workload.kind],

@@ -40,13 +40,16 @@ export function useRenewed(path, every, trigger) {
   return found;
 }
 
+// The states that only the slower check can tell apart.
+const refinements = { Serving: "Degraded", Degraded: "Stopped" };
+
 /** The fast list, with the last result from the servers where Kubernetes still reports the same state. */
 function confirmed(releases, checked) {
   const key = ({ namespace, fullName, pods }) => JSON.stringify([namespace, fullName, pods]);
   const results = new Map(checked.map((release) => [key(release), release]));
   return releases.map((release) => {
     const result = results.get(key(release));
-    return result && (result.health === release.health || (release.health === "Serving" && result.health === "Degraded")) ? result : release;
+    return result && (result.health === release.health || result.health === refinements[release.health]) ? result : release;
   });
 }
 

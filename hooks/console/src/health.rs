@@ -17,6 +17,7 @@ use crate::state::Shared;
 /// Filters releases.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "Where")]
 pub(crate) struct Listed {
     /// List only the releases in this namespace.
     namespace: Option<Label>,

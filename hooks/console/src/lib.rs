@@ -4,6 +4,7 @@
 //! shown; the token is kept for the time of the request alone. Nothing that a caller sends becomes an address, a path of a file or a command,
 //! except the input of the optional pod terminal.
 
+mod actions;
 pub mod archive;
 mod backups;
 mod caller;

@@ -12,8 +12,8 @@ use crate::releases::{self, Which};
 use crate::request::At;
 use crate::state::Shared;
 use crate::{
-    archive, backups, charts, events, features, health, live, logs, monitoring, pods, policies,
-    products, review, rotated, starting, terminal,
+    actions, archive, backups, charts, events, features, health, live, logs, monitoring, pods,
+    policies, products, review, rotated, starting, terminal,
 };
 
 const RELEASE: &str = "/api/v1/namespaces/{namespace}/releases/{release}";
@@ -70,6 +70,17 @@ pub(crate) fn endpoints() -> ApiRouter<Shared> {
                     "List what is wrong with a release, worst first.",
                 ),
             ),
+        )
+        .api_route(
+            &format!("{RELEASE}/actions"),
+            post_with(
+                actions::start,
+                told(
+                    "startAction",
+                    "Start a switchover, rebalance, rebuild or restart.",
+                ),
+            )
+            .layer(DefaultBodyLimit::max(ORDER)),
         )
         .merge(of_products())
         .merge(of_families())

@@ -114,3 +114,19 @@ fn a_broker_starts_only_on_data_that_its_version_supports() {
         );
     }
 }
+
+#[test]
+fn a_long_stop_does_not_count_toward_retention() {
+    let age = |file_hours: u32, stop_hours: u32| {
+        let log = "commitlog/00000000000000000000";
+        let commands = format!(
+            "ago() {{ touch -d \"@$(($(date +%s) - $1 * 3600))\" \"$2\"; }}; mkdir config
+             ago {file_hours} {log}; ago {stop_hours} config/consumerOffset.json
+             pause_retention >&2; pause_retention >&2; echo $((($(date +%s) - $(date -r {log} +%s) + 60) / 3600))"
+        );
+        String::from_utf8(run(&[("commitlog", SMALL)], &commands).stdout).unwrap()
+    };
+    assert_eq!(age(130, 120), "10\n");
+    assert_eq!(age(100, 120), "0\n");
+    assert_eq!(age(80, 0), "80\n");
+}

@@ -224,6 +224,10 @@ pub fn words(mutability: &str) -> (&'static str, &'static str) {
             "Changing this replaces the pods in a rolling update, closing their connections.",
             "更改会以滚动更新的方式替换 Pod，其连接会断开。",
         ),
+        "stop_or_start" => (
+            "Changing this stops or starts all pods. Clients cannot connect while the release is stopped.",
+            "更改会停止或启动所有 Pod。Release 停止期间客户端无法连接。",
+        ),
         "change_name_servers" => (
             "Changing this updates the name server list of every broker (change_name_servers). \
              Brokers before 4.9.4 need a rolling restart.",

@@ -95,6 +95,9 @@ fn before_upgrade(
     let Some(applied) = settings.release.applied()? else {
         return Ok("no backup taken: the release is not installed yet".to_owned());
     };
+    if applied.file.rendering.is_stopped() {
+        return Ok("no backup taken: the release is stopped".to_owned());
+    }
     // A standby that has lost its primary serves no snapshot, and its promotion must not fail for that.
     if applied.section::<serde_json::Value>("replication")?["role"] == "Standby" {
         return Ok("no backup taken: the release is a standby".to_owned());

@@ -237,13 +237,20 @@ impl Release {
 
     /// What Helm applied last, which may differ from the file that this Job started with.
     pub fn applied(&self) -> Result<Option<Settings>, Problem> {
-        let text = self
+        let data = self
             .config_map("after")?
-            .and_then(|mut map| map.data.remove("desired.json"));
-        text.map(|text| {
-            Settings::of(File::parse(&self.full_name, text.as_bytes(), |_| None).map_err(mismatch)?)
-        })
-        .transpose()
+            .map(|map| map.data)
+            .unwrap_or_default();
+        data.get("desired.json")
+            .map(|text| {
+                Settings::of(
+                    File::parse(&self.full_name, text.as_bytes(), |key| {
+                        data.get(key).cloned()
+                    })
+                    .map_err(mismatch)?,
+                )
+            })
+            .transpose()
     }
 
     /// Runs a task under the release's lease. A task that yields starts again after the upgrade.

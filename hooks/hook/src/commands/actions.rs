@@ -1,32 +1,66 @@
-//! The commands that start a release's own Job and print its log.
+//! The commands that start one of a release's own Jobs and print its log.
 
-use midships_client_kubernetes::Client;
-use midships_questions_releases::{Place, Refusal};
+use clap::Subcommand;
+use midships_questions_releases::actions::{Action, start};
 
 use crate::input::arguments::Named;
 use crate::kubernetes::job_log;
 use crate::kubernetes::lookup::with_release;
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
+use crate::output::log;
 
-/// Runs the post-upgrade Job with the applied values.
-pub fn reconcile(named: &Named) -> Exit {
+#[derive(Debug, Subcommand)]
+pub enum Request {
+    /// Run the post-upgrade Job again, to repair a release or finish pending work.
+    Reconcile(Named),
+    /// Restart one pod, or all pods in a rolling restart.
+    Restart {
+        #[command(flatten)]
+        named: Named,
+        /// Restart only this pod
+        pod: Option<String>,
+    },
+    /// Move the master role to a replica without losing an acknowledged write.
+    Switchover {
+        #[command(flatten)]
+        named: Named,
+        /// The new master [default: every master hands over to its best replica]
+        #[arg(long, value_name = "POD")]
+        to: Option<String>,
+    },
+    /// Spread the queue leaders of a RabbitMQ release across its nodes.
+    Rebalance(Named),
+    /// Delete a pod's PVC, and refill the new one from the pod's peers.
+    Rebuild {
+        #[command(flatten)]
+        named: Named,
+        /// The pod whose volume is replaced
+        pod: String,
+    },
+}
+
+/// Starts the Job and follows it. The Job continues if this process ends.
+pub fn run(request: &Request) -> Exit {
+    let (named, action, pod) = match request {
+        Request::Reconcile(named) => (named, Action::Reconcile, None),
+        Request::Restart { named, pod } => (named, Action::Restart, pod.as_deref()),
+        Request::Switchover { named, to } => (named, Action::Switchover, to.as_deref()),
+        Request::Rebalance(named) => (named, Action::Rebalance, None),
+        Request::Rebuild { named, pod } => (named, Action::Rebuild, Some(pod.as_str())),
+    };
     with_release(
         named.namespace.as_deref(),
         &named.release,
-        async |person, place| run(&person.0, place).await,
+        async |person, place| match Box::pin(start(person, place, action, pod)).await {
+            Ok(job) => Ok(job_log::follow(&person.0, &job)
+                .await
+                .unwrap_or_else(|failure| failure.conclude(Clock::start(), None))),
+            Err(refusal) if refusal.status < 500 => {
+                log::complain(&format!("Refused: {refusal}"));
+                Ok(Exit::Refused)
+            }
+            Err(refusal) => Err(refusal),
+        },
     )
-}
-
-async fn run(client: &Client, place: &Place) -> Result<Exit, Refusal> {
-    let cron_job = format!("{}-after", place.full_name);
-    let job = client.start_job(&cron_job, false, |_| ()).await?;
-    let job = job.ok_or_else(|| {
-        Refusal::absent(format!(
-            "CronJob {cron_job} does not exist; deploy the release again"
-        ))
-    })?;
-    Ok(job_log::follow(client, &job)
-        .await
-        .unwrap_or_else(|failure| failure.conclude(Clock::start(), None)))
 }

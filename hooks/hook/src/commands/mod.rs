@@ -20,7 +20,7 @@ use clap::{Command, CommandFactory, FromArgMatches, Parser, Subcommand};
 use midships_client_kubernetes::Selection;
 use midships_engine::remedy::{Deployer, Deployment};
 
-use crate::input::arguments::{Named, Phase, Source};
+use crate::input::arguments::{Phase, Requested, Source};
 use crate::input::desired::is_offline;
 use crate::output::exit::Exit;
 use crate::output::log;
@@ -61,6 +61,8 @@ enum Action {
         phase: Phase,
         #[command(flatten)]
         source: Source,
+        #[command(flatten)]
+        requested: Requested,
     },
     /// Print the steps that `run` would take (dry run).
     Plan {
@@ -74,8 +76,8 @@ enum Action {
     Releases(releases::List),
     /// Diagnose a release: list what is wrong, worst first, with commands to paste.
     Doctor(doctor::Doctor),
-    /// Run the post-upgrade Job again, to repair a release or finish pending work.
-    Reconcile(Named),
+    #[command(flatten)]
+    Request(actions::Request),
     /// List the running and past operations of each release.
     Operations(releases::Releases),
     /// Show a release's topology: roles, replication links, lag and slots.
@@ -150,11 +152,15 @@ pub fn dispatch() -> Result<Exit, clap::Error> {
         return exit;
     }
     Ok(match Arguments::from_arg_matches(&matches)?.action {
-        Action::Run { phase, source } => run::run(phase, &source),
+        Action::Run {
+            phase,
+            source,
+            requested,
+        } => run::run(phase, &source, &requested),
         Action::Plan { phase, source } => plan::plan(phase, &source),
         Action::Releases(arguments) => releases::list(&arguments),
         Action::Doctor(arguments) => doctor::doctor(&arguments),
-        Action::Reconcile(arguments) => actions::reconcile(&arguments),
+        Action::Request(request) => actions::run(&request),
         Action::Operations(arguments) => releases::operations(&arguments),
         Action::Topology(arguments) => releases::topology(&arguments),
         Action::Status(arguments) => status::status(&arguments),
@@ -247,7 +253,7 @@ mod tests {
                 "/etc/midships/desired.json",
             ])
         };
-        let Action::Run { phase, source } = parse("before").unwrap().action else {
+        let Action::Run { phase, source, .. } = parse("before").unwrap().action else {
             panic!("not run");
         };
         assert_eq!(

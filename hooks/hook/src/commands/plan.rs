@@ -1,7 +1,7 @@
 //! `plan`: prints what `run` would do.
 
 use crate::families;
-use crate::families::registration::Context;
+use crate::families::registration::{Context, Scope};
 use crate::input::arguments::{Phase, Source};
 use crate::input::desired::File;
 use crate::kubernetes::admission;
@@ -27,6 +27,7 @@ fn preview(
         access,
         phase,
         is_run: false,
+        scope: Scope::Usual,
     })?;
     Ok(session.plan(
         phase

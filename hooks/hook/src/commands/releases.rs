@@ -85,32 +85,28 @@ impl Told for Listed {
         let rows: Vec<[String; 7]> = self
             .releases
             .iter()
-            .map(
-                |Summary {
-                     release,
-                     source,
-                     cause,
-                     pending,
-                     ..
-                 }| {
-                    let pods = release.pods;
-                    let pending = (!pending.is_empty()).then(|| pending.join(", "));
-                    [
-                        release.namespace.clone(),
-                        release_reference(&release.chart, &release.name, &release.full_name),
-                        release.chart.clone(),
-                        format!("{:?}", release.health),
-                        or_nothing(pods.map(|pods| format!("{}/{}", pods.ready, pods.wanted))),
-                        format!("{source:?}"),
-                        cause
-                            .iter()
-                            .chain(&pending)
-                            .map(String::as_str)
-                            .collect::<Vec<_>>()
-                            .join("; "),
-                    ]
-                },
-            )
+            .map(|release| {
+                let pending = (!release.pending.is_empty()).then(|| release.pending.join(", "));
+                [
+                    release.namespace.clone(),
+                    release_reference(&release.chart, &release.name, &release.full_name),
+                    release.chart.clone(),
+                    release.health.to_string(),
+                    or_nothing(
+                        release
+                            .pods
+                            .map(|pods| format!("{}/{}", pods.ready, pods.wanted)),
+                    ),
+                    format!("{:?}", release.source),
+                    release
+                        .cause
+                        .iter()
+                        .chain(&pending)
+                        .map(String::as_str)
+                        .collect::<Vec<_>>()
+                        .join("; "),
+                ]
+            })
             .collect();
         let columns = [
             "NAMESPACE",

@@ -5,6 +5,7 @@ use midships_client_kubernetes::{Store, degradation};
 use midships_engine::journal;
 use midships_engine::world::LeaseRecord;
 use midships_questions_releases::Place;
+use midships_questions_releases::actions::ACTION_JOURNAL;
 use midships_questions_releases::doctor::{Depth, examine_to};
 
 use crate::kubernetes::connection::run_command;
@@ -57,7 +58,7 @@ async fn describe(
             held(&lease),
             journal::describe(&stored).trim_end()
         ));
-        for section in [GUARD_JOURNAL, RESTORE_JOURNAL] {
+        for section in [GUARD_JOURNAL, RESTORE_JOURNAL, ACTION_JOURNAL] {
             let stored = Store::new(client.clone(), full_name)
                 .section(section)
                 .read_journal()

@@ -5,6 +5,7 @@ pub mod background;
 pub mod execution;
 mod log_filter;
 pub mod log_saver;
+pub mod members;
 mod preview;
 pub mod reporter;
 pub mod session;

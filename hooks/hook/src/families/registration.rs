@@ -1,5 +1,7 @@
 //! What a product family provides to the hook: its charts, its credentials Secret and its subcommands.
 
+use std::rc::Rc;
+
 use clap::{ArgMatches, Command, Subcommand};
 use midships_client_kubernetes::Store;
 use midships_engine::step::{Problem, Step};
@@ -10,6 +12,7 @@ use serde_json::Value;
 use crate::backup::subject::Subject;
 use crate::engine::adapter::{Adapter, Work};
 use crate::engine::log_saver::LogSaver;
+use crate::engine::members::Servers;
 use crate::engine::session::Session;
 use crate::engine::world::RealWorld;
 use crate::input::arguments::{Access, Phase};
@@ -77,6 +80,41 @@ pub struct Context<'a> {
     pub phase: Option<Phase>,
     /// False for `plan`.
     pub is_run: bool,
+    /// Which operations run.
+    pub scope: Scope,
+}
+
+/// Which of a family's operations a run includes.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Scope {
+    /// Those of its phase, or the repairs on a schedule.
+    Usual,
+    /// The rolling restart counts as a repair.
+    HealingRestarts,
+    /// Also the repair that Helm runs leave out: reopening a master that may have been closed by hand.
+    Reconcile,
+    /// Only the rebalancing of queue leaders.
+    Rebalance,
+}
+
+impl Scope {
+    fn apply<S: Step>(self, mut work: Work<S>) -> Work<S> {
+        match self {
+            Self::Usual => {}
+            Self::HealingRestarts => work.repairs.extend(
+                work.operations
+                    .extract_if(.., |operation| operation.name().starts_with("restart_")),
+            ),
+            Self::Reconcile => work.operations.extend(
+                work.repairs
+                    .extract_if(.., |repair| repair.name() == "reopen_brokers"),
+            ),
+            Self::Rebalance => work
+                .operations
+                .retain(|operation| operation.name() == "rebalance_leaders"),
+        }
+        work
+    }
 }
 
 impl Context<'_> {
@@ -94,7 +132,8 @@ impl Context<'_> {
         let store = |client| Store::new(client, full_name);
         let mut world = RealWorld::connect(self.clock, namespace, store, adapter)?;
         world.log_saver = Some(LogSaver::new(full_name, self.access.credentials.as_deref()));
-        Ok(Box::new((world, work)))
+        let scope = self.scope;
+        Ok(Box::new((world, move |phase| scope.apply(work(phase)))))
     }
 }
 
@@ -144,6 +183,9 @@ pub trait Release {
             "name a release that has servers",
         ))
     }
+
+    /// The servers as switchover and rebuild use them.
+    fn members(&self, access: &Access) -> Result<Rc<dyn Servers>, Failure>;
 
     /// Reads the credentials and connects to Kubernetes.
     fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure>;

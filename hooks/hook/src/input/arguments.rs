@@ -36,6 +36,34 @@ pub struct Named {
     pub namespace: Option<String>,
 }
 
+/// What a user has asked the post-upgrade Job for, instead of reconciling.
+#[derive(Args, Debug)]
+pub struct Requested {
+    /// The action
+    #[arg(long, value_enum, hide = true)]
+    pub action: Option<Action>,
+    /// Its pod
+    #[arg(
+        long,
+        hide = true,
+        requires = "action",
+        required_if_eq("action", "rebuild")
+    )]
+    pub pod: Option<String>,
+    /// The UID of the PVC that a rebuild discards
+    #[arg(long, hide = true, required_if_eq("action", "rebuild"))]
+    pub claim: Option<String>,
+}
+
+/// The actions that have stages of their own.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
+pub enum Action {
+    Reconcile,
+    Switchover,
+    Rebalance,
+    Rebuild,
+}
+
 /// When Helm runs an operation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum Phase {

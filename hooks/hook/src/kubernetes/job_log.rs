@@ -12,7 +12,7 @@ use crate::output::log;
 /// Follows a Job until it ends.
 pub async fn follow(client: &Client, job: &str) -> Result<Exit, Failure> {
     log::complain(&format!("started Job {job}"));
-    let (mut printed, mut reason, mut errors) = (0, String::new(), 0);
+    let (mut printed, mut reason, mut errors) = (String::new(), String::new(), 0);
     loop {
         tokio::time::sleep(Duration::from_secs(1)).await;
         let run = client.job_run(job).await;
@@ -29,25 +29,28 @@ pub async fn follow(client: &Client, job: &str) -> Result<Exit, Failure> {
                 reason = why;
             }
             Ok(Run::Started { log, exit_code }) => {
-                for line in log.lines().skip(printed) {
-                    log::say(line);
-                    printed += 1;
+                // A retry has a log of its own.
+                let news = log.strip_prefix(printed.as_str()).unwrap_or(&log);
+                news.lines().for_each(log::say);
+                printed = log;
+                let known = [
+                    Exit::Done,
+                    Exit::Failed,
+                    Exit::Refused,
+                    Exit::Stuck,
+                    Exit::Unwound,
+                    Exit::Superseded,
+                    Exit::Usage,
+                    Exit::Bug,
+                ];
+                if let Some(exit) = known
+                    .into_iter()
+                    .find(|exit| Some(exit.code()) == exit_code)
+                {
+                    return Ok(exit);
                 }
-                if let Some(code) = exit_code {
-                    let known = [
-                        Exit::Done,
-                        Exit::Failed,
-                        Exit::Refused,
-                        Exit::Stuck,
-                        Exit::Unwound,
-                        Exit::Superseded,
-                        Exit::Usage,
-                        Exit::Bug,
-                    ];
-                    return Ok(known
-                        .into_iter()
-                        .find(|exit| exit.code() == code)
-                        .unwrap_or(Exit::Crash));
+                if exit_code.is_some() && !client.job_unfinished(job).await? {
+                    return Ok(Exit::Crash);
                 }
             }
             Ok(Run::Pending(_)) | Err(_) => {}

@@ -17,7 +17,7 @@ use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
 use midships_operations_guards::checks::{foreign_services, rename};
 use midships_operations_guards::objects::{Object, REVISION, reference};
-use midships_operations_guards::steps::{Command, Kind};
+use midships_operations_guards::steps::{Command, Kind, RESIZE_REFUSED, Target};
 use midships_operations_guards::{Guard, Rollout, Scope, Snapshot, Stage};
 use serde_json::{Value, json};
 
@@ -197,6 +197,9 @@ pub fn run(
         rollout.desired.full_name.clone()
     };
     let store = |client| Store::new(client, &name).section(GUARD_JOURNAL);
+    if stage == Stage::Resize && start.outdated().next().is_none() {
+        return Ok(());
+    }
     let is_needed = with_client(namespace, async |client| {
         let has_steps = !guard
             .steps(&read(client, &rollout.scope()).await?)
@@ -234,6 +237,38 @@ pub fn run(
     execution.supervise(world, |world, identity| {
         runner::run(world, &guard, identity)
     })
+}
+
+/// Kubernetes refuses a resize before version 1.33, if it changes the `QoS` class, and if it exceeds a quota.
+async fn resize(client: &Client, target: &Target) -> Result<(), Error> {
+    let containers: Vec<_> = target
+        .resources
+        .iter()
+        .map(|(name, resources)| json!({"name": name, "resources": resources}))
+        .collect();
+    let pods = client.objects(dynamic::Kind::POD);
+    match pods
+        .patch_subresource(
+            &target.name,
+            "resize",
+            json!({"metadata": {"uid": target.uid}, "spec": {"containers": containers}}),
+        )
+        .await
+    {
+        Err(
+            error @ Error::Refused {
+                code: 400 | 403..=405 | 422,
+                ..
+            },
+        ) => {
+            log::note(&format!(
+                "pod {} cannot be resized in place, so it is restarted: {error}",
+                target.name
+            ));
+            pods.patch(&target.name, json!({"metadata": {"uid": target.uid, "annotations": {RESIZE_REFUSED: target.labels.get(REVISION)}}})).await
+        }
+        resized => resized,
+    }
 }
 
 struct Guards;
@@ -277,6 +312,7 @@ impl Adapter for Guards {
                     .delete(&json!({"metadata": {"name": target.name, "uid": target.uid}}))
                     .await
             }
+            Command::Resize(target) => resize(client, target).await,
             Command::Edit(target) => {
                 let mut metadata = json!({"uid": target.uid, "labels": target.labels, "annotations": target.annotations});
                 if let Some(owners) = &target.owners {

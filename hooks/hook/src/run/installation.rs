@@ -172,6 +172,14 @@ impl Installation {
         self.lacks_store && self.live.sets.is_empty()
     }
 
+    /// Before the apply, whether the applied revision is stopped.
+    pub fn was_stopped(&self) -> bool {
+        self.rollout
+            .applied
+            .as_ref()
+            .is_some_and(|applied| applied.rendering.is_stopped())
+    }
+
     /// Checks the credentials Secret mounted at `directory`, and returns a warning if there is one.
     ///
     /// # Errors

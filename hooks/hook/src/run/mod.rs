@@ -1,11 +1,13 @@
 //! `run`: the work of a hook Job.
 
+mod actions;
 mod components;
 mod connection_secret;
 mod guards;
 mod installation;
 mod probe;
 mod stages;
+mod stop;
 mod zones;
 
 pub use self::stages::run;

@@ -5,16 +5,17 @@ use midships_client_kubernetes::{Client, Reason, Store, degradation};
 use midships_engine::journal::hash;
 use midships_engine::remedy::Remedy::Reapply;
 use midships_operations_guards::{Rollout, Snapshot, Stage as Guard, undrained};
+use midships_operations_members::Request;
 
 use super::connection_secret::{self, Stage as Secret};
 use super::installation::Installation;
-use super::{components, guards, probe, zones};
+use super::{actions, components, guards, probe, stop, zones};
 use crate::engine::execution::Execution;
 use crate::engine::reporter::Reporter;
 use crate::engine::session::Session;
 use crate::engine::succession::Trigger;
-use crate::families::registration::{Context, Release};
-use crate::input::arguments::{Access, Phase, Source};
+use crate::families::registration::{Context, Release, Scope};
+use crate::input::arguments::{Access, Action, Phase, Requested, Source};
 use crate::input::desired::{File, is_offline};
 use crate::input::late_secrets;
 use crate::kubernetes::admission;
@@ -82,6 +83,7 @@ const POST_UPGRADE: &[Stage] = &[
     |run| run.connection_secret(Secret::Pending),
     preflight,
     check_replacements,
+    |run| run.guard(Guard::Resize),
     |run| run.guard(Guard::Prepare),
     operate,
     |run| run.connection_secret(Secret::Applied),
@@ -95,6 +97,40 @@ const POST_UPGRADE: &[Stage] = &[
     check_zones,
 ];
 
+/// Before `stopped` is applied to a running release.
+const PRE_STOP: &[Stage] = &[
+    own_hook_objects,
+    protect,
+    check_rendering,
+    check_stopped_changes,
+    check_credentials,
+    require_no_plan,
+    |run| run.act(Request::Stop),
+];
+
+/// Before any upgrade of a stopped release, including the one that starts it.
+const PRE_UPGRADE_STOPPED: &[Stage] = &[
+    own_hook_objects,
+    protect,
+    check_rendering,
+    check_stopped_changes,
+    |_| done("the release is stopped, so no server is checked"),
+];
+
+/// After `stopped` is applied.
+const POST_STOP: &[Stage] = &[
+    own_hook_objects,
+    |run| {
+        run.request(
+            |_| true,
+            async |client, rollout, _| stop::wait(client, &rollout.desired.full_name).await,
+        )
+    },
+    record_success,
+    record_reconciled,
+    |_| done("the release is stopped, and its volumes are kept"),
+];
+
 /// Self-healing, whose `operate` runs only the family's repairs.
 const SCHEDULE: &[Stage] = &[
     protect,
@@ -104,13 +140,38 @@ const SCHEDULE: &[Stage] = &[
     |run| run.connection_secret(Secret::Pending),
 ];
 
+/// `switchover`.
+const SWITCHOVER: &[Stage] = &[check_credentials, require_no_plan, |run| {
+    run.act(Request::Switchover(run.requested.pod.clone()))
+}];
+
+/// `rebalance`, whose `operate` runs only that operation.
+const REBALANCE: &[Stage] = &[check_credentials, require_no_plan, operate];
+
+/// `rebuild`. The family's own operations refill the member, as they do after any lost volume.
+const REBUILD: &[Stage] = &[
+    check_credentials,
+    |run| {
+        run.act(Request::Discard(
+            run.requested.pod.clone().unwrap_or_default(),
+            run.requested.claim.clone().unwrap_or_default(),
+        ))
+    },
+    operate,
+    |run| {
+        run.act(Request::Refill(
+            run.requested.pod.clone().unwrap_or_default(),
+        ))
+    },
+];
+
 /// A topic transfer, which has no servers of its own, and the pre-delete hook.
 const OPERATION: &[Stage] = &[await_secrets, operate];
 
 /// Runs one phase for a release.
-pub fn run(phase: Phase, source: &Source) -> Exit {
+pub fn run(phase: Phase, source: &Source, requested: &Requested) -> Exit {
     let clock = Clock::start();
-    let run = match Run::start(phase, source, clock) {
+    let run = match Run::start(phase, source, requested, clock) {
         Ok(run) => run,
         Err(failure) => return failure.conclude(clock, None),
     };
@@ -132,6 +193,7 @@ pub fn run(phase: Phase, source: &Source) -> Exit {
 struct Run<'a> {
     phase: Phase,
     access: &'a Access,
+    requested: &'a Requested,
     clock: Clock,
     file: File,
     /// The hash of `desired.json` when the run started. A later apply updates the mounted file.
@@ -142,7 +204,12 @@ struct Run<'a> {
 }
 
 impl<'a> Run<'a> {
-    fn start(phase: Phase, source: &'a Source, clock: Clock) -> Result<Self, Failure> {
+    fn start(
+        phase: Phase,
+        source: &'a Source,
+        requested: &'a Requested,
+        clock: Clock,
+    ) -> Result<Self, Failure> {
         let mut file = File::read(&source.desired)?;
         let digest = hash(&std::fs::read_to_string(&source.desired).unwrap_or_default());
         let release = families::release(&file)?;
@@ -158,6 +225,7 @@ impl<'a> Run<'a> {
         Ok(Self {
             phase,
             access: &source.access,
+            requested,
             clock,
             file,
             digest,
@@ -174,8 +242,16 @@ impl<'a> Run<'a> {
         };
         match (&self.installation, self.phase) {
             (None, _) => OPERATION,
+            (_, Phase::After) if self.file.rendering.is_stopped() => POST_STOP,
             _ if self.is_scheduled() => SCHEDULE,
+            _ if self.requested.action == Some(Action::Switchover) => SWITCHOVER,
+            _ if self.requested.action == Some(Action::Rebalance) => REBALANCE,
+            _ if self.requested.action == Some(Action::Rebuild) => REBUILD,
             (Some(installation), _) if installation.is_new() => PRE_INSTALL,
+            (Some(installation), Phase::Before) if installation.was_stopped() => {
+                PRE_UPGRADE_STOPPED
+            }
+            (_, Phase::Before) if self.file.rendering.is_stopped() => PRE_STOP,
             (_, Phase::Before) if lacks_secret() => PRE_UPGRADE_WITHOUT_SECRET,
             (_, Phase::Before) => PRE_UPGRADE,
             _ => POST_UPGRADE,
@@ -250,6 +326,48 @@ impl<'a> Run<'a> {
             access: self.access,
             phase: Some(phase),
             is_run: true,
+            scope: self.scope()?,
+        })
+    }
+
+    fn scope(&self) -> Result<Scope, Failure> {
+        match self.requested.action {
+            Some(Action::Rebalance) => return Ok(Scope::Rebalance),
+            Some(Action::Reconcile) => return Ok(Scope::Reconcile),
+            _ => {}
+        }
+        let Some(Installation { rollout, .. }) =
+            self.when(|it| self.is_scheduled() && it.rollout.rendering.heals_restarts())
+        else {
+            return Ok(Scope::Usual);
+        };
+        let desired = &rollout.desired;
+        let family = midships_questions_releases::families::of_chart(&desired.chart);
+        let loses_data = family.is_none_or(|family| {
+            (family.restart_refusal)(&desired.chart, &desired.values).is_some()
+        });
+        // Pods that are outdated because of values whose hooks were skipped have passed none of the checks.
+        with_client(&desired.namespace, async |client| {
+            let mut store = Store::new(client.clone(), &desired.full_name);
+            let is_reconciled = store.read_lease().await.is_ok()
+                && store.lease_mark(degradation::RECONCILED) == Some(&self.digest);
+            Ok(if is_reconciled && !loses_data {
+                Scope::HealingRestarts
+            } else {
+                Scope::Usual
+            })
+        })
+    }
+
+    fn act(&self, request: Request) -> Result<(), Failure> {
+        self.when(|_| true).map_or(Ok(()), |it| {
+            actions::run(
+                request,
+                &it.rollout.desired,
+                self.release.members(self.access)?,
+                self.access.credentials.as_deref(),
+                &self.execution(),
+            )
         })
     }
 
@@ -346,6 +464,21 @@ fn check_credentials(run: &Run<'_>) -> Result<(), Failure> {
     }
     admission::wait(&run.release.addresses());
     Ok(())
+}
+
+fn require_no_plan(run: &Run<'_>) -> Result<(), Failure> {
+    run.request(
+        |_| true,
+        async |client, rollout, _| {
+            actions::require_no_plan(client, &rollout.desired.full_name).await
+        },
+    )
+}
+
+fn check_stopped_changes(run: &Run<'_>) -> Result<(), Failure> {
+    run.when(|_| true).map_or(Ok(()), |it| {
+        Ok(stop::check_changes(&it.changes()?, it.was_stopped())?)
+    })
 }
 
 fn preflight(run: &Run<'_>) -> Result<(), Failure> {

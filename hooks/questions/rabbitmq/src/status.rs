@@ -134,8 +134,9 @@ impl Poll {
             name: name.to_owned(),
             state: match view {
                 _ if !node.running => "down",
+                // Maintenance mode can suspend the management listener too.
+                _ if node.being_drained => "maintenance",
                 None => "unreachable",
-                Some(_) if node.being_drained => "maintenance",
                 Some(_) => "running",
             },
             version: view.map(|view| view.overview.rabbitmq_version.clone()),

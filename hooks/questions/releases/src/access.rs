@@ -27,6 +27,10 @@ pub struct Access {
     places: Places,
 }
 
+// The released type had both traits. The Kubernetes client in `places` only sends requests, so a panic leaves no state half-changed.
+impl std::panic::UnwindSafe for Access {}
+impl std::panic::RefUnwindSafe for Access {}
+
 impl Access {
     pub(crate) async fn read(
         api: &impl Api,

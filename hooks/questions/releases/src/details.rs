@@ -225,6 +225,30 @@ pub async fn desired(api: &impl Api, place: &Place) -> Result<Desired<Value>> {
     desired_of(standing(&maps_of(api, place).await?, place)?)
 }
 
+/// Whether the values have stopped a release.
+pub(crate) async fn is_stopped(api: &impl Api, place: &Place) -> Result<bool> {
+    Ok(says_stopped(standing(&maps_of(api, place).await?, place)?))
+}
+
+/// Whether the applied `ConfigMap` is that of a stopped release.
+pub(crate) fn says_stopped(applied: &ConfigMap) -> bool {
+    part_of::<Value>(applied, "manifest.json")
+        .is_some_and(|manifest| manifest["values"]["stopped"] == true)
+}
+
+/// Whether the chart and its hook image are of version 0.3.0 or later. A tag that names no version counts as current.
+pub(crate) fn has_current_hook(desired: &Desired<Value>) -> bool {
+    let is_old = |version: &str| {
+        ["0.1.", "0.2."]
+            .iter()
+            .any(|old| version.trim_start_matches('v').starts_with(old))
+    };
+    !is_old(&desired.chart_version)
+        && !desired.values["hook"]["image"]["tag"]
+            .as_str()
+            .is_some_and(is_old)
+}
+
 /// The pods of a release.
 ///
 /// # Errors

@@ -18,6 +18,7 @@ mod workloads;
 
 use std::time::Duration;
 
+use self::catalog::Kind;
 pub use self::catalog::Severity;
 use self::finding::SERVERS;
 pub use self::finding::{Diagnosis, Finding};
@@ -56,7 +57,10 @@ pub async fn examine_to(api: &impl Api, place: &Place, depth: Depth) -> Result<D
     let mut found = Diagnosis::default();
     let seen = Box::pin(Observation::read(api, place, &mut found)).await?;
     examine_objects(&seen, &mut found);
-    if depth > Depth::Objects && families::of_chart(&seen.desired.chart).is_some() {
+    if depth > Depth::Objects
+        && !seen.is_stopped
+        && families::of_chart(&seen.desired.chart).is_some()
+    {
         let client = api
             .client(&place.namespace)
             .filter(|_| depth == Depth::Everything);
@@ -71,6 +75,14 @@ pub async fn examine_to(api: &impl Api, place: &Place, depth: Depth) -> Result<D
 fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
     (found.namespace, found.release) = (seen.desired.namespace.clone(), seen.reference());
     let is_operating = rollout::examine(seen, found);
+    if seen.is_stopped {
+        found.add(
+            Kind::Stopped,
+            "the value stopped is true",
+            seen.set_value("Start the release.", "stopped", "false"),
+        );
+        return;
+    }
     workloads::examine(seen, is_operating, found);
     upkeep::examine(seen, found);
 }

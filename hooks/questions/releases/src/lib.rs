@@ -1,9 +1,10 @@
-//! Answers questions about releases of this project's charts, from what objects of their cluster and their own servers say: nothing is
-//! changed.
+//! Answers questions about releases of this project's charts, from what objects of their cluster and their own servers say. Only
+//! [`actions`] changes anything.
 //!
 //! Each question asks through [`Api`], which brings the rights: those of a person on a terminal, or of whoever calls the console.
 
 pub mod access;
+pub mod actions;
 pub mod api;
 pub mod backup_jobs;
 pub mod details;

@@ -291,6 +291,21 @@ fn worst(jobs: &[Job]) -> BTreeMap<Key, Health> {
 /// Self-healing Jobs also run on healthy releases, so a running one is ignored. Kubernetes keeps a failed one after later runs succeed,
 /// so it counts only while it is the latest result.
 pub(crate) fn job_health(full_name: &str, jobs: &[&Job]) -> Option<Health> {
+    // A refused action has changed nothing, and an unfinished one shows as an open plan.
+    let is_action = |job: &Job| {
+        let containers = job
+            .spec
+            .iter()
+            .filter_map(|spec| spec.template.spec.as_ref())
+            .flat_map(|pod| &pod.containers);
+        containers
+            .flat_map(|container| container.args.iter().flatten())
+            .any(|argument| argument.starts_with("--action=") && argument != "--action=reconcile")
+    };
+    let jobs: Vec<_> = jobs
+        .iter()
+        .filter(|job| state_of(job) == JobState::Running || !is_action(job))
+        .collect();
     let has_unscheduled = |state| {
         jobs.iter()
             .any(|job| state_of(job) == state && !is_scheduled_job(full_name, job_name(job)))

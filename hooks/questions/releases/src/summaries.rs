@@ -7,9 +7,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::api::{Api, Place};
+use crate::details::is_stopped;
 use crate::doctor::{Depth, Diagnosis, Severity, examine_to};
 use crate::families;
-use crate::releases::{Health, Release, Releases, Unknown};
+use crate::releases::{Health, Ready, Release, Releases, Unknown};
 
 /// The longest list whose servers are queried by default.
 const SHORT_LIST: usize = 16;
@@ -38,13 +39,45 @@ pub enum Source {
     Servers,
 }
 
+/// [`Health`] with the states that it lacks.
+#[derive(Clone, Copy, Debug, Eq, JsonSchema, PartialEq, Serialize)]
+#[non_exhaustive]
+pub enum State {
+    /// The value `stopped` is true, and no pod is wanted.
+    Stopped,
+    /// The health of a release that is meant to run.
+    #[serde(untagged)]
+    Started(Health),
+}
+
+impl std::fmt::Display for State {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Stopped => formatter.write_str("Stopped"),
+            Self::Started(health) => write!(formatter, "{health:?}"),
+        }
+    }
+}
+
 /// A release and its health.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+// Generated API clients know it by its released name.
+#[schemars(rename = "Release")]
 #[non_exhaustive]
 pub struct Summary {
-    /// The release.
-    #[serde(flatten)]
-    pub release: Release,
+    /// Its namespace.
+    pub namespace: String,
+    /// The name of the Helm release.
+    pub name: String,
+    /// The prefix of its objects' names.
+    pub full_name: String,
+    /// The built-in chart that it is based on.
+    pub chart: String,
+    /// Its health.
+    pub health: State,
+    /// How many pods are ready; null if the workloads could not be read.
+    pub pods: Option<Ready>,
     /// What the health is based on.
     pub source: Source,
     /// What is wrong; null if the release is serving.
@@ -55,6 +88,7 @@ pub struct Summary {
 
 /// The releases that the caller can read.
 #[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
+#[schemars(rename = "Releases")]
 #[non_exhaustive]
 pub struct Summaries {
     /// Sorted by namespace and name.
@@ -87,7 +121,12 @@ impl Summary {
             .filter(|worst| worst.severity != Severity::Notice)
             .map(|worst| worst.title);
         Self {
-            release,
+            namespace: release.namespace,
+            name: release.name,
+            full_name: release.full_name,
+            chart: release.chart,
+            health: State::Started(release.health),
+            pods: release.pods,
             source: if diagnosis.is_some_and(|diagnosis| diagnosis.has_queried_servers) {
                 Source::Servers
             } else {
@@ -112,6 +151,15 @@ pub async fn summarize(api: &impl Api, listed: Releases, check: Check) -> Summar
             namespace: release.namespace.clone(),
             full_name: release.full_name.clone(),
         };
+        let has_no_pods =
+            release.health == Health::Degraded && release.pods.is_some_and(|pods| pods.wanted == 0);
+        if has_no_pods && is_stopped(api, &place).await.is_ok_and(|it| it) {
+            return Summary {
+                health: State::Stopped,
+                cause: None,
+                ..Summary::of(release, None)
+            };
+        }
         let mut diagnosis = None;
         if is_checked && families::of_chart(&release.chart).is_some() {
             let limit = if check == Check::IfFast {

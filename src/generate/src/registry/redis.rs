@@ -74,7 +74,10 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/server.yaml",
         "templates/service-account.yaml",
     ),
-    read_by_the_hook: &["takeover.authentication.username"],
+    read_by_the_hook: &[
+        "persistence.storage.onScaleIn",
+        "takeover.authentication.username",
+    ],
     facts,
 };
 

@@ -152,7 +152,8 @@ fn a_cluster_has_a_stateful_set_for_each_shard_and_its_jobs_may_evict_any_server
     assert_eq!(rendered.matches("kind: StatefulSet").count(), 4);
     assert_eq!(rendered.matches("\n  replicas: 3\n").count(), 4);
     let last = "- orders-redis-cluster-shard-63-4\n";
-    assert_eq!(rendered.matches(last).count(), 2);
+    // Both Roles may evict it and save its log.
+    assert_eq!(rendered.matches(last).count(), 4);
     assert!(rendered.contains("\n    orders-redis-cluster-shard-3-2\n"));
     // Volumes of servers that stay grow, and no others.
     assert!(rendered.contains("- data-orders-redis-cluster-shard-3-2\n"));

@@ -260,3 +260,41 @@ fn log_files_restart_the_servers_and_each_takes_a_quarter_of_the_size() {
         assert!(json!(on).to_string().contains(expected), "{}", model.chart);
     }
 }
+
+#[test]
+#[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
+fn a_stop_removes_only_pods_and_is_no_scale_in() {
+    let (root, program) = (checkout(), &helms()[0]);
+    for model in server_charts() {
+        let mut values = all_workloads(model);
+        values["selfHealing"] = json!({"enabled": true});
+        values["alerts"] = json!({"enabled": true});
+        if model.chart != "rocketmq" {
+            values["persistence"]["storage"]["onScaleIn"] = json!("Delete");
+            values["persistence"]["storage"]["onUninstall"] = json!("Delete");
+        }
+        let running = render(model.chart, program, root.path(), &values.to_string());
+        values["stopped"] = json!(true);
+        let stopped = render(model.chart, program, root.path(), &values.to_string());
+        assert_eq!(templates(&stopped), templates(&running));
+        assert_eq!(
+            stored(&stopped, "desired.json"),
+            stored(&running, "desired.json")
+        );
+        assert_eq!(stopped.len(), running.len());
+        for object in &stopped {
+            let spec = &object["spec"];
+            match object["kind"].as_str().unwrap() {
+                "StatefulSet" | "Deployment" => assert_eq!(spec["replicas"], 0),
+                "CronJob" => assert_eq!(spec["suspend"], true),
+                _ => {}
+            }
+            assert_ne!(
+                spec["persistentVolumeClaimRetentionPolicy"]["whenScaled"],
+                "Delete"
+            );
+        }
+        let has_alerts = |objects| json!(objects).to_string().contains("OperationFailed");
+        assert!(has_alerts(&running) && !has_alerts(&stopped));
+    }
+}

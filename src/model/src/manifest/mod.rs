@@ -8,6 +8,7 @@ mod egress;
 mod fields;
 mod kubernetes;
 mod log_files;
+mod operating;
 mod servers;
 mod services;
 
@@ -20,6 +21,7 @@ use self::alerts::{CertificateThresholds, Robots};
 use self::egress::{OperationPolicy, Policy};
 use self::fields::{OtherResources, PodAdditions, Root, Security, ServerChecks};
 use self::log_files::LogFilesRoot;
+use self::operating::{HealingRestarts, Resize, Stop};
 use self::servers::{EnvironmentSources, Liveness, Readiness, ServerRoot};
 use crate::fields::quantity::BYTES_OR_ZERO_PATTERN;
 
@@ -68,6 +70,7 @@ impl Extension {
                 Self::of::<Root>("imagePullSecrets"),
                 Self::of::<OperationPolicy>("target"),
                 Self::of::<ServerChecks>("selfHealing"),
+                Self::of::<Stop>("selfHealing"),
                 Self::of::<ServerRoot>("imagePullSecrets").only(has_servers),
                 // RocketMQ always writes log files.
                 Self::of::<LogFilesRoot>("imagePullSecrets")
@@ -75,6 +78,10 @@ impl Extension {
             ],
             "alerts" => vec![Self::of::<Robots>("webhook")],
             "thresholds" => vec![Self::of::<CertificateThresholds>("backupAgeHours")],
+            "selfHealing" => vec![Self::of::<HealingRestarts>("schedule")],
+            "server" => {
+                vec![Self::of::<Resize>("resources").only(|chart| chart.starts_with("redis"))]
+            }
             "networkPolicy" => vec![Self::of::<Policy>("enabled")],
             "hook" => vec![Self::of::<Security>("tolerations")],
             "pod" => vec![

@@ -130,8 +130,8 @@ fn reworded(schema: &mut Schema) {
         ),
         (
             "persistence.storage.onScaleIn",
-            "Whether to keep the PVC if the StatefulSet is scaled to zero (`whenScaled`).",
-            "StatefulSet 缩容到零时是否保留 PVC（whenScaled）。",
+            "Has no effect: a standalone server does not scale in, and a stop keeps its PVC.",
+            "不起作用：单机服务器不会缩容，停止时也会保留 PVC。",
         ),
     ];
     for (path, english, chinese) in texts {

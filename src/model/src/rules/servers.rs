@@ -188,6 +188,52 @@ const ROCKETMQ_ENV_FROM: Rule<Value> = json_rule!(ENV_FROM_HAS_ONE_SOURCE.with(
     )],
 ));
 
+/// `$volatile` is the condition that a stop loses data, `$related` its fields, and `$example` values that meet it.
+macro_rules! stop_keeps_data {
+    ($volatile:expr, $related:expr, $example:literal) => {
+        json_rule!(Spec {
+            id: "stop-keeps-data",
+            allowed: "true only if the data is on volumes that outlive the pods",
+            hint: "keep the release running, or set allowDataLossOnStop to true to start empty later",
+            check: reject(is_set("stopped"))
+                .when(&[is_set("stopped"), is_set("allowDataLossOnStop").not(), $volatile])
+                .because($related),
+            sections: &[""],
+            examples: &[
+                accepted(r#"{"stopped":true}"#),
+                accepted(concat!(r#"{"stopped":true,"allowDataLossOnStop":true,"#, $example, "}")),
+                refused(concat!(r#"{"stopped":true,"#, $example, "}"), &["stopped"]),
+            ],
+        })
+    };
+}
+
+const IS_EMPTY_DIR: Bool = text("persistence.storage.mode").is("EmptyDir");
+const IS_VOLATILE: Bool = any(&[IS_EMPTY_DIR, text("persistence.mode").is("None")]);
+const REDIS_STOP: Rule<Value> = stop_keeps_data!(
+    IS_VOLATILE,
+    &["persistence.mode", "persistence.storage.mode"],
+    r#""persistence":{"mode":"None","storage":{"mode":"EmptyDir"}}"#
+);
+const CLUSTER_STOP: Rule<Value> = stop_keeps_data!(
+    IS_VOLATILE,
+    &["persistence.mode", "persistence.storage.mode"],
+    r#""persistence":{"mode":"None"}"#
+);
+const RABBITMQ_STOP: Rule<Value> = stop_keeps_data!(
+    IS_EMPTY_DIR,
+    &["persistence.storage.mode"],
+    r#""replicas":1,"persistence":{"storage":{"mode":"EmptyDir"}}"#
+);
+const ROCKETMQ_STOP: Rule<Value> = stop_keeps_data!(
+    all(&[
+        is_set("brokers.enabled"),
+        text("brokers.storage.mode").is("EmptyDir")
+    ]),
+    &["brokers.storage.mode"],
+    r#""brokers":{"storage":{"mode":"EmptyDir"}}"#
+);
+
 /// The rules of a chart.
 pub(crate) fn of_chart(chart: &str) -> Vec<Rule<Value>> {
     let mut rules: Vec<Rule<Value>> = match chart {
@@ -210,5 +256,11 @@ pub(crate) fn of_chart(chart: &str) -> Vec<Rule<Value>> {
         _ => return Vec::new(),
     };
     rules.push(SERVICE_ACCOUNT_IS_FREE);
+    rules.push(match chart {
+        "rabbitmq" => RABBITMQ_STOP,
+        "rocketmq" => ROCKETMQ_STOP,
+        "redis-cluster" => CLUSTER_STOP,
+        _ => REDIS_STOP,
+    });
     rules
 }

@@ -7,6 +7,7 @@ mod check;
 mod credentials;
 mod declaration;
 mod loss;
+mod members;
 mod migration;
 mod nodes;
 mod queries;

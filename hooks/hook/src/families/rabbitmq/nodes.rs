@@ -55,7 +55,7 @@ pub async fn report(client: &Client, names: &Names, ordinal: u32) -> Result<Repo
 pub struct Nodes {
     pub full_name: String,
     pub names: Names,
-    reader: Client,
+    pub reader: Client,
     writer: Client,
     credentials: Credentials,
 }

@@ -1,5 +1,7 @@
 //! What `run`, `plan` and `backup` need to know about a RabbitMQ release.
 
+use std::rc::Rc;
+
 use midships_engine::runner::Surveys;
 use midships_engine::step::{Operation, Problem};
 use midships_model::rabbitmq;
@@ -10,12 +12,14 @@ use midships_operations_rabbitmq::steps::RabbitmqStep;
 
 use super::adapter::Rabbitmq;
 use super::credentials::{self, Credentials};
+use super::members::RabbitmqMembers;
 use super::nodes::Nodes;
 use super::{backup, migration, tls};
 use crate::backup::subject::Subject;
 use crate::engine::adapter::Work;
+use crate::engine::members::Servers;
 use crate::engine::session::Session;
-use crate::families::registration::{Context, Release};
+use crate::families::registration::{Context, Release, Scope};
 use crate::input::arguments::{Access, Phase};
 use crate::input::late_secrets;
 use crate::kubernetes::connection::block_on;
@@ -95,7 +99,21 @@ impl Release for RabbitmqRelease {
         backup::subject(&self.file, access)
     }
 
-    fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
+    fn members(&self, access: &Access) -> Result<Rc<dyn Servers>, Failure> {
+        let nodes = self.nodes(Credentials::read(
+            &self.file,
+            credentials::directory(access),
+            true,
+        )?)?;
+        Ok(Rc::new(RabbitmqMembers {
+            names: nodes.names,
+            replicas: self.file.values.replicas,
+            client: nodes.reader,
+        }))
+    }
+
+    fn connect(mut self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {
+        self.file.values.queues.rebalance |= context.scope == Scope::Rebalance;
         let file = &self.file;
         let is_before = context.phase == Some(Phase::Before);
         if self.creates_secrets

@@ -6,6 +6,7 @@ mod arguments;
 pub mod backup;
 mod check;
 mod credentials;
+mod members;
 mod preflight;
 mod queries;
 mod release;

@@ -1,5 +1,7 @@
 //! What `run`, `plan` and `backup` need to know about a Redis release.
 
+use std::rc::Rc;
+
 use midships_engine::runner::Surveys;
 use midships_engine::step::Problem;
 use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY, PREVIOUS_PREFIX};
@@ -9,9 +11,11 @@ use midships_operations_redis::{Desired, Shown, release};
 use serde_json::Value;
 
 use super::adapter::Redis;
+use super::members::RedisMembers;
 use super::{backup, credentials, preflight, source, tls};
 use crate::backup::subject::Subject;
 use crate::engine::adapter::Work;
+use crate::engine::members::Servers;
 use crate::engine::session::Session;
 use crate::families::registration::{Context, Release};
 use crate::input::arguments::Access;
@@ -83,6 +87,13 @@ impl Release for Desired {
 
     fn backup_subject(&self, access: &Access) -> Result<Subject, Problem> {
         backup::subject(self, access)
+    }
+
+    fn members(&self, access: &Access) -> Result<Rc<dyn Servers>, Failure> {
+        Ok(Rc::new(RedisMembers {
+            desired: self.clone(),
+            client: credentials::client(access)?,
+        }))
     }
 
     fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {

@@ -5,6 +5,7 @@ mod arguments;
 mod backup;
 mod check;
 mod credentials;
+mod members;
 mod preflight;
 mod queries;
 mod release;

@@ -1,5 +1,7 @@
 //! What `run`, `plan` and `backup` need to know about a RocketMQ release.
 
+use std::rc::Rc;
+
 use midships_engine::runner::Surveys;
 use midships_engine::step::Problem;
 use midships_model::rocketmq::access_control::{ACCESS_KEY, SECRET_KEY};
@@ -12,11 +14,13 @@ use midships_operations_rocketmq::{Desired, release};
 use serde_json::Value;
 
 use super::adapter::{Rocketmq, addresses};
+use super::members::RocketmqMembers;
 use super::restore::Restoring;
 use super::wanted::Wanted;
 use super::{backup, credentials, preflight, tls};
 use crate::backup::subject::Subject;
 use crate::engine::adapter::Work;
+use crate::engine::members::Servers;
 use crate::engine::session::Session;
 use crate::families::registration::{Context, Release};
 use crate::input::arguments::{Access, Phase, job_name};
@@ -96,6 +100,16 @@ impl Release for Wanted {
                 "name a rocketmq release",
             )),
         }
+    }
+
+    fn members(&self, access: &Access) -> Result<Rc<dyn Servers>, Failure> {
+        let Self::Rocketmq { file, revision } = self else {
+            return Err(Failure::Usage("a topic transfer has no members".to_owned()));
+        };
+        Ok(Rc::new(RocketmqMembers {
+            desired: Desired::of(file, *revision),
+            servers: of_rocketmq(self, access, false, true)?,
+        }))
     }
 
     fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure> {

@@ -101,6 +101,7 @@ kinds! {
     BackupSuspended,     "backup-suspended",     Warning,  Other,   "Backups are suspended",                "备份已暂停";
     BackupOld,           "backup-old",           Warning,  Other,   "There is no recent backup",            "没有近期备份";
     SingleNode,          "single-node",          Warning,  Other,   "All copies are on one node",           "所有副本位于同一节点";
+    Stopped,             "stopped",              Notice,   Other,   "The release is stopped",               "Release 已停止";
     OperationRunning,    "operation-running",    Notice,   Other,   "An operation is running",              "有操作正在运行";
     AgentOutdated,       "agent-outdated",       Notice,   Pending, "Pods run an older agent image",        "Pod 使用旧的 Agent 镜像";
     VersionUnmaintained, "version-unmaintained", Notice,   Other,   "The version is not maintained",        "该版本已不再维护";

@@ -15,7 +15,7 @@ use crate::api::{Refusal, Result};
 use crate::details::running_containers;
 
 const AT_ONCE: usize = 16;
-const TIMEOUT: Duration = Duration::from_secs(4);
+const TIMEOUT: Duration = Duration::from_secs(8);
 /// With less free space than this, in KiB, writes fail.
 const FULL: u64 = 1024;
 

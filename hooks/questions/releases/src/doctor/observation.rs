@@ -19,7 +19,7 @@ use crate::access::{TLS_SECRET, text};
 use crate::api::{Api, Objects, Place, Refusal, Result, get, labelled, list, path};
 use crate::details::{
     CLUSTER, component_of, desired_of, has_condition, maps_of, objects, pods_of,
-    running_containers, standing,
+    running_containers, says_stopped, standing,
 };
 
 /// How many unready pods are examined closely. The others usually have the same reason.
@@ -58,6 +58,7 @@ pub(super) struct Observation {
     pub desired: Desired<Value>,
     /// The hash of `desired.json`.
     pub digest: String,
+    pub is_stopped: bool,
     /// The Helm revision that rendered the applied manifests.
     pub revision: Option<u64>,
     /// The release's ConfigMaps of the hook, with its journal and lease.
@@ -118,6 +119,7 @@ impl Observation {
             hash(key("desired.json")),
             key("revision").trim().parse().ok(),
         );
+        let is_stopped = says_stopped(applied);
         maps.extend(
             [journal, lease]
                 .into_iter()
@@ -136,6 +138,7 @@ impl Observation {
             now: Timestamp::now(),
             desired,
             digest,
+            is_stopped,
             revision,
             maps,
             pods,

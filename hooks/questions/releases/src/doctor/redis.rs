@@ -306,12 +306,9 @@ fn masters(seen: &Observation, reports: &Reports, found: &mut Diagnosis) {
             );
         }
         Some(_) => {
-            for problem in reports
-                .topology
-                .problems
-                .iter()
-                .filter(|problem| problem.why.contains("cluster_state"))
-            {
+            for problem in reports.topology.problems.iter().filter(|problem| {
+                problem.why.contains("cluster_state") && seen.is_ready(&problem.object)
+            }) {
                 found.add(
                     Kind::QuorumLost,
                     problem,

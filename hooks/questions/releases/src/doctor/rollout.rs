@@ -8,8 +8,9 @@ use midships_client_kubernetes::{self as kubernetes, degradation};
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
+use crate::actions::ACTION_JOURNAL;
 use crate::backup_jobs::BackupAction;
-use crate::details::{JobState, PLAN, state_of};
+use crate::details::{JobState, PLAN, has_current_hook, state_of};
 use crate::families;
 use crate::operations::{self, Operations};
 use crate::releases::{Health, job_health};
@@ -66,6 +67,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
         );
     }
     plan(seen, &journal, found);
+    action(seen, found);
     helm(seen, found);
     if is_reconciled(seen) == Some(false)
         && ![Kind::OperationFailed, Kind::HelmFailed, Kind::HelmPending]
@@ -81,15 +83,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
 
 /// Whether a post-upgrade Job has succeeded with the applied values. Hooks before 0.3.0 do not record that.
 fn is_reconciled(seen: &Observation) -> Option<bool> {
-    let is_old = |version: &str| {
-        ["0.1.", "0.2."]
-            .iter()
-            .any(|old| version.trim_start_matches('v').starts_with(old))
-    };
-    if families::of_chart(&seen.desired.chart).is_none()
-        || is_old(&seen.desired.chart_version)
-        || is_old(seen.text("/hook/image/tag"))
-    {
+    if families::of_chart(&seen.desired.chart).is_none() || !has_current_hook(&seen.desired) {
         return None;
     }
     match seen.lease(degradation::RECONCILED) {
@@ -133,6 +127,37 @@ fn plan(seen: &Observation, journal: &Operations, found: &mut Diagnosis) {
         evidence,
         seen.reconcile("Remove the cause, then finish or undo the plan."),
     );
+}
+
+/// A switchover or rebuild has its own journal section, so that older hooks ignore its steps.
+fn action(seen: &Observation, found: &mut Diagnosis) {
+    let mut stored = operations::stored(seen.map("journal").cloned().unwrap_or_default());
+    let section = stored
+        .data
+        .into_iter()
+        .filter_map(|(key, text)| Some((key.strip_prefix(ACTION_JOURNAL)?.to_owned(), text)));
+    stored.data = section.collect();
+    let Some(open) = operations::told(&stored, None).open else {
+        return;
+    };
+    if let Some((goal, pod)) = open
+        .steps
+        .iter()
+        .find(|step| step.state != "holds")
+        .and_then(|step| step.name.split_once('/'))
+        && goal != "member_refilled"
+    {
+        let command = if open.operation == "switch_over" {
+            seen.cli("switchover", &format!("--to {pod}"))
+        } else {
+            seen.cli("status", "")
+        };
+        found.add(
+            Kind::PlanOpen,
+            format!("{} stopped at pod {pod}", open.operation),
+            Remedy::inspect("Repeat the action.", command),
+        );
+    }
 }
 
 fn helm(seen: &Observation, found: &mut Diagnosis) {

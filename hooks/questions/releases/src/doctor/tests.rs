@@ -47,6 +47,7 @@ fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) -> Observat
         now: "2030-01-10T00:00:00Z".parse().unwrap(),
         desired: typed(desired),
         digest: "new".to_owned(),
+        is_stopped: false,
         revision: Some(2),
         maps: vec![typed(
             json!({"metadata": {"name": format!("r-{chart}-operations")}, "data": {"epoch": "1", "reconciled": "new"}}),

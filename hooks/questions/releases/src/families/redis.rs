@@ -1,5 +1,7 @@
 //! Registers Redis and Valkey.
 
+use std::time::Duration;
+
 use midships_client_redis as redis;
 use midships_model::desired::Desired;
 use midships_model::redis::authentication::{PASSWORD_KEY, PREVIOUS_PASSWORD_KEY};
@@ -15,6 +17,12 @@ use crate::places::Places;
 
 /// How many bytes a connection to Redis or Valkey may bring. Whoever may make pods may have one answer in a server's place.
 const MOST_BYTES: u64 = 16 << 20;
+
+/// Connecting includes setting up a port-forward.
+const TIMEOUTS: redis::Timeouts = redis::Timeouts {
+    connect: Duration::from_secs(5),
+    answer: Duration::from_secs(4),
+};
 
 pub(crate) const FAMILY: Family = Family {
     name: "Redis or Valkey",
@@ -118,6 +126,7 @@ fn password(desired: &Desired<Value>) -> Option<(String, &str)> {
 pub(crate) fn connect(access: &Access) -> Result<(RedisPods, of_redis::Scope)> {
     let client = redis::Client {
         most_bytes: Some(MOST_BYTES),
+        timeouts: TIMEOUTS,
         ..redis::Client::default()
     };
     connect_with(access, client)

@@ -1,7 +1,7 @@
 {{/* The Job that migrates definitions and messages from another cluster. */}}
 <% from "shared/backup" import account, hook %>
 <% from "shared/macros" import metadata %>
-{{- if .Values.migration.enabled }}
+{{- if and .Values.migration.enabled (not .Values.stopped) }}
 {{- $name := include "rabbitmq.fullName" . }}
 {{- $job := (include "rabbitmq.plainJob" . | fromYaml).spec }}
 {{- $pod := $job.template.spec }}

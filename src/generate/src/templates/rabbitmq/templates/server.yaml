@@ -203,7 +203,7 @@ kind: StatefulSet
 << protected("{{ $name }}-server", "server", [], ['midships/template: {{ include "rabbitmq.serverTemplateDigest" . }}']) >>
 spec:
   serviceName: {{ $name }}-nodes
-  replicas: {{ int .Values.replicas }}
+  replicas: {{ ternary 0 (int .Values.replicas) $.Values.stopped }}
   # After a full outage no node becomes ready without its peers, so all must start together.
   podManagementPolicy: Parallel
   updateStrategy:

@@ -57,7 +57,7 @@ kind: StatefulSet
 << protected("{{ $name }}-shard-{{ $shard }}", "server", of_shard, ["midships/template: {{ $digest }}"]) >>
 spec:
   serviceName: {{ $name }}-servers
-  replicas: {{ add (int $.Values.shards.replicasPerShard) 1 }}
+  replicas: {{ ternary 0 (add (int $.Values.shards.replicasPerShard) 1) $.Values.stopped }}
   # None waits for another one: it may be the one without which that is not ready.
   podManagementPolicy: Parallel
   updateStrategy:

@@ -200,7 +200,7 @@ kind: StatefulSet
 << protected("{{ $name }}", "sentinel", [], ['midships/template: {{ include "' ~ chart ~ '.sentinelTemplateDigest" . }}']) >>
 spec:
   serviceName: {{ $name }}-pods
-  replicas: {{ int .Values.sentinels.count }}
+  replicas: {{ ternary 0 (int .Values.sentinels.count) $.Values.stopped }}
   podManagementPolicy: Parallel
   updateStrategy:
     type: OnDelete

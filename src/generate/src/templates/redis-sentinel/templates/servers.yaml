@@ -60,7 +60,7 @@ kind: StatefulSet
 << protected("{{ $name }}", "server", [], ['midships/template: {{ include "' ~ chart ~ '.serverTemplateDigest" . }}']) >>
 spec:
   serviceName: {{ $name }}-pods
-  replicas: {{ add (int .Values.servers.replicas) 1 }}
+  replicas: {{ ternary 0 (add (int .Values.servers.replicas) 1) $.Values.stopped }}
   # None waits for another one: it may be the one without which that is not ready.
   podManagementPolicy: Parallel
   updateStrategy:

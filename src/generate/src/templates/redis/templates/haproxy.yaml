@@ -143,7 +143,7 @@ apiVersion: apps/v1
 kind: Deployment
 << metadata("{{ $name }}", "haproxy") >>
 spec:
-  replicas: {{ int .Values.haproxy.replicas }}
+  replicas: {{ ternary 0 (int .Values.haproxy.replicas) $.Values.stopped }}
   # One goes when another one has come.
   strategy:
     type: RollingUpdate

@@ -41,12 +41,13 @@ kind: StatefulSet
 << protected("{{ $name }}", "server", [], ['midships/template: {{ include "redis.serverTemplateDigest" . }}']) >>
 spec:
   serviceName: {{ $name }}
-  replicas: 1
+  replicas: {{ ternary 0 1 $.Values.stopped }}
   updateStrategy:
     type: OnDelete
   {{- if eq .Values.persistence.storage.mode "StorageClass" }}
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: {{ .Values.persistence.storage.onScaleIn }}
+    # The only scale-in is a stop.
+    whenScaled: Retain
     whenDeleted: {{ .Values.persistence.storage.onUninstall }}
   {{- end }}
   selector:

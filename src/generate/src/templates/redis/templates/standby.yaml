@@ -40,7 +40,7 @@ apiVersion: apps/v1
 kind: Deployment
 << metadata("{{ $name }}", "hook") >>
 spec:
-  replicas: 1
+  replicas: {{ ternary 0 1 $.Values.stopped }}
   # Two agents with different values would undo each other's decisions.
   strategy:
     type: Recreate

@@ -190,7 +190,7 @@ kind: StatefulSet
 << protected("{{ $name }}", "broker", ["midships/group: {{ $group | quote }}", "{{ $label }}"], ["midships/template: {{ $digest }}"]) >>
 spec:
   serviceName: {{ $service }}
-  replicas: 1
+  replicas: {{ ternary 0 1 $.Values.stopped }}
   updateStrategy:
     type: OnDelete
   {{- if eq $.Values.brokers.storage.mode "StorageClass" }}

@@ -62,7 +62,7 @@ kind: Deployment
 << metadata("{{ $name }}", "console") >>
 spec:
   # Who has logged in stands in its memory.
-  replicas: 1
+  replicas: {{ ternary 0 1 $.Values.stopped }}
   strategy:
     type: RollingUpdate
     rollingUpdate:

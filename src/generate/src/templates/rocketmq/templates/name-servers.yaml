@@ -73,7 +73,7 @@ kind: StatefulSet
 << protected("{{ $name }}", "name-server", [], ["midships/template: {{ include \"rocketmq.nameServerTemplate\" . | sha256sum }}"]) >>
 spec:
   serviceName: {{ $name }}
-  replicas: {{ int .Values.nameServers.count }}
+  replicas: {{ ternary 0 (int .Values.nameServers.count) $.Values.stopped }}
   podManagementPolicy: Parallel
   updateStrategy:
     type: OnDelete

@@ -78,7 +78,7 @@ apiVersion: apps/v1
 kind: Deployment
 << metadata("{{ $name }}", "proxy") >>
 spec:
-  replicas: {{ int .Values.proxy.replicas }}
+  replicas: {{ ternary 0 (int .Values.proxy.replicas) $.Values.stopped }}
   # A proxy goes when another one has come.
   strategy:
     type: RollingUpdate

@@ -10,7 +10,7 @@ apiVersion: apps/v1
 kind: Deployment
 << metadata("{{ $name }}", "hook") >>
 spec:
-  replicas: 1
+  replicas: {{ ternary 0 1 $.Values.stopped }}
   strategy:
     type: RollingUpdate
   selector:

@@ -1,0 +1,41 @@
+//! Starts a switchover, rebalance, rebuild or restart with the caller's permissions.
+
+use axum::Json;
+use axum::extract::State;
+use midships_questions_releases::actions::{self, Action};
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::caller::Caller;
+use crate::problem::Result;
+use crate::releases::Which;
+use crate::request::{At, Given, Name};
+use crate::starting::Carried;
+use crate::state::Shared;
+
+/// An action request.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ActionRequest {
+    /// The action.
+    action: Action,
+    /// The pod to promote, rebuild or restart.
+    pod: Option<Name>,
+}
+
+pub(crate) async fn start(
+    State(shared): State<Shared>,
+    caller: Caller,
+    At(which): At<Which>,
+    Given(request): Given<ActionRequest>,
+) -> Result<Json<Carried>> {
+    let (api, place) = (shared.cluster().asked_by(&caller), which.place());
+    let job = Box::pin(actions::start(
+        &api,
+        &place,
+        request.action,
+        request.pod.as_ref().map(Name::as_str),
+    ))
+    .await?;
+    Ok(Json(Carried { job, plan: None }))
+}

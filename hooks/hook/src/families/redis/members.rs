@@ -1,0 +1,266 @@
+//! Describes the shards and Sentinels as groups, and carries out their switchovers.
+//!
+//! Under Sentinel, the master hands over with `FAILOVER`, which loses no write even if this Job dies. `SENTINEL FAILOVER` then only makes
+//! the Sentinels announce the result.
+
+use std::collections::BTreeMap;
+
+use futures::future::{LocalBoxFuture, join_all};
+use midships_client_redis::{Answer, CallError, Client, Failover, Information, Request};
+use midships_engine::step::Unanswered;
+use midships_engine::world::CommandFault;
+use midships_operations_members::{Group, Kind, Member, Order, Role};
+use midships_operations_redis::{Desired, Server};
+
+use crate::engine::members::{Servers, declined};
+
+const PRIORITY: &str = "replica-priority";
+/// Sentinels promote the replica with the lowest priority above 0.
+const PREFERRED: &str = "1";
+
+type Fields = BTreeMap<String, String>;
+
+/// The servers of a Redis release.
+pub struct RedisMembers {
+    pub desired: Desired,
+    pub client: Client,
+}
+
+impl RedisMembers {
+    async fn ask<T: redis::FromRedisValue>(
+        &self,
+        server: &Server,
+        words: &[&str],
+    ) -> Result<T, String> {
+        let response = async { self.client.connect(&server.address).await?.ask(words).await }.await;
+        let response = response.map_err(|error: CallError| error.after_address(&server.address))?;
+        redis::from_redis_value(response).map_err(|error| error.to_string())
+    }
+
+    async fn information(&self, server: &Server) -> Result<Information, String> {
+        Ok(Information::of(
+            &self.ask::<String>(server, &["INFO"]).await?,
+        ))
+    }
+
+    async fn setting(&self, server: &Server, name: &str) -> Result<String, String> {
+        Ok(self
+            .ask::<Fields>(server, &["CONFIG", "GET", name])
+            .await?
+            .remove(name)
+            .unwrap_or_default())
+    }
+
+    fn server(&self, pod: &str) -> Option<&Server> {
+        self.desired.servers().find(|server| server.pod == pod)
+    }
+
+    /// Fills in a member, and returns its run ID, by which Sentinels know it under any address.
+    async fn describe(&self, member: &mut Member, kind: Kind) -> Option<String> {
+        let server = self.server(&member.pod)?;
+        let information = self.information(server).await.ok()?;
+        if information.text("role") == Some("master") {
+            // An empty server that has not joined the cluster also calls itself a master.
+            let nodes = if kind == Kind::Coordinated {
+                Some(
+                    self.client
+                        .call(&server.address, &Request::Nodes)
+                        .await
+                        .ok()?,
+                )
+            } else {
+                None
+            };
+            if !matches!(nodes, Some(Answer::Nodes(nodes)) if nodes.myself.slots.is_empty()) {
+                (member.role, member.offset) =
+                    (Role::Master, information.value("master_repl_offset"));
+            }
+        } else {
+            let is_linked = information.text("master_link_status") == Some("up");
+            member.role = Role::Replica {
+                is_in_sync: is_linked && information.truth("master_sync_in_progress") != Some(true),
+            };
+            member.offset = information.value("slave_repl_offset");
+        }
+        member.is_preferred =
+            kind == Kind::Monitored && self.setting(server, PRIORITY).await.ok()? == PREFERRED;
+        information.text("run_id").map(str::to_owned)
+    }
+
+    /// What each responding Sentinel knows of the master and of the replicas.
+    async fn views(&self) -> Vec<(&Server, Fields, Vec<Fields>)> {
+        let Some(watch) = self.desired.watch() else {
+            return Vec::new();
+        };
+        let views = watch.sentinels.iter().map(async |sentinel| {
+            let master = self
+                .ask(sentinel, &["SENTINEL", "MASTER", &watch.master_name])
+                .await
+                .ok()?;
+            Some((
+                sentinel,
+                master,
+                self.ask(sentinel, &["SENTINEL", "SLAVES", &watch.master_name])
+                    .await
+                    .ok()?,
+            ))
+        });
+        join_all(views).await.into_iter().flatten().collect()
+    }
+
+    async fn hand_over(&self, target: &Server) -> Result<(), String> {
+        let (host, port) = (
+            self.setting(target, "replica-announce-ip").await?,
+            self.setting(target, "replica-announce-port").await?,
+        );
+        for server in self.desired.servers().filter(|server| *server != target) {
+            let information = self.information(server).await.unwrap_or_default();
+            // `FAILOVER` takes the address under which the master lists the replica.
+            let listed = information.all().filter_map(|(_, fields)| {
+                fields
+                    .strip_prefix(&format!("ip={host},port="))?
+                    .split(',')
+                    .next()
+            });
+            let listed = listed
+                .into_iter()
+                .find(|listed| port == "0" || *listed == port);
+            if let Some(port) = listed.filter(|_| information.text("role") == Some("master")) {
+                return self
+                    .ask(server, &["FAILOVER", "TO", &host, port, "TIMEOUT", "3000"])
+                    .await;
+            }
+        }
+        Err("no master lists it as a replica".to_owned())
+    }
+
+    /// A `SENTINEL FAILOVER` away from a working master would lose writes, so it is sent only while the named master is a replica.
+    async fn announce(&self, target: &Server) -> Result<(), String> {
+        let (views, watch) = (
+            self.views().await,
+            self.desired.watch().ok_or("the release has no Sentinels")?,
+        );
+        let (sentinel, master, _) = views.first().ok_or("no Sentinel responds")?;
+        if views.iter().any(|(_, other, _)| {
+            other.get("runid") != master.get("runid")
+                || other
+                    .get("flags")
+                    .is_some_and(|flags| flags.contains("failover"))
+        }) {
+            return Ok(());
+        }
+        for server in self.desired.servers().filter(|server| *server != target) {
+            let information = self.information(server).await.unwrap_or_default();
+            if information.text("run_id") == master.get("runid").map(String::as_str)
+                && information.text("role") == Some("slave")
+            {
+                return self
+                    .ask(sentinel, &["SENTINEL", "FAILOVER", &watch.master_name])
+                    .await;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Servers for RedisMembers {
+    fn groups(&self) -> Vec<Group> {
+        let desired = &self.desired;
+        let kind = match desired.watch() {
+            // Every server of a standby copies the other site.
+            _ if desired.is_standby() => Kind::Peers,
+            _ if desired.is_cluster() => Kind::Coordinated,
+            Some(_) if desired.version.number() >= (6, 2) => Kind::Monitored,
+            _ => Kind::Fixed,
+        };
+        let pods = |servers: &[Server]| {
+            servers
+                .iter()
+                .map(|server| server.pod.clone())
+                .collect::<Vec<_>>()
+        };
+        let shards = desired.shards.iter().map(|shard| {
+            Group::new(
+                format!("StatefulSet {}", desired.stateful_set(shard.number)),
+                kind,
+                pods(&shard.servers),
+            )
+        });
+        shards
+            .chain(
+                desired
+                    .watch()
+                    .map(|watch| Group::new("the Sentinels", Kind::Voters, pods(&watch.sentinels))),
+            )
+            .collect()
+    }
+
+    fn observe<'a>(&'a self, group: &'a mut Group) -> LocalBoxFuture<'a, Result<(), Unanswered>> {
+        Box::pin(async move {
+            let kind = group.kind;
+            let ids = join_all(
+                group
+                    .members
+                    .iter_mut()
+                    .map(|member| self.describe(member, kind)),
+            )
+            .await;
+            let views = if kind == Kind::Monitored {
+                self.views().await
+            } else {
+                Vec::new()
+            };
+            for (member, id) in group
+                .members
+                .iter_mut()
+                .zip(&ids)
+                .filter(|(_, id)| id.is_some() && !views.is_empty())
+            {
+                let is_it = |fields: &Fields| fields.get("runid") == id.as_ref();
+                let is_eligible = |fields: &Fields| {
+                    fields
+                        .get("slave-priority")
+                        .is_some_and(|it| it == PREFERRED)
+                        && fields.get("flags").is_some_and(|it| it == "slave")
+                };
+                member.is_favorite = views.iter().all(|(_, _, replicas)| {
+                    replicas
+                        .iter()
+                        .any(|fields| is_it(fields) && is_eligible(fields))
+                });
+                if views.iter().all(|(_, master, _)| is_it(master)) {
+                    group.announced = Some(member.pod.clone());
+                }
+            }
+            Ok(())
+        })
+    }
+
+    fn order<'a>(
+        &'a self,
+        pod: &'a str,
+        order: Order,
+    ) -> LocalBoxFuture<'a, Result<(), CommandFault>> {
+        Box::pin(async move {
+            let server = self
+                .server(pod)
+                .ok_or_else(|| declined(pod, "is not a server"))?;
+            let usual = self
+                .desired
+                .settings
+                .get(PRIORITY)
+                .map_or("100", String::as_str);
+            match order {
+                Order::Prefer => self.ask(server, &["CONFIG", "SET", PRIORITY, PREFERRED]).await,
+                Order::Release => self.ask(server, &["CONFIG", "SET", PRIORITY, usual]).await,
+                Order::Promote if self.desired.is_cluster() => {
+                    self.client.call(&server.address, &Request::Failover(Failover::Agreed)).await.map(drop).map_err(|error| error.to_string())
+                }
+                Order::Promote => self.hand_over(server).await,
+                Order::Announce => self.announce(server).await,
+                Order::Fence(_) => Err("this version cannot hand over; run `restart` for this pod first, which makes it a replica".to_owned()),
+            }
+            .map_err(|why| declined(pod, why))
+        })
+    }
+}

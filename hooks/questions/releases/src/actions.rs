@@ -1,0 +1,210 @@
+//! Starts the Jobs that a user asks for, with that user's permissions. Each is the release's post-upgrade Job with more arguments.
+
+use jiff::Timestamp;
+use k8s_openapi::api::batch::v1::Job;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use kube::{Resource, ResourceExt};
+use midships_client_kubernetes::Client;
+use midships_client_kubernetes::dynamic::Kind;
+use midships_client_kubernetes::objects::RESTART_ANNOTATION;
+use midships_model::desired::Desired;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::api::{Api, Place, Refusal, Result};
+use crate::details::{component_of, desired, has_current_hook, is_stopped, pods_of};
+use crate::families;
+
+/// The prefix of the journal keys under which switchovers and rebuilds record their plans.
+pub const ACTION_JOURNAL: &str = "actions.";
+const FLAG: &str = "--action=";
+/// The annotation by which `kubectl rollout restart` restarts a Deployment.
+const RESTARTED: &str = "kubectl.kubernetes.io/restartedAt";
+
+/// Something that a user can ask for.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Action {
+    /// Run the post-upgrade Job again.
+    Reconcile,
+    /// Restart one pod, or all, in the safe order.
+    Restart,
+    /// Make a pod the master. Without one, every master hands over to its best replica.
+    Switchover,
+    /// Spread RabbitMQ's queue leaders across the nodes.
+    Rebalance,
+    /// Replace a pod's volume, and refill it from its peers.
+    Rebuild,
+}
+
+/// Starts an action, and returns the name of its Job.
+///
+/// # Errors
+/// When the action does not fit the release, or the caller may not start it. Refusals that depend on the servers come from the Job.
+pub async fn start(
+    api: &impl Api,
+    place: &Place,
+    action: Action,
+    pod: Option<&str>,
+) -> Result<String> {
+    let client = api
+        .client(&place.namespace)
+        .ok_or_else(|| Refusal::unusable("this connection cannot start Jobs"))?;
+    let (release, mut pods, is_stopped) = futures::try_join!(
+        desired(api, place),
+        pods_of(api, place),
+        is_stopped(api, place)
+    )?;
+    if is_stopped {
+        return Err(Refusal::conflict(
+            "the release is stopped; set `stopped` to false and deploy it first",
+        ));
+    }
+    if action != Action::Reconcile && !has_current_hook(&release) {
+        return Err(Refusal::conflict(
+            "this action needs the chart and the hook image of version 0.3.0 or later; upgrade the release first",
+        ));
+    }
+    pods.retain(|pod| component_of(&pod.metadata).as_deref() != Some("hook"));
+    let target = pod.map(|name| find(&pods, place, name)).transpose()?;
+    let (mut arguments, mut rules) = (
+        Vec::from_iter(target.map(|pod| format!("--pod={}", pod.name_any()))),
+        None,
+    );
+    match (action, target) {
+        (Action::Reconcile | Action::Rebalance, Some(_)) => {
+            return Err(Refusal::conflict(
+                "pod: this action applies to the whole release; omit it",
+            ));
+        }
+        (Action::Rebuild, None) => {
+            return Err(Refusal::conflict(
+                "pod: name the pod whose volume is replaced",
+            ));
+        }
+        (Action::Rebalance, _) if release.chart != midships_model::rabbitmq::CHART => {
+            return Err(Refusal::conflict(
+                "only RabbitMQ has queue leaders to rebalance; use `switchover`",
+            ));
+        }
+        (Action::Reconcile, _) => {
+            arguments.extend(has_current_hook(&release).then(|| format!("{FLAG}reconcile")));
+        }
+        (Action::Restart, _) => {
+            request_restart(
+                &client,
+                &release,
+                target.map_or(&pods, std::slice::from_ref),
+            )
+            .await?;
+            arguments.clear();
+        }
+        (Action::Switchover, _) => arguments.push(format!("{FLAG}switchover")),
+        (Action::Rebalance, _) => arguments.push(format!("{FLAG}rebalance")),
+        (Action::Rebuild, Some(pod)) => {
+            let (name, pod) = (format!("data-{}", pod.name_any()), pod.name_any());
+            let claim = client.get::<PersistentVolumeClaim>(&name).await?;
+            let claim = claim.ok_or_else(|| {
+                Refusal::conflict(format!("pod {pod} has no PVC to replace; use `restart`"))
+            })?;
+            arguments.extend([
+                format!("{FLAG}rebuild"),
+                format!("--claim={}", claim.uid().unwrap_or_default()),
+            ]);
+            rules = Some(json!([
+                {"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": [name], "verbs": ["delete"]},
+                {"apiGroups": [""], "resources": ["pods/eviction"], "resourceNames": [pod], "verbs": ["create"]}
+            ]));
+        }
+    }
+    let cron_job = format!("{}-after", place.full_name);
+    let job = client.start_resumable_job(&cron_job, arguments).await?;
+    let job = job.ok_or_else(|| {
+        Refusal::absent(format!(
+            "CronJob {cron_job} does not exist; deploy the release again"
+        ))
+    })?;
+    if let Some(rules) = rules
+        && let Err(refusal) = Box::pin(lend(&client, &job, &cron_job, rules)).await
+    {
+        client.delete_job(&job.name_any()).await?;
+        return Err(Refusal {
+            detail: format!(
+                "a rebuild needs permission to delete the PVC and to create Roles and RoleBindings: {refusal}"
+            ),
+            ..refusal
+        });
+    }
+    Ok(job.name_any())
+}
+
+/// The pod with this name, which may omit the release's prefix.
+fn find<'a>(pods: &'a [Pod], place: &Place, name: &str) -> Result<&'a Pod> {
+    let names = [name.to_owned(), format!("{}-{name}", place.full_name)];
+    pods.iter()
+        .find(|pod| names.contains(&pod.name_any()))
+        .ok_or_else(|| {
+            let known: Vec<_> = pods.iter().take(12).map(ResourceExt::name_any).collect();
+            Refusal::absent(format!(
+                "pod {name} is not part of this release; its pods include {}",
+                known.join(", ")
+            ))
+        })
+}
+
+/// Marks pods as outdated. The mark goes with the pod, so a Job that is retried restarts none twice.
+async fn request_restart(client: &Client, release: &Desired<Value>, pods: &[Pod]) -> Result<()> {
+    let family = families::of_chart(&release.chart).ok_or_else(|| {
+        Refusal::conflict(format!("chart {} has no servers to restart", release.chart))
+    })?;
+    if let Some(why) = (family.restart_refusal)(&release.chart, &release.values) {
+        return Err(Refusal::conflict(why));
+    }
+    let now = Timestamp::now().to_string();
+    let mut rolled = std::collections::BTreeSet::new();
+    for pod in pods {
+        let name = pod.name_any();
+        let set = name.rsplit_once('-').unwrap_or_default().0;
+        // Kubernetes itself restarts the pods of Deployments and the RocketMQ controllers, one at a time.
+        let workload = match pod.labels().get("pod-template-hash") {
+            Some(hash) => Some((
+                Kind::DEPLOYMENT,
+                set.trim_end_matches(hash.as_str()).trim_end_matches('-'),
+            )),
+            None => (component_of(&pod.metadata).as_deref() == Some("controller"))
+                .then_some((Kind::STATEFUL_SET, set)),
+        };
+        match workload {
+            Some(_) if pods.len() == 1 => return Err(Refusal::conflict(format!("pod {name} needs no ordering; restart it with `kubectl delete pod`"))),
+            Some((kind, workload)) if rolled.insert(workload.to_owned()) => {
+                client.objects(kind).patch(workload, json!({"spec": {"template": {"metadata": {"annotations": {RESTARTED: now}}}}})).await?;
+            }
+            Some(_) => {}
+            None => client.objects(Kind::POD).patch(&name, json!({"metadata": {"uid": pod.uid(), "annotations": {RESTART_ANNOTATION: now}}})).await?,
+        }
+    }
+    Ok(())
+}
+
+/// Gives the Job's account more rules for as long as the Job exists. Kubernetes allows only rules that the caller has.
+async fn lend(client: &Client, job: &Job, account: &str, rules: Value) -> Result<()> {
+    let (name, group) = (job.name_any(), "rbac.authorization.k8s.io");
+    let (version, metadata) = (
+        format!("{group}/v1"),
+        json!({"name": name, "ownerReferences": [job.owner_ref(&())]}),
+    );
+    let role = json!({"apiVersion": version, "kind": "Role", "metadata": metadata, "rules": rules});
+    client.objects(Kind::ROLE).apply(&role, false).await?;
+    let binding = json!({
+        "apiVersion": version, "kind": "RoleBinding", "metadata": metadata,
+        "roleRef": {"apiGroup": group, "kind": "Role", "name": name},
+        "subjects": [{"kind": "ServiceAccount", "name": account, "namespace": client.namespace()}]
+    });
+    client
+        .objects(Kind::ROLE_BINDING)
+        .apply(&binding, false)
+        .await?;
+    Ok(())
+}

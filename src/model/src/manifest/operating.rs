@@ -1,0 +1,38 @@
+//! The manifest fields of everyday operations: stop and start, pending restarts and in-place resize.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Top-level fields of the charts that have servers.
+#[derive(Default, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct Stop {
+    /// Stop all pods, and keep the Services, Secrets and PVCs. Backups, self-healing and alerts pause. Set to false to start again.
+    #[schemars(title = "Stopped")]
+    #[schemars(extend("x-title-zh" = "停止", "x-help-zh" = "停止所有 Pod，保留 Service、Secret 和 PVC。备份、自愈和告警随之暂停。设为 false 即可重新启动。", "x-level" = "advanced", "x-mutability" = "stop_or_start", "x-since" = "0.3.0"))]
+    stopped: bool,
+    /// Allow a stop that loses the data, because it is only in memory or on an `EmptyDir`.
+    #[schemars(title = "Allow data loss on stop")]
+    #[schemars(extend("x-visible-if" = ".stopped == true", "x-title-zh" = "允许停止时丢失数据", "x-help-zh" = "数据仅存于内存或 EmptyDir 时仍允许停止，这些数据将丢失。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
+    allow_data_loss_on_stop: bool,
+}
+
+/// Fields of `selfHealing`.
+#[derive(Default, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct HealingRestarts {
+    /// Also perform the rolling restarts that `kubectl rollout restart` or Reloader request, unless they would lose data.
+    #[schemars(title = "Perform pending restarts")]
+    #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "执行待处理的重启", "x-help-zh" = "同时执行 kubectl rollout restart 或 Reloader 请求的滚动重启，会丢失数据的除外。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
+    restarts: bool,
+}
+
+/// Fields of `server` in the Redis charts.
+#[derive(Default, JsonSchema, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct Resize {
+    /// Give running pods more CPU or memory without a restart, where Kubernetes can. You need `patch` on `pods/resize` to enable it.
+    #[schemars(title = "Resize in place")]
+    #[schemars(extend("x-title-zh" = "原地扩容", "x-help-zh" = "在 Kubernetes 支持时，不重启即可为运行中的 Pod 增加 CPU 或内存。启用此项需要 pods/resize 的 patch 权限。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
+    resize_in_place: bool,
+}
