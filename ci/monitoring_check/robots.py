@@ -134,8 +134,8 @@ def alertmanager(program: Path, directory: Path, snippets: list[Document]) -> It
     """The URL of an Alertmanager with the charts' routes and receivers, whose Secrets are in `directory`."""
     routes = [route for snippet in snippets for route in snippet["route"]["routes"]]
     configuration = {
-        "route": {"receiver": "nobody", "group_wait": "2s", "group_interval": "1s", "routes": routes},
-        "receivers": [{"name": "nobody"}, *(entry for snippet in snippets for entry in snippet["receivers"])],
+        "route": {"receiver": "default", "group_wait": "2s", "group_interval": "1s", "routes": routes},
+        "receivers": [{"name": "default"}, *(entry for snippet in snippets for entry in snippet["receivers"])],
     }
     (directory / "robots.json").write_text(json.dumps(configuration).replace("/etc/alertmanager/secrets", str(directory)))
     with socket.create_server(("127.0.0.1", 0)) as free:

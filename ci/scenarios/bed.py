@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import fcntl
 import functools
 import hashlib
@@ -80,6 +81,12 @@ class Bed:
         """Ends what was started to reach the cluster."""
         if "api" in self.__dict__:
             self.api.close()
+
+    def lane(self) -> Bed:
+        """The same cluster for a parallel part of a scenario, whose namespace ends only that part's processes."""
+        other = copy.copy(self)
+        other._endings = []
+        return other
 
     def leave_to_end(self, end: Callable[[], None]) -> None:
         """Has something ended at the latest when the namespace that it is used in is left."""

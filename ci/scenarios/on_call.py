@@ -7,6 +7,7 @@ import hmac
 import json
 import secrets
 import ssl
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from typing import Any
@@ -20,13 +21,14 @@ from .rabbitmq_release import RabbitMQ, declared
 from .redis_backup import VOLUME, create_volume
 from .redis_release import CLUSTER, SENTINEL, RedisRelease
 from .release import Release
-from .trial import Trial, scenario, until
+from .trial import Failed, Trial, scenario, until
 from .workstation import workstation
 from .zone_loss import outage
 
 REDIS = "Redis 8.8"
+LOG_FILES = {"logFiles": {"enabled": True}}
 # Fills a volume to a percentage.
-FILL = 'set -- $(df -Pk "$1" | tail -n 1) "$2"; fallocate -l "$((($3 + $4) * $7 / 100 - $3))K" "$6/ballast"'
+FILL = 'set -- $(df -Pk "$1" | tail -n 1) "$2"; head -c "$(((($3 + $4) * $7 / 100 - $3) * 1024))" /dev/zero >"$6/ballast"'
 
 
 @scenario("on-call", needs_power=True, alone=True)
@@ -34,28 +36,42 @@ def on_call(trial: Trial) -> None:
     """With TLS and passwords on, `doctor` ranks the true cause of each fault first, and its commands fix them."""
     bed = trial.bed
     bed.publish()
-    with ExitStack() as stack:
+    with ExitStack() as stack, ThreadPoolExecutor() as threads:
         laptop = stack.enter_context(workstation(bed))
-        namespaces = [stack.enter_context(bed.namespace(f"accept-on-call-{name}")) for name in ("sentinel", "cluster", "rocketmq", "rabbitmq")]
+        spaces = [stack.enter_context(bed.namespace(f"accept-on-call-{name}")) for name in ("sentinel", "cluster", "rocketmq", "rabbitmq")]
         releases = (
-            RedisRelease(trial, namespaces[0], REDIS, chart_name=SENTINEL, values={"servers": {"replicas": 1}}),
-            RedisRelease(trial, namespaces[1], REDIS, chart_name=CLUSTER),
-            Release(trial, namespaces[2], "5.4.0", values={"brokers": {"groups": 1}}),
-            RabbitMQ(trial, namespaces[3], values=declared(["orders"])),
+            RedisRelease(trial, spaces[0], REDIS, chart_name=SENTINEL, values={"servers": {"replicas": 1}}),
+            RedisRelease(trial, spaces[1], REDIS, chart_name=CLUSTER),
+            Release(trial, spaces[2], "5.4.0", values={"brokers": {"groups": 1}}),
+            RabbitMQ(trial, spaces[3], values={**declared(["orders"]), **LOG_FILES}),
         )
-        engineers = [Engineer(release, laptop) for release in releases]
+        sentinel, cluster, rocketmq, rabbitmq = engineers = [Engineer(release, laptop) for release in releases]
         for release in releases:
             bed.images(release.image)
             laptop.pull(release.chart_name)
-        with ThreadPoolExecutor() as threads:
-            faults = (sentinel_faults, cluster_faults, rocketmq_faults, rabbitmq_faults)
-            failures = [run.exception() for run in list(map(threads.submit, faults, engineers))]
-        trial.equal([repr(failure) for failure in failures if failure], [], "failures")
-        for engineer in engineers:
+        # Two releases at a time: the probes of more would saturate a small machine.
+        lanes = (((sentinel_faults, sentinel), (cluster_faults, cluster)), ((rocketmq_faults, rocketmq), (rabbitmq_faults, rabbitmq)))
+        trial.equal([failure for failures in threads.map(in_turn, lanes) for failure in failures], [], "failures")
+        for engineer in (cluster, rabbitmq):
             engineer.is_healthy()
-        node_faults(engineers[1], engineers[3])
+        node_faults(cluster, rabbitmq)
         found = [fault for engineer in engineers for fault in engineer.faults]
         trial.figure("faults", f"{len(found)}, of {len(set(found))} kinds")
+
+
+def in_turn(lane: Sequence[tuple[Callable[[Engineer], None], Engineer]]) -> list[str]:
+    """Runs the faults of each release, and returns the failures. Only the last release stays."""
+    failures = []
+    for faults, engineer in lane:
+        try:
+            faults(engineer)
+            engineer.await_findings(None)
+        except Failed as failure:
+            engineer.trial.note(f"{engineer.release.chart_name} failed: {failure}")
+            failures.append(str(failure))
+        if engineer is not lane[-1][1]:
+            engineer.release.bed.remove_namespace(engineer.release.namespace)
+    return failures
 
 
 def sentinel_faults(engineer: Engineer) -> None:
@@ -63,7 +79,7 @@ def sentinel_faults(engineer: Engineer) -> None:
     release = engineer.release
     assert isinstance(release, RedisRelease)
     create_volume(release.trial, release.namespace)
-    release.change({"backup": {"enabled": True, "destination": VOLUME}, "memory": {"percent": 15}})
+    release.change({"backup": {"enabled": True, "destination": VOLUME}, "memory": {"percent": 15}, **LOG_FILES})
     release.install()
     engineer.await_findings(None)
     master = next(pod for pod in release.pod_names() if release.information(pod, "replication")["role"] == "master")
@@ -72,7 +88,8 @@ def sentinel_faults(engineer: Engineer) -> None:
     viewer = engineer.laptop.run(f"kubectl midships topology {release.name} {engineer.laptop.log_in(release.namespace, 'view')}")
     engineer.trial.check("pods/portforward" in viewer.stderr, f"the missing permission is not named: {viewer.stderr}")
 
-    until("writes fail", lambda: "OOM" in release.cli(master, "SETRANGE", secrets.token_hex(), 2_000_000, "x"), 120, 0)
+    release.cli(master, "SETRANGE", "ballast", 42_000_000, "x")
+    engineer.trial.check("OOM" in release.cli(master, "SET", "cart", "socks"), "the full server accepts writes")
     engineer.fixes("memory-full", health="Degraded")
 
     engineer.kubectl("scale", "statefulset", f"{release.full_name}-sentinel", "--replicas=1")
@@ -88,6 +105,7 @@ def sentinel_faults(engineer: Engineer) -> None:
     for name, content in engineer.authority.secret().items():
         (engineer.authority.directory / name).write_text(content)
     engineer.fixes("certificate-expiring", directory=engineer.authority.directory)
+    engineer.check_report("shoes", "ballast")
 
 
 def cluster_faults(engineer: Engineer) -> None:
@@ -110,6 +128,8 @@ def cluster_faults(engineer: Engineer) -> None:
     engineer.await_findings("restart-pending")
     engineer.trial.check("restart" in engineer.cli("status"), "status does not show the pending restart")
     engineer.fixes("restart-pending")
+    saved = engineer.cli("logs", f"{release.full_name}-shard-0-0 --saved")
+    engineer.trial.check("Ready to accept connections" in saved, f"the replaced pod's log was not saved: {saved}")
 
     helm = release.begin("upgrade")
     until("the pre-upgrade Job exists", lambda: release.bed.api.get("jobs", release.namespace, f"{release.full_name}-before"), 120, 0.1)
@@ -170,6 +190,7 @@ def rocketmq_faults(engineer: Engineer) -> None:
     with client() as consumer:
         until("the broker accepts messages again", lambda: consumer.send()["code"] == 0, 120, 2)
         consumer.catch_up()
+    engineer.check_report()
 
 
 def rabbitmq_faults(engineer: Engineer) -> None:
@@ -183,7 +204,7 @@ def rabbitmq_faults(engineer: Engineer) -> None:
         publish(release, "orders")
     engineer.trial.check("orders" in engineer.paste(engineer.finds("consumers-missing")["command"]), "the queue is not listed")
     consume = "channel.basic_qos(0, 1, False); channel.basic_consume('orders', callback=id); connection.drain_events()"
-    with connected(release, consume, f"{release.uri(f'{release.host()}:5671')}?ssl=1"):
+    with connected(release, consume, release.uri(f"{release.host()}:5671")):
         engineer.finds("consumers-stuck")
     release.api("queues/%2F/orders/contents", "DELETE")
 
@@ -192,6 +213,7 @@ def rabbitmq_faults(engineer: Engineer) -> None:
 
     release.run(0, "sh", "-c", FILL, "fill", "/var/lib/rabbitmq", 96)
     engineer.fixes("disk-full", health="Degraded")
+    engineer.check_report()
 
 
 def node_faults(cluster: Engineer, rabbitmq: Engineer) -> None:

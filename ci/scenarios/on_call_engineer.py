@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import base64
 import json
+import re
+import tarfile
 import time
 from pathlib import Path
 from typing import Any
@@ -14,6 +17,8 @@ from .trial import Failed, until
 from .workstation import Workstation
 
 TLS = {"tls": {"secretName": "certificates", "enforced": True}}
+# The keys of Secrets whose values must not appear in a report.
+HIDDEN = r"(?i)password|cookie|secretKey|tls\.key"
 
 
 class Engineer:
@@ -86,6 +91,24 @@ class Engineer:
         self.trial.check(finding["isFix"], f"the command of {cause} is not a fix: {finding}")
         self.paste(finding["command"], directory)
         self.await_findings(then, 240)
+
+    def check_report(self, *data: str) -> None:
+        """Expects a complete report, and neither a Secret's value nor stored data in it or in the saved logs and log files."""
+        archive = self.laptop.home / f"{self.release.namespace}.tar.gz"
+        self.cli("report", f"--to {archive}")
+        with tarfile.open(archive) as files:
+            texts = {member.name: file.read().decode(errors="replace") for member in files if (file := files.extractfile(member))}
+        for part in ("findings.json", "events.json", "journal.txt", "objects/", "configuration/", "logs/"):
+            self.trial.check(any(part in name for name in texts), f"the report lacks {part}: {list(texts)}")
+        pod = self.release.pods("broker" if self.release.chart_name == "rocketmq" else "server")[0]["metadata"]["name"]
+        listed = self.cli("logs", f"{pod} --files")
+        name = "broker.log" if "broker.log" in listed else re.findall(r"[\w.-]+\.log\b", listed)[0]
+        texts["log file"] = self.cli("logs", f"{pod} --file {name}")
+        self.trial.check(len(texts["log file"]) > 100, f"{name} is empty")
+        stored = [secret.get("data", {}) for secret in self.release.bed.api.list("secrets", self.release.namespace, "owner!=helm")]
+        hidden = [base64.b64decode(value).decode() for values in stored for key, value in values.items() if re.search(HIDDEN, key)]
+        leaks = [name for name, text in texts.items() for secret in (*hidden, *data) if max(secret.split(), key=len) in text]
+        self.trial.equal(leaks, [], "files with a secret or stored data")
 
     def is_healthy(self) -> None:
         """Expects no finding, and records how long `doctor` takes."""

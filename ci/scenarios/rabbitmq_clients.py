@@ -10,8 +10,14 @@ from contextlib import contextmanager
 from .bed import CI
 from .programs import python_programs
 from .rabbitmq_release import RabbitMQ
+from .trial import Failed
 
-CHANNEL = "import kombu, os, sys; connection = kombu.Connection(os.environ['URI']); channel = connection.channel()\n"
+CHANNEL = """
+import kombu, os, ssl, sys
+tls = ":5671/" in os.environ["URI"] and {"cert_reqs": ssl.CERT_NONE}
+connection = kombu.Connection(os.environ["URI"], ssl=tls)
+channel = connection.channel()
+"""
 # Reports that it is connected from within its first task.
 WORKER = """
 import celery, celery.signals
@@ -45,5 +51,6 @@ def run(release: RabbitMQ, code: str) -> str:
 def connected(release: RabbitMQ, code: str, uri: str = "") -> Iterator[None]:
     """Runs such code, and keeps its connection open."""
     with start(release, f"{code}\nprint('connected'); sys.stdin.read()", uri) as process:
-        release.trial.equal(process.stdout and process.stdout.readline(), "connected\n", "output of the client")
+        if process.stdout and (line := process.stdout.readline()) != "connected\n":
+            raise Failed(f"the client did not connect: {line}{process.communicate('', 30)[0]}")
         yield

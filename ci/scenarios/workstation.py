@@ -51,7 +51,8 @@ class Workstation:
     def pull(self, chart: str) -> None:
         """Puts a published chart under $CHARTS."""
         if not (self.home / "charts" / chart).exists():
-            output([*self.bed.helm(), "pull", f"{self.bed.publish()}/{chart}", *self.bed.plain, "--untar", "--untardir", self.home / "charts"])
+            source = f"{self.bed.publish()}/{chart}"
+            output([*self.bed.helm(), "pull", source, *self.bed.plain, "--untar", "--untardir", self.home / "charts"])
 
     def log_in(self, namespace: str, role: str = "admin") -> str:
         """Writes a kubeconfig for a ClusterRole in a namespace, without a current context. Returns the flags that select it."""
