@@ -13,7 +13,9 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::api::{Api, Place, Refusal, Result};
-use crate::details::{component_of, desired, has_current_hook, is_stopped, pods_of};
+use crate::details::{
+    component_of, desired_of, has_current_hook, maps_of, pods_of, says_stopped, standing,
+};
 use crate::families;
 
 /// The prefix of the journal keys under which switchovers and rebuilds record their plans.
@@ -52,12 +54,10 @@ pub async fn start(
     let client = api
         .client(&place.namespace)
         .ok_or_else(|| Refusal::unusable("this connection cannot start Jobs"))?;
-    let (release, mut pods, is_stopped) = futures::try_join!(
-        desired(api, place),
-        pods_of(api, place),
-        is_stopped(api, place)
-    )?;
-    if is_stopped {
+    let (maps, mut pods) = futures::try_join!(maps_of(api, place), pods_of(api, place))?;
+    let applied = standing(&maps, place)?;
+    let release = desired_of(applied)?;
+    if says_stopped(applied) {
         return Err(Refusal::conflict(
             "the release is stopped; set `stopped` to false and deploy it first",
         ));
