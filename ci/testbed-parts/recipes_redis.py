@@ -47,7 +47,7 @@ def build_valkey(work, version):
 def unpack(system, family, version):
     """Unpacks the packages of a release of Debian, with all that they need."""
     suite = SUITES[f"{family}:{version}"]
-    versions = unpack_system(suite, system, [f"{family}-server", f"{family}-sentinel", f"{family}-tools"])
+    versions = unpack_system(suite, system, ["hostname", f"{family}-server", f"{family}-sentinel", f"{family}-tools"])
     found = versions[f"{family}-server"].partition(":")[2] or versions[f"{family}-server"]
     if not found.startswith(f"{version}."):
         raise ValueError(f"Debian {suite} has {family} {found}, not {version}")
