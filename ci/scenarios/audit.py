@@ -105,7 +105,7 @@ def unused(trial: Trial, rights: dict[str, set[Right]]) -> list[str]:
     requests = 0
     for line in trial.bed.testbed("audit").splitlines():
         event = json.loads(line)
-        account = ACCOUNT.match(event["user"]["username"])
+        account = ACCOUNT.match(event["user"].get("username", ""))
         reference = event.get("objectRef")
         if account is None or reference is None or event.get("stage") != "ResponseComplete":
             continue

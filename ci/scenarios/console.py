@@ -414,7 +414,7 @@ def check_itself(trial: Trial, console: Console, good: str) -> None:
     """The server has done nothing by itself, has not been started again, and has told nobody of tokens."""
     own = f"system:serviceaccount:{console.namespace}:{console.full_name}"
     events = [json.loads(line) for line in trial.bed.testbed("audit").splitlines()]
-    trial.equal([event["requestURI"] for event in events if event["user"]["username"] == own], [], "requests of the console's own account")
+    trial.equal([event["requestURI"] for event in events if event["user"].get("username") == own], [], "requests of the console's own account")
     for pod in console.pods():
         statuses = pod["status"]["containerStatuses"]
         trial.equal([status["restartCount"] for status in statuses], [0], "restarts of the console")

@@ -2,7 +2,7 @@
 
 import json
 
-from places import API_SERVICE_ADDRESS, CONTROL_ADDRESS, DOMAIN, PKI, run
+from places import API_SERVICE_ADDRESS, BALANCED_API_ADDRESS, CONTROL_ADDRESS, DOMAIN, PKI, run
 
 DAYS = "3650"
 
@@ -16,7 +16,7 @@ def create(nodes):
     private_key("service-accounts")
     run(["openssl", "ec", "-in", PKI / "service-accounts.key", "-pubout", "-out", PKI / "service-accounts.pub"])
     names = ["kubernetes", "kubernetes.default", "kubernetes.default.svc", f"kubernetes.default.svc.{DOMAIN}"]
-    addresses = ["127.0.0.1", CONTROL_ADDRESS, API_SERVICE_ADDRESS]
+    addresses = ["127.0.0.1", CONTROL_ADDRESS, API_SERVICE_ADDRESS, BALANCED_API_ADDRESS]
     issue("api-server", "/CN=kube-apiserver", [f"DNS:{name}" for name in names] + [f"IP:{ip}" for ip in addresses])
     issue("admin", "/O=system:masters/CN=admin")
     issue("kubelet-client", "/O=system:masters/CN=kube-apiserver-kubelet-client")

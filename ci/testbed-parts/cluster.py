@@ -3,6 +3,7 @@
 import json
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import time
@@ -12,17 +13,20 @@ from pathlib import Path
 import certificates
 import images
 import nodes
+import peering
 import processes
 from binaries import build, parts, program
 from nodes import Node
 from places import (
-    API_ADDRESS, BALANCED_RANGE, CACHE, CLIENT_ADDRESS, CONTROL_ADDRESS, DNS_SERVICE_ADDRESS, IPV6, PARTS, PKI, POD_RANGE,
-    REGISTRY_ADDRESS, SERVICE_RANGE, STATE, BedError, fingerprint, lock, run, say,
+    API_ADDRESS, BALANCED_RANGE, CACHE, CLIENT_ADDRESS, CONTROL_ADDRESS, DNS_SERVICE_ADDRESS, FIRST_STATE, IPV6, IS_SECOND, NAME, PARTS, PKI,
+    POD_RANGE, REGISTRY_ADDRESS, SERVICE_RANGE, STATE, SUBNET, BedError, fingerprint, lock, run, say,
 )
 
-CONTROL_NETWORK = "testbed-control"
-CLIENT_NETWORK = "testbed-client"
+CONTROL_NETWORK = f"{NAME}-control"
+CLIENT_NETWORK = f"{NAME}-client"
+SWITCH_NETWORK = f"{NAME}-switch"
 CONTROL = STATE / "control"
+ETCD = "http://127.0.0.1:2379"
 DAEMONS = ["etcd", "api-server", "controller-manager", "scheduler", "registry", "dns", "proxy", "provisioner", "balancer"]
 # A namespace of mounts for one command, in which the names of the cluster resolve.
 WITH_NAMES = 'mount --bind "$1" /etc/hosts && mount --bind "$2" /etc/resolv.conf && shift 2 && exec "$@"'
@@ -83,6 +87,8 @@ def up(count):
     """Boots the cluster, or starts what is off in the one that runs."""
     if subprocess.run([PARTS.parent / "install", "testbed"]).returncode != 0:
         raise BedError("this machine lacks what `ci/install` names")
+    if IS_SECOND and (IPV6 or not FIRST_STATE.exists()):
+        raise BedError("the second cluster needs the first to be up, with IPv4; run `ci/testbed up`")
     build()
     with bed_lock():
         if STATE.exists():
@@ -112,6 +118,8 @@ def boot(bed_nodes):
     certificates.create({node.name: node.node_ip for node in bed_nodes})
     create_mount_points()
     create_network(bed_nodes)
+    if IS_SECOND:
+        peering.connect()
     (STATE / "hosts").write_text(f"127.0.0.1 localhost\n{CONTROL_ADDRESS} registry.local\n")
     (STATE / "resolv.conf").write_text(f"nameserver {API_ADDRESS}\noptions timeout:2\n")
     processes.create_group("control")
@@ -166,8 +174,8 @@ def create_network(bed_nodes):
 
     There is no way out: the default route leads to an address that nobody has, so no packet of a test leaves the machine.
     """
-    run(["ip", "netns", "add", "testbed-switch"])
-    switch = ["nsenter", "--net=/run/netns/testbed-switch", "ip", "link"]
+    run(["ip", "netns", "add", SWITCH_NETWORK])
+    switch = ["nsenter", f"--net=/run/netns/{SWITCH_NETWORK}", "ip", "link"]
     run([*switch, "add", "switch", "type", "bridge"])
     run([*switch, "set", "switch", "up"])
     members = [(CONTROL_NETWORK, "vcontrol", CONTROL_ADDRESS, API_ADDRESS, None)]
@@ -175,11 +183,11 @@ def create_network(bed_nodes):
     tables = "ip6tables" if IPV6 else "iptables"
     for network, link, address, node_ip, own_range in members:
         run(["ip", "netns", "add", network])
-        run(["ip", "link", "add", link, "netns", "testbed-switch", "type", "veth", "peer", "name", "eth0", "netns", network])
+        run(["ip", "link", "add", link, "netns", SWITCH_NETWORK, "type", "veth", "peer", "name", "eth0", "netns", network])
         run([*switch, "set", link, "master", "switch", "up"])
         lines = [
             "ip link set lo up", f"ip addr add {address}/24 dev eth0", "ip link set eth0 up",
-            "sysctl -qw net.ipv4.ip_forward=1 net.ipv4.conf.all.rp_filter=0", "ip route add default via 10.200.0.254",
+            "sysctl -qw net.ipv4.ip_forward=1 net.ipv4.conf.all.rp_filter=0", f"ip route add default via {SUBNET}.0.254",
         ]
         if IPV6:
             lines.append("sysctl -qw net.ipv6.conf.all.forwarding=1 net.ipv6.conf.all.disable_ipv6=0 net.ipv6.conf.default.accept_dad=0")
@@ -197,7 +205,7 @@ def create_network(bed_nodes):
 def create_client(switch, bed_nodes):
     """The network of a client outside the cluster: it has routes to the nodes, and to the addresses of balanced Services."""
     run(["ip", "netns", "add", CLIENT_NETWORK])
-    run(["ip", "link", "add", "vclient", "netns", "testbed-switch", "type", "veth", "peer", "name", "eth0", "netns", CLIENT_NETWORK])
+    run(["ip", "link", "add", "vclient", "netns", SWITCH_NETWORK, "type", "veth", "peer", "name", "eth0", "netns", CLIENT_NETWORK])
     run([*switch, "set", "vclient", "master", "switch", "up"])
     lines = ["ip link set lo up", f"ip addr add {CLIENT_ADDRESS}/32 dev eth0", "ip link set eth0 up"]
     lines += [f"ip route add {node.address} dev eth0" for node in bed_nodes]
@@ -213,7 +221,8 @@ def spawn(name, command, user=None):
 
 def start_registry():
     """Starts the registry of images and charts, and waits until it answers."""
-    storage = {"filesystem": {"rootdirectory": str(STATE / "registry")}, "delete": {"enabled": True}}
+    # The second cluster's registry serves the files of the first's, like a mirror.
+    storage = {"filesystem": {"rootdirectory": str(FIRST_STATE / "registry")}, "delete": {"enabled": True}}
     CONTROL.mkdir(parents=True)
     configuration = {"version": 0.1, "log": {"level": "warn"}, "storage": storage, "http": {"addr": REGISTRY_ADDRESS}}
     (CONTROL / "registry.yaml").write_text(json.dumps(configuration))
@@ -224,14 +233,30 @@ def start_registry():
 
 def start_control_plane():
     """Starts etcd, the API server with its audit log, the controllers and the scheduler."""
-    client, peer = "http://127.0.0.1:2379", "http://127.0.0.1:2380"
+    client, peer = ETCD, "http://127.0.0.1:2380"
     urls = [f"--listen-client-urls={client}", f"--advertise-client-urls={client}", f"--listen-peer-urls={peer}"]
     (CONTROL / "etcd-data").mkdir(mode=0o700)
     # The bed never outlives the machine, so nothing is gained by waiting for its disk.
     spawn("etcd", ["etcd", f"--data-dir={CONTROL}/etcd-data", *urls, "--unsafe-no-fsync"])
+    start_api_server()
+    spawn("controller-manager", [
+        program("kube-controller-manager"),
+        f"--authentication-kubeconfig={PKI}/controller-manager.conf",
+        f"--authorization-kubeconfig={PKI}/controller-manager.conf",
+        f"--service-account-private-key-file={PKI}/service-accounts.key",
+        f"--root-ca-file={PKI}/ca.crt",
+        "--use-service-account-credentials",
+        "--leader-elect=false",
+        "--node-monitor-grace-period=20s",
+    ], "controller-manager")
+    spawn("scheduler", [program("kube-scheduler"), "--leader-elect=false"], "scheduler")
+
+
+def start_api_server():
+    """Starts the API server, and waits until it answers."""
     spawn("api-server", [
         program("kube-apiserver"),
-        f"--etcd-servers={client}",
+        f"--etcd-servers={ETCD}",
         f"--advertise-address={API_ADDRESS}",
         f"--service-cluster-ip-range={SERVICE_RANGE}",
         "--authorization-mode=Node,RBAC",
@@ -253,17 +278,15 @@ def start_control_plane():
         "--audit-log-maxsize=2000",
     ])
     processes.wait_for("the API server", answers, 120)
-    spawn("controller-manager", [
-        program("kube-controller-manager"),
-        f"--authentication-kubeconfig={PKI}/controller-manager.conf",
-        f"--authorization-kubeconfig={PKI}/controller-manager.conf",
-        f"--service-account-private-key-file={PKI}/service-accounts.key",
-        f"--root-ca-file={PKI}/ca.crt",
-        "--use-service-account-credentials",
-        "--leader-elect=false",
-        "--node-monitor-grace-period=20s",
-    ], "controller-manager")
-    spawn("scheduler", [program("kube-scheduler"), "--leader-elect=false"], "scheduler")
+
+
+def stop_api_server():
+    """Kills the API server. The nodes and their pods keep running."""
+    pid = processes.alive(CONTROL / "api-server.pid")
+    if pid is None:
+        raise BedError("the API server is stopped already")
+    os.kill(pid, signal.SIGKILL)
+    processes.wait_for("the end of the API server", lambda: not processes.alive(CONTROL / "api-server.pid"))
 
 
 def filled_in(file: str) -> str:
@@ -338,12 +361,14 @@ def down():
 
 def networks():
     """The bed's network namespaces."""
-    return sorted(path.name for path in Path("/run/netns").glob("testbed-*"))
+    return sorted(path.name for path in Path("/run/netns").glob(f"{NAME}-*"))
 
 
 def clean():
     """Removes processes, control groups, networks, loop devices, mount points and files of a bed, however it ended."""
     processes.end_group()
+    if IS_SECOND:
+        peering.disconnect()
     for network in networks():
         run(["ip", "netns", "del", network])
     for device in json.loads(run(["losetup", "--list", "--json"]) or '{"loopdevices": []}')["loopdevices"]:

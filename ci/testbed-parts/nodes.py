@@ -11,7 +11,7 @@ from pathlib import Path
 
 import processes
 from binaries import program
-from places import DNS_SERVICE_ADDRESS, DOMAIN, IPV6, PARTS, PKI, POD_RANGE, REGISTRY, REGISTRY_ADDRESS, STATE, BedError, run
+from places import DNS_SERVICE_ADDRESS, DOMAIN, IPV6, NAME, PARTS, PKI, POD_RANGE, REGISTRY, REGISTRY_ADDRESS, STATE, SUBNET, BedError, run
 
 # Where each directory of STATE/NAME is seen inside the node; the rest of the machine's files are shared by all nodes.
 PLACES = {
@@ -35,10 +35,10 @@ class Node:
             raise BedError(f"`{name}` is not a node; nodes are named node1, node2 and so on")
         self.name, self.number = name, int(name[4:])
         self.state = STATE / name
-        self.address = f"10.200.0.{10 + self.number}"
+        self.address = f"{SUBNET}.0.{10 + self.number}"
         self.node_ip = f"fd00:200::{10 + self.number}" if IPV6 else self.address
         self.pod_range = f"fd00:244:{self.number}::/64" if IPV6 else f"10.244.{self.number}.0/24"
-        self.network = f"testbed-{name}"
+        self.network = f"{NAME}-{name}"
         self.link = f"v{name}"
 
     def process_one(self):
@@ -58,7 +58,7 @@ class Node:
 
     def set_link(self, direction):
         """Plugs the node's network cable in (`up`) or out (`down`)."""
-        run(["nsenter", "--net=/run/netns/testbed-switch", "ip", "link", "set", self.link, direction])
+        run(["nsenter", f"--net=/run/netns/{NAME}-switch", "ip", "link", "set", self.link, direction])
 
     def start(self):
         """Powers the node on with the disks that it has; returns when containerd answers and kubelet is started."""

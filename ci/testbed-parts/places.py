@@ -32,7 +32,15 @@ def default_state():
     return MEMORY_FILES / on_disk.name if enough else on_disk
 
 
-STATE = Path(os.environ.get("MIDSHIPS_STATE") or default_state()).absolute()
+# `ci/testbed second` sets this. Both clusters use the same pod and Service ranges, as separate clusters often do.
+SECOND_VARIABLE = "MIDSHIPS_SECOND_CLUSTER"
+IS_SECOND = bool(os.environ.get(SECOND_VARIABLE))
+NAME = "testbed2" if IS_SECOND else "testbed"  # of its control group, and the start of the names of its networks
+FIRST_SUBNET, SECOND_SUBNET = "10.200", "10.201"
+SUBNET = SECOND_SUBNET if IS_SECOND else FIRST_SUBNET
+FIRST_STATE = Path(os.environ.get("MIDSHIPS_STATE") or default_state()).absolute()
+SECOND_STATE = FIRST_STATE.with_name(f"{FIRST_STATE.name}2")
+STATE = SECOND_STATE if IS_SECOND else FIRST_STATE
 PKI = STATE / "pki"
 
 KUBERNETES = "1.34.3"  # 1.35 and later refuse the cgroups of version 1 that some machines still have
@@ -42,7 +50,7 @@ HELM4 = "4.3.1"
 PREBUILT = {"helm3": "3.19.0", "helm4": "4.2.0", "coredns": "1.8.4"}
 COSIGN = "3.1.3"
 
-CONTROL_ADDRESS = "10.200.0.1"
+CONTROL_ADDRESS = f"{SUBNET}.0.1"
 REGISTRY = "registry.local:5000"
 REGISTRY_ADDRESS = f"{CONTROL_ADDRESS}:5000"
 # With MIDSHIPS_IPV6, pods and Services have only IPv6 addresses. The registry and the bed's own tools still use IPv4.
@@ -53,9 +61,10 @@ SERVICE_RANGE = "fd00:96::/112" if IPV6 else "10.96.0.0/12"
 API_SERVICE_ADDRESS = "fd00:96::1" if IPV6 else "10.96.0.1"
 DNS_SERVICE_ADDRESS = "fd00:96::10" if IPV6 else "10.96.0.10"
 DOMAIN = "cluster.local"
-CLIENT_ADDRESS = "10.200.0.200"
-BALANCED_RANGE = "10.200.64.0/24"
-BALANCED_ADDRESSES = [f"10.200.64.{number}" for number in range(1, 255)]
+CLIENT_ADDRESS = f"{SUBNET}.0.200"
+BALANCED_RANGE = f"{SUBNET}.64.0/24"
+BALANCED_ADDRESSES = [f"{SUBNET}.64.{number}" for number in range(1, 254)]
+BALANCED_API_ADDRESS = f"{SUBNET}.64.254"  # where the other cluster reaches this API server
 
 
 class BedError(Exception):

@@ -11,7 +11,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from places import BedError
+from places import NAME, BedError
 
 ROOT = Path("/sys/fs/cgroup")
 UNIFIED = (ROOT / "cgroup.controllers").exists()  # cgroups of version 2
@@ -31,18 +31,18 @@ def hierarchies():
 def create_group(name):
     """Creates the control group `testbed/NAME`."""
     for hierarchy in hierarchies():
-        group = hierarchy / "testbed" / name
+        group = hierarchy / NAME / name
         group.mkdir(parents=True, exist_ok=True)
         if UNIFIED:
-            for parent in (hierarchy, hierarchy / "testbed"):
+            for parent in (hierarchy, hierarchy / NAME):
                 for controller in ("cpu", "cpuset", "io", "memory", "pids"):
                     (parent / "cgroup.subtree_control").write_text(f"+{controller}")
             # The file is there once the controller has been handed down.
-            (hierarchy / "testbed" / WEIGHT_FILE).write_text(str(WEIGHT))
+            (hierarchy / NAME / WEIGHT_FILE).write_text(str(WEIGHT))
         elif hierarchy.name == "cpu":
-            (hierarchy / "testbed" / WEIGHT_FILE).write_text(str(WEIGHT))
+            (hierarchy / NAME / WEIGHT_FILE).write_text(str(WEIGHT))
         elif hierarchy.name == "cpuset":
-            for directory in (hierarchy / "testbed", group):
+            for directory in (hierarchy / NAME, group):
                 for file in ("cpuset.cpus", "cpuset.mems"):
                     (directory / file).write_text((hierarchy / file).read_text())
                 (directory / "cgroup.clone_children").write_text("1")
@@ -50,7 +50,7 @@ def create_group(name):
 
 def in_group(name, command):
     """The command line that runs a command in the control group `testbed/NAME`."""
-    files = [str(hierarchy / "testbed" / name / "cgroup.procs") for hierarchy in hierarchies()]
+    files = [str(hierarchy / NAME / name / "cgroup.procs") for hierarchy in hierarchies()]
     return ["sh", "-c", ENTER, "enter", *files, "--", *(str(part) for part in command)]
 
 
@@ -58,7 +58,7 @@ def members(name=""):
     """The pids of all processes in the control group `testbed/NAME` and below it."""
     found = set()
     for hierarchy in hierarchies():
-        for directory, _, _ in os.walk(hierarchy / "testbed" / name):
+        for directory, _, _ in os.walk(hierarchy / NAME / name):
             try:
                 found.update(int(pid) for pid in Path(directory, "cgroup.procs").read_text().split())
             except (FileNotFoundError, OSError):
@@ -77,9 +77,9 @@ def end_group(name=""):
                 continue
         return not members(name)
 
-    wait_for(f"the end of the processes in the control group testbed/{name}", none_left, 30)
+    wait_for(f"the end of the processes in the control group {NAME}/{name}", none_left, 30)
     for hierarchy in hierarchies():
-        for directory, _, _ in os.walk(hierarchy / "testbed" / name, topdown=False):
+        for directory, _, _ in os.walk(hierarchy / NAME / name, topdown=False):
             wait_for(f"the removal of {directory}", lambda directory=directory: removed(directory), 10)
 
 
