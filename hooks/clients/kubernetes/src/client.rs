@@ -83,8 +83,16 @@ impl Client {
     /// # Errors
     /// [`Error::NoConfiguration`] when no kubeconfig can be read, [`Error::Unusable`] when its content cannot be used.
     pub async fn from_kubeconfig(namespace: Option<&str>) -> Result<Self> {
+        Self::from_selection(&Selection::current(), namespace).await
+    }
+
+    /// Like [`Client::from_kubeconfig`], for another file or context than that of this process.
+    ///
+    /// # Errors
+    /// When the kubeconfig cannot be read or lacks the context.
+    pub async fn from_selection(selection: &Selection, namespace: Option<&str>) -> Result<Self> {
         let configuration =
-            crate::kubeconfig::load()
+            crate::kubeconfig::load(selection)
                 .await
                 .map_err(|error| Error::NoConfiguration {
                     why: format!("kubeconfig: {error}"),

@@ -32,6 +32,17 @@ impl Selection {
         CURRENT.get().cloned().unwrap_or_default()
     }
 
+    /// The names of all contexts in the selected file.
+    ///
+    /// # Errors
+    /// When the file cannot be read.
+    pub fn contexts(&self) -> Result<Vec<String>, String> {
+        let file = self
+            .read()
+            .map_err(|error| format!("kubeconfig: {error}"))?;
+        Ok(file.contexts.into_iter().map(|entry| entry.name).collect())
+    }
+
     fn read(&self) -> Result<Kubeconfig, KubeconfigError> {
         let mut file = self
             .kubeconfig
@@ -43,10 +54,8 @@ impl Selection {
 }
 
 /// The configuration of the selected context.
-pub(crate) async fn load() -> Result<Config, String> {
-    let file = Selection::current()
-        .read()
-        .map_err(|error| error.to_string())?;
+pub(crate) async fn load(selection: &Selection) -> Result<Config, String> {
+    let file = selection.read().map_err(|error| error.to_string())?;
     let names: Vec<_> = file
         .contexts
         .iter()

@@ -1,28 +1,312 @@
-//! `doctor`: prints what is wrong with a release, and what to type.
+//! `doctor`: prints what is wrong with releases and with the links between their sites, and what to type.
+
+use std::fmt::Write;
+use std::sync::{Mutex, PoisonError};
 
 use clap::Args;
-use midships_questions_releases::doctor::examine;
+use futures::{StreamExt, stream};
+use midships_answers::{Column, Problem, Told, table, with_problems};
+use midships_questions_releases::doctor::sites::{self, Group, Role, Site, Survey};
+use midships_questions_releases::doctor::{Diagnosis, Severity, examine};
+use midships_questions_releases::{Api, Place, details, families, releases};
+use serde::Serialize;
 
-use crate::input::arguments::{Named, Output};
+use super::contexts::{self, Found, Response, cluster_table};
+use super::releases::{Releases, found, problem};
+use crate::input::arguments::Output;
+use crate::kubernetes::connection::run_command;
 use crate::kubernetes::lookup::with_release;
 use crate::output::exit::Exit;
+use crate::output::log;
 use crate::output::response::print;
 
-/// Which release is examined.
+/// How many releases of one cluster are examined at a time.
+const AT_ONCE: usize = 8;
+const COLUMNS: [&str; 4] = ["NAMESPACE", "RELEASE", "WORST", "FINDINGS"];
+const WORST: usize = 2;
+
+/// Which releases are examined.
 #[derive(Args, Debug)]
 pub struct Doctor {
     #[command(flatten)]
-    named: Named,
-    /// Output format
-    #[arg(long, short, value_enum, default_value_t = Output::Text)]
-    output: Output,
+    releases: Releases,
 }
 
-/// Examines a release.
-pub fn doctor(Doctor { named, output }: &Doctor) -> Exit {
-    with_release(
-        named.namespace.as_deref(),
-        &named.release,
-        async |person, place| Ok(print(&Box::pin(examine(person, place)).await?, *output)),
+/// The groups of sites that have one of the examined releases.
+#[derive(Default, Serialize)]
+struct Sites {
+    sites: Vec<Group>,
+}
+
+impl Sites {
+    fn around(all: &[Site], examined: &[(&str, &Diagnosis)]) -> Self {
+        let is_examined = |site: &&Site| {
+            examined.iter().any(|(cluster, it)| {
+                (*cluster, &it.namespace, &it.release)
+                    == (&site.cluster, &site.namespace, &site.release)
+            })
+        };
+        let own: Vec<_> = all
+            .iter()
+            .filter(is_examined)
+            .map(|site| (&site.cluster, &site.namespace, &site.full_name))
+            .collect();
+        let mut sites = sites::connect(all);
+        sites.retain(|group| {
+            group
+                .nodes
+                .iter()
+                .any(|node| own.contains(&(&node.cluster, &node.namespace, &node.full_name)))
+        });
+        Self { sites }
+    }
+
+    fn text(&self) -> String {
+        self.sites
+            .iter()
+            .fold(String::new(), |text, group| format!("{text}\n{group}"))
+    }
+
+    /// The exit code, given that of the releases.
+    fn exit(&self, exit: Exit) -> Exit {
+        let has_findings = self.sites.iter().any(|group| !group.findings.is_empty());
+        if has_findings && exit == Exit::Done {
+            Exit::Failed
+        } else {
+            exit
+        }
+    }
+}
+
+/// The output about one cluster.
+#[derive(Serialize)]
+struct WithSites<T> {
+    #[serde(flatten)]
+    found: T,
+    #[serde(flatten)]
+    sites: Sites,
+    #[serde(skip)]
+    hint: &'static str,
+}
+
+impl<T: Told> Told for WithSites<T> {
+    fn text(&self) -> String {
+        format!(
+            "{}\n{}{}",
+            self.found.text().trim_end(),
+            self.sites.text(),
+            self.hint
+        )
+    }
+
+    fn problems(&self) -> &[Problem] {
+        self.found.problems()
+    }
+}
+
+impl Told for Found<Diagnosis> {
+    fn text(&self) -> String {
+        let text = table(COLUMNS.map(Column::Text), &rows(self)) + &explanations("", self);
+        with_problems(text, &self.problems)
+    }
+
+    fn problems(&self) -> &[Problem] {
+        &self.problems
+    }
+}
+
+fn rows(found: &Found<Diagnosis>) -> Vec<[String; 4]> {
+    let row = |diagnosis: &Diagnosis| {
+        let worst = match diagnosis.findings.first().map(|finding| finding.severity) {
+            Some(severity) if severity != Severity::Notice => format!("{severity:?}"),
+            _ if diagnosis.problems().is_empty() => "None".to_owned(),
+            _ => "Unknown".to_owned(),
+        };
+        let ids: Vec<_> = diagnosis
+            .findings
+            .iter()
+            .map(|finding| finding.id)
+            .collect();
+        [
+            diagnosis.namespace.clone(),
+            diagnosis.release.clone(),
+            worst,
+            ids.join(", "),
+        ]
+    };
+    found.releases.iter().map(row).collect()
+}
+
+/// The full text of each release that has a problem.
+fn explanations(prefix: &str, found: &Found<Diagnosis>) -> String {
+    let mut text = String::new();
+    for diagnosis in found.releases.iter().filter(|it| !it.problems().is_empty()) {
+        let _ = writeln!(text, "\n{prefix}{}", diagnosis.text().trim_end());
+    }
+    text
+}
+
+fn exit_of<'a>(mut diagnoses: impl Iterator<Item = &'a Diagnosis>, exit: Exit) -> Exit {
+    if exit == Exit::Done && diagnoses.any(|it| !it.problems().is_empty()) {
+        Exit::Failed
+    } else {
+        exit
+    }
+}
+
+/// Examines the selected releases.
+pub fn doctor(Doctor { releases: selected }: &Doctor, named: &[String]) -> Exit {
+    let Releases {
+        release,
+        whole,
+        output,
+    } = selected;
+    match (contexts::select(named, whole.all_contexts), release) {
+        (Err(why), _) => contexts::unusable(&why),
+        (Ok(Some(contexts)), _) => examine_fleet(selected, &contexts),
+        (Ok(None), Some(release)) if !whole.all_namespaces => {
+            examine_one(whole.namespace.as_deref(), release, *output)
+        }
+        (Ok(None), _) => run_command(async {
+            let (found, all) = Box::pin(examine_cluster(selected, None)).await?;
+            let examined: Vec<_> = found.releases.iter().map(|it| ("", it)).collect();
+            let sites = Sites::around(&all, &examined);
+            let result = WithSites {
+                found,
+                sites,
+                hint: "",
+            };
+            Ok(result.sites.exit(exit_of(
+                result.found.releases.iter(),
+                print(&result, *output),
+            )))
+        }),
+    }
+}
+
+fn examine_one(namespace: Option<&str>, release: &str, output: Output) -> Exit {
+    with_release(namespace, release, async |person, place| {
+        let (found, desired) = futures::join!(
+            Box::pin(examine(person, place)),
+            details::desired(person, place)
+        );
+        let mut result = WithSites {
+            found: found?,
+            sites: Sites::default(),
+            hint: "",
+        };
+        let role = serde_json::from_value(desired?.values["replication"]["role"].clone())
+            .unwrap_or(Role::None);
+        if role != Role::None {
+            let survey = Box::pin(survey(person, Some(&place.namespace))).await;
+            result.sites = Sites::around(&survey.sites, &[("", &result.found)]);
+            // The other site is usually in another cluster, so its absence means nothing.
+            result
+                .sites
+                .sites
+                .retain(|group| group.nodes.iter().all(|node| !node.chart.is_empty()));
+            if result.sites.sites.is_empty() {
+                result.hint = "\nTo check the link to the other site and a switchover, pass --context once for each cluster.";
+            }
+        }
+        Ok(result.sites.exit(print(&result, output)))
+    })
+}
+
+/// The sites of all namespaces if the caller may list them, because the other end of a link may be in any.
+async fn survey(api: &impl Api, namespace: Option<&str>) -> Survey {
+    let listed = match releases(api, None).await {
+        Err(_) if namespace.is_some() => releases(api, namespace).await,
+        listed => listed,
+    };
+    sites::survey(
+        api,
+        &listed.map(|listed| listed.releases).unwrap_or_default(),
     )
+    .await
+}
+
+async fn examine_cluster(
+    selected: &Releases,
+    context: Option<&str>,
+) -> Result<(Found<Diagnosis>, Vec<Site>), String> {
+    let (member, mut listed) = found(selected, context).await?;
+    listed
+        .releases
+        .retain(|it| selected.release.is_some() || families::of_chart(&it.chart).is_some());
+    let pending = stream::iter(listed.releases).map(async |release| {
+        let place = Place {
+            namespace: release.namespace,
+            full_name: release.full_name,
+        };
+        let diagnosis = Box::pin(examine(&member, &place)).await;
+        diagnosis.map_err(|refusal| {
+            Problem::new(
+                format!("release {}/{}", place.namespace, release.name),
+                refusal.detail,
+            )
+        })
+    });
+    let namespace = (!selected.whole.all_namespaces).then_some(member.client.namespace());
+    let (results, survey) = futures::join!(
+        pending.buffered(AT_ONCE).collect::<Vec<_>>(),
+        Box::pin(survey(&member, namespace))
+    );
+    let mut found = Found {
+        releases: Vec::new(),
+        problems: listed.unknown.into_iter().map(problem).collect(),
+    };
+    for result in results {
+        match result {
+            Ok(diagnosis) => found.releases.push(diagnosis),
+            Err(problem) => found.problems.push(problem),
+        }
+    }
+    Ok((found, survey.sites))
+}
+
+fn examine_fleet(selected: &Releases, contexts: &[String]) -> Exit {
+    let all = Mutex::new(Vec::new());
+    let query = async |context: &str| {
+        let (found, sites) = examine_cluster(selected, Some(context)).await?;
+        all.lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .extend(sites);
+        Ok(found)
+    };
+    let show = |batch: &[Response<Found<Diagnosis>>]| {
+        let mut text = cluster_table::<_, 4, 5>(COLUMNS, WORST, batch, rows);
+        for (cluster, found) in batch {
+            text.extend(
+                found
+                    .iter()
+                    .map(|found| explanations(&format!("cluster {cluster}, "), found)),
+            );
+        }
+        with_problems(text, &contexts::problems(batch))
+    };
+    let responses = contexts::query_all(contexts, selected.output, query, show);
+    let mut all = all.into_inner().unwrap_or_else(PoisonError::into_inner);
+    all.sort_by(|one, other| one.cluster.cmp(&other.cluster));
+    let examined = responses.iter().flat_map(|(cluster, found)| {
+        found
+            .iter()
+            .flat_map(|found| &found.releases)
+            .map(move |diagnosis| (cluster.as_str(), diagnosis))
+    });
+    let examined: Vec<_> = examined.collect();
+    let sites = Sites::around(&all, &examined);
+    if selected.output == Output::Text && !sites.sites.is_empty() {
+        log::say(sites.text().trim_end());
+    }
+    let exit = contexts::finish(
+        &responses,
+        selected.release.as_deref(),
+        &sites,
+        selected.output,
+    );
+    sites.exit(exit_of(
+        examined.iter().map(|(_, diagnosis)| *diagnosis),
+        exit,
+    ))
 }

@@ -1,6 +1,7 @@
 //! The command line, and the commands that belong to no family.
 
 mod actions;
+mod contexts;
 mod count_nodes;
 mod doctor;
 mod logs;
@@ -38,9 +39,9 @@ use crate::{backup, families, run};
 struct Arguments {
     #[command(subcommand)]
     action: Action,
-    /// Kubeconfig context to use
+    /// Kubeconfig context to use. Repeat it to query several clusters with `releases`, `operations` or `doctor`
     #[arg(long, global = true, value_name = "NAME", help_heading = CLUSTER)]
-    context: Option<String>,
+    context: Vec<String>,
     /// Kubeconfig file to use
     #[arg(long, global = true, value_name = "FILE", help_heading = CLUSTER)]
     kubeconfig: Option<PathBuf>,
@@ -74,7 +75,7 @@ enum Action {
     },
     /// List midships releases and their health.
     Releases(releases::List),
-    /// Diagnose a release: list what is wrong, worst first, with commands to paste.
+    /// Diagnose releases and the links between their sites: list what is wrong, worst first, with commands to paste.
     Doctor(doctor::Doctor),
     #[command(flatten)]
     Request(actions::Request),
@@ -142,7 +143,21 @@ fn command_line() -> Command {
 pub fn dispatch() -> Result<Exit, clap::Error> {
     let matches = command_line().try_get_matches()?;
     let mut selection = Selection::default();
-    selection.context = matches.get_one("context").cloned();
+    let contexts: Vec<String> = matches
+        .get_many("context")
+        .into_iter()
+        .flatten()
+        .cloned()
+        .collect();
+    let takes_several = matches!(
+        matches.subcommand_name(),
+        Some("releases" | "operations" | "doctor")
+    );
+    if contexts.len() > 1 && !takes_several {
+        let message = "this command works on one cluster; pass --context once";
+        return Err(command_line().error(clap::error::ErrorKind::TooManyValues, message));
+    }
+    selection.context = contexts.first().cloned();
     selection.kubeconfig = matches.get_one("kubeconfig").cloned();
     selection.make_current();
     if is_offline() {
@@ -158,10 +173,10 @@ pub fn dispatch() -> Result<Exit, clap::Error> {
             requested,
         } => run::run(phase, &source, &requested),
         Action::Plan { phase, source } => plan::plan(phase, &source),
-        Action::Releases(arguments) => releases::list(&arguments),
-        Action::Doctor(arguments) => doctor::doctor(&arguments),
+        Action::Releases(arguments) => releases::list(&arguments, &contexts),
+        Action::Doctor(arguments) => doctor::doctor(&arguments, &contexts),
         Action::Request(request) => actions::run(&request),
-        Action::Operations(arguments) => releases::operations(&arguments),
+        Action::Operations(arguments) => releases::operations(&arguments, &contexts),
         Action::Topology(arguments) => releases::topology(&arguments),
         Action::Status(arguments) => status::status(&arguments),
         Action::Logs(arguments) => logs::logs(&arguments),

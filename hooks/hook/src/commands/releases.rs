@@ -3,7 +3,6 @@
 use clap::Args;
 use futures::future::join_all;
 use midships_answers::{Column, Problem, Told, or_nothing, table, with_problems};
-use midships_client_kubernetes::Client;
 use midships_model::model::release_reference;
 use midships_questions_releases::operations::{Counted, Operations};
 use midships_questions_releases::releases::Unknown;
@@ -11,9 +10,10 @@ use midships_questions_releases::summaries::{Check, Summary, summarize};
 use midships_questions_releases::{self as questions, Place, releases};
 use serde::Serialize;
 
+use super::contexts::{self, Found, Member, Response, cluster_table};
 use crate::input::arguments::{Drawing, Output};
 use crate::kubernetes::connection::run_command;
-use crate::kubernetes::lookup::{Person, query};
+use crate::kubernetes::lookup::query;
 use crate::output::exit::Exit;
 use crate::output::log;
 use crate::output::response::{draw, print};
@@ -54,6 +54,9 @@ pub struct Whole {
     /// List releases in all namespaces
     #[arg(long, short = 'A', conflicts_with = "namespace")]
     pub all_namespaces: bool,
+    /// Query every context of the kubeconfig, in parallel
+    #[arg(long)]
+    pub all_contexts: bool,
 }
 
 /// Whose servers are asked.
@@ -73,52 +76,58 @@ pub struct TopologyOf {
 /// How many finished operations are shown for each release.
 const ENDED: usize = 3;
 
-/// The releases that were found.
-#[derive(Serialize)]
-struct Listed {
-    releases: Vec<Summary>,
-    problems: Vec<Problem>,
+const RELEASE_COLUMNS: [&str; 7] = [
+    "NAMESPACE",
+    "RELEASE",
+    "CHART",
+    "HEALTH",
+    "PODS",
+    "SOURCE",
+    "DETAILS",
+];
+const OPERATION_COLUMNS: [&str; 6] = [
+    "NAMESPACE",
+    "RELEASE",
+    "OPERATION",
+    "STATE",
+    "SINCE",
+    "DETAILS",
+];
+/// The index of `HEALTH` and of `STATE`.
+const STATE: usize = 3;
+
+fn release_rows(found: &Found<Summary>) -> Vec<[String; 7]> {
+    let rows = found.releases.iter().map(|release| {
+        let pending = (!release.pending.is_empty()).then(|| release.pending.join(", "));
+        [
+            release.namespace.clone(),
+            release_reference(&release.chart, &release.name, &release.full_name),
+            release.chart.clone(),
+            release.health.to_string(),
+            or_nothing(
+                release
+                    .pods
+                    .map(|pods| format!("{}/{}", pods.ready, pods.wanted)),
+            ),
+            format!("{:?}", release.source),
+            release
+                .cause
+                .iter()
+                .chain(&pending)
+                .map(String::as_str)
+                .collect::<Vec<_>>()
+                .join("; "),
+        ]
+    });
+    rows.collect()
 }
 
-impl Told for Listed {
+impl Told for Found<Summary> {
     fn text(&self) -> String {
-        let rows: Vec<[String; 7]> = self
-            .releases
-            .iter()
-            .map(|release| {
-                let pending = (!release.pending.is_empty()).then(|| release.pending.join(", "));
-                [
-                    release.namespace.clone(),
-                    release_reference(&release.chart, &release.name, &release.full_name),
-                    release.chart.clone(),
-                    release.health.to_string(),
-                    or_nothing(
-                        release
-                            .pods
-                            .map(|pods| format!("{}/{}", pods.ready, pods.wanted)),
-                    ),
-                    format!("{:?}", release.source),
-                    release
-                        .cause
-                        .iter()
-                        .chain(&pending)
-                        .map(String::as_str)
-                        .collect::<Vec<_>>()
-                        .join("; "),
-                ]
-            })
-            .collect();
-        let columns = [
-            "NAMESPACE",
-            "RELEASE",
-            "CHART",
-            "HEALTH",
-            "PODS",
-            "SOURCE",
-            "DETAILS",
-        ]
-        .map(Column::Text);
-        with_problems(table(columns, &rows), &self.problems)
+        with_problems(
+            table(RELEASE_COLUMNS.map(Column::Text), &release_rows(self)),
+            &self.problems,
+        )
     }
 
     fn problems(&self) -> &[Problem] {
@@ -126,37 +135,70 @@ impl Told for Listed {
     }
 }
 
-fn problem(Unknown { part, why }: Unknown) -> Problem {
+pub(super) fn problem(Unknown { part, why }: Unknown) -> Problem {
     Problem::new(part, why)
 }
 
 /// Lists the releases of a namespace, or of all.
-pub fn list(arguments: &List) -> Exit {
+pub fn list(arguments: &List, contexts: &[String]) -> Exit {
     let check = match (arguments.check, arguments.quick) {
         (true, _) => Check::Always,
         (_, true) => Check::Never,
         _ => Check::IfFast,
     };
-    run_command(async {
-        let (person, found) = found(&arguments.releases).await?;
-        let found = summarize(&person, found, check).await;
-        let listed = Listed {
-            releases: found.releases,
-            problems: found.unknown.into_iter().map(problem).collect(),
-        };
-        Ok(print(&listed, arguments.releases.output))
+    let query = async |context: Option<&str>| {
+        let (member, listed) = found(&arguments.releases, context).await?;
+        let listed = summarize(&member, listed, check).await;
+        Ok(Found {
+            releases: listed.releases,
+            problems: listed.unknown.into_iter().map(problem).collect(),
+        })
+    };
+    report(&arguments.releases, contexts, query, |batch| {
+        cluster_table::<_, 7, 8>(RELEASE_COLUMNS, STATE, batch, release_rows)
     })
 }
 
-async fn found(
+/// Prints the response of one cluster, or those of several with a cluster column.
+fn report<R: Serialize + Send>(
+    Releases {
+        release,
+        whole,
+        output,
+    }: &Releases,
+    named: &[String],
+    query: impl AsyncFn(Option<&str>) -> Result<Found<R>, String> + Sync,
+    table: impl Fn(&[Response<Found<R>>]) -> String,
+) -> Exit
+where
+    Found<R>: Told,
+{
+    match contexts::select(named, whole.all_contexts) {
+        Err(why) => contexts::unusable(&why),
+        Ok(None) => run_command(async { Ok(print(&query(None).await?, *output)) }),
+        Ok(Some(selected)) => {
+            let show = |batch: &[Response<Found<R>>]| {
+                with_problems(table(batch), &contexts::problems(batch))
+            };
+            let responses = contexts::query_all(
+                &selected,
+                *output,
+                async |context| query(Some(context)).await,
+                show,
+            );
+            contexts::finish(&responses, release.as_deref(), (), *output)
+        }
+    }
+}
+
+/// The selected releases of the current cluster, or of one of several contexts.
+pub(super) async fn found(
     Releases { release, whole, .. }: &Releases,
-) -> Result<(Person, questions::Releases), String> {
-    let client = Client::connect(whole.namespace.as_deref()).await;
-    let client = client.map_err(|error| error.to_string())?;
-    let namespace = client.namespace().to_owned();
-    let person = Person(client);
-    let namespace = (!whole.all_namespaces).then_some(namespace.as_str());
-    let found = releases(&person, namespace).await;
+    context: Option<&str>,
+) -> Result<(Member, questions::Releases), String> {
+    let member = Member::connect(context, whole.namespace.as_deref()).await?;
+    let namespace = (!whole.all_namespaces).then_some(member.client.namespace());
+    let found = releases(&member, namespace).await;
     let mut found = found.map_err(|refusal| refusal.detail)?;
     found.releases.sort_by(|one, other| {
         (&one.namespace, &one.full_name).cmp(&(&other.namespace, &other.full_name))
@@ -170,7 +212,8 @@ async fn found(
             ]
             .contains(&name)
         });
-        if found.releases.is_empty() {
+        // Most releases exist in only some clusters.
+        if found.releases.is_empty() && context.is_none() {
             let why = "was not found; check the name and --namespace".to_owned();
             found.unknown.push(Unknown {
                 part: format!("release {name}"),
@@ -178,7 +221,7 @@ async fn found(
             });
         }
     }
-    Ok((person, found))
+    Ok((member, found))
 }
 
 /// The operations of a release.
@@ -189,25 +232,16 @@ struct Operated {
     operations: Operations,
 }
 
-/// The operations of several releases.
-#[derive(Serialize)]
-struct AllOperated {
-    releases: Vec<Operated>,
-    problems: Vec<Problem>,
+fn operation_rows(found: &Found<Operated>) -> Vec<[String; 6]> {
+    found.releases.iter().flat_map(Operated::rows).collect()
 }
 
-impl Told for AllOperated {
+impl Told for Found<Operated> {
     fn text(&self) -> String {
-        let rows: Vec<[String; 6]> = self.releases.iter().flat_map(Operated::rows).collect();
-        let columns = [
-            "NAMESPACE",
-            "RELEASE",
-            "OPERATION",
-            "STATE",
-            "SINCE",
-            "DETAILS",
-        ];
-        with_problems(table(columns.map(Column::Text), &rows), &self.problems)
+        with_problems(
+            table(OPERATION_COLUMNS.map(Column::Text), &operation_rows(self)),
+            &self.problems,
+        )
     }
 
     fn problems(&self) -> &[Problem] {
@@ -262,21 +296,21 @@ fn counted(Counted { done, total, unit }: &Counted) -> String {
 }
 
 /// Lists what operations do and did, of the releases of a namespace or of all.
-pub fn operations(arguments: &Releases) -> Exit {
-    run_command(async {
-        let (person, listed) = found(arguments).await?;
+pub fn operations(arguments: &Releases, contexts: &[String]) -> Exit {
+    let query = async |context: Option<&str>| {
+        let (member, listed) = found(arguments, context).await?;
         let all = listed.releases.into_iter().map(|release| {
             let place = Place {
                 namespace: release.namespace.clone(),
                 full_name: release.full_name,
             };
-            let person = &person;
+            let member = &member;
             async move {
-                let found = midships_questions_releases::operations::of_release(person, &place);
+                let found = midships_questions_releases::operations::of_release(member, &place);
                 (release.namespace, release.name, found.await)
             }
         });
-        let mut told = AllOperated {
+        let mut told = Found {
             releases: Vec::new(),
             problems: listed.unknown.into_iter().map(problem).collect(),
         };
@@ -297,7 +331,10 @@ pub fn operations(arguments: &Releases) -> Exit {
                 Err(refusal) => told.problems.push(Problem::new(release, refusal.detail)),
             }
         }
-        Ok(print(&told, arguments.output))
+        Ok(told)
+    };
+    report(arguments, contexts, query, |batch| {
+        cluster_table::<_, 6, 7>(OPERATION_COLUMNS, STATE, batch, operation_rows)
     })
 }
 
@@ -351,7 +388,7 @@ mod tests {
             }),
             problem: None,
         };
-        let told = AllOperated {
+        let told = Found {
             releases: vec![Operated {
                 namespace: "shop".to_owned(),
                 release: "carts".to_owned(),

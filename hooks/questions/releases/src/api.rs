@@ -25,6 +25,16 @@ pub trait Api: Sync {
     fn is_in_cluster(&self) -> bool {
         true
     }
+
+    /// Whether pod IPs must never be contacted. Clusters often use the same pod ranges, so the IP may be that of another cluster's pod.
+    fn is_remote(&self) -> bool {
+        false
+    }
+
+    /// The cluster's name, if it is one of several. Printed commands use it as the kubeconfig context.
+    fn context(&self) -> Option<&str> {
+        None
+    }
 }
 
 /// Why there is no answer.

@@ -11,6 +11,7 @@ mod rabbitmq;
 mod redis;
 mod rocketmq;
 mod rollout;
+pub mod sites;
 #[cfg(test)]
 mod tests;
 mod upkeep;

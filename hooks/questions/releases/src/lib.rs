@@ -11,6 +11,7 @@ pub mod details;
 pub mod doctor;
 pub mod families;
 pub mod family;
+pub mod inventory;
 pub mod logs;
 pub mod operations;
 mod partial;

@@ -80,6 +80,11 @@ impl Places {
             .iter()
             .filter_map(|pod| self.pods.get_key_value(&pod.name_any()));
         let located: Vec<_> = located.take(PROBED).collect();
+        if api.is_remote() && located.is_empty() {
+            // The pods of other components must not be contacted directly either.
+            self.pods.clear();
+            return Ok(());
+        }
         let Some(client) = located
             .first()
             .and_then(|(_, (namespace, _))| api.client(namespace))
@@ -95,14 +100,15 @@ impl Places {
                 Ok(Ok(_))
             )
         };
-        if api.is_in_cluster() && is_direct().await {
+        let is_local = api.is_in_cluster() && !api.is_remote();
+        if is_local && is_direct().await {
             return Ok(());
         }
         let attempts = located
             .iter()
             .map(|(pod, _)| Box::pin(client.check_forward(pod, port)));
         if let Some(refusal) = select_ok(attempts).await.err().map(Refusal::from) {
-            if api.is_in_cluster() || is_direct().await {
+            if is_local || (!api.is_remote() && is_direct().await) {
                 return Ok(());
             }
             if refusal.status == 403 {

@@ -75,6 +75,9 @@ kinds! {
     ReplicationBroken,   "replication-broken",   Warning,  Cause,   "A replica is not replicating",         "副本未在复制";
     StandbyDisconnected, "standby-disconnected", Critical, Other,   "The standby is not replicating",       "备用站点未在复制";
     Partition,           "partition",            Critical, Other,   "The cluster is split",                 "集群已分裂";
+    TwoPrimaries,        "two-primaries",        Critical, Other,   "Two sites are primaries",              "两个站点同为主站点";
+    PrimaryMissing,      "primary-missing",      Critical, Other,   "A standby has no primary",             "备用站点没有主站点";
+    SiteLinkDown,        "site-link-down",       Warning,  Other,   "A link between sites is down",         "站点间的链路已中断";
     PodNotReady,         "pod-not-ready",        Warning,  Cause,   "A pod is not ready",                   "Pod 未就绪";
     ServerUnresponsive,  "server-unresponsive",  Warning,  Cause,   "A server does not respond",            "服务器无响应";
     QuorumLost,          "quorum-lost",          Critical, Outage,  "The quorum is lost",                   "失去多数派";

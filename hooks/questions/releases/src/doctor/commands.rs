@@ -26,13 +26,14 @@ pub(super) fn quote(word: &str) -> String {
     }
 }
 
-/// The flags that select the caller's cluster. Helm has its own name for `--context`.
-fn cluster_flags(context_flag: &str) -> String {
+/// The flags that select a cluster, by default the caller's. Helm has its own name for `--context`.
+fn cluster_flags(context_flag: &str, named: Option<&str>) -> String {
     let Selection {
         kubeconfig,
         context,
         ..
     } = Selection::current();
+    let context = named.map(str::to_owned).or(context);
     let file = kubeconfig.map(|file| format!(" --kubeconfig {}", quote(&file.to_string_lossy())));
     let context = context.map(|context| format!(" {context_flag} {}", quote(&context)));
     file.into_iter().chain(context).collect()
@@ -68,7 +69,7 @@ impl Observation {
             "{} -n {}{}",
             words.trim_end(),
             self.desired.namespace,
-            cluster_flags("--context")
+            cluster_flags("--context", self.context.as_deref())
         )
     }
 
@@ -77,7 +78,7 @@ impl Observation {
         format!(
             "kubectl -n {}{} {words}",
             self.desired.namespace,
-            cluster_flags("--context")
+            cluster_flags("--context", self.context.as_deref())
         )
     }
 
@@ -87,7 +88,7 @@ impl Observation {
             "helm {command} {} {rest} -n {}{}",
             self.desired.release,
             self.desired.namespace,
-            cluster_flags("--kube-context")
+            cluster_flags("--kube-context", self.context.as_deref())
         )
     }
 
@@ -155,17 +156,25 @@ impl Observation {
             .map(|(number, _)| *number)
     }
 
-    /// Changes a value. A parent chart or an offering has other field paths, so it gets no Helm command.
-    pub fn set_value(&self, advice: &str, field: &str, value: &str) -> Remedy {
-        let (chart, version) = (&self.desired.chart, &self.desired.chart_version);
-        if self.is_from_helm() && self.helm.chart == *chart {
+    /// The Helm upgrade with `--set` flags. A parent chart or an offering has other field paths, so it gets no command.
+    pub fn upgrade(&self, flags: &str) -> Option<String> {
+        let (chart, version) = (&self.desired.chart, quote(&self.desired.chart_version));
+        (self.is_from_helm() && self.helm.chart == *chart).then(|| {
             let rest = format!(
-                "$CHARTS/{chart} --version {version} --reset-then-reuse-values --set {} --timeout 30m",
-                quote(&format!("{field}={value}"))
+                "$CHARTS/{chart} --version {version} --reset-then-reuse-values{flags} --timeout 30m"
             );
+            self.helm_command("upgrade", &rest)
+        })
+    }
+
+    /// Changes a value.
+    pub fn set_value(&self, advice: &str, field: &str, value: &str) -> Remedy {
+        if let Some(command) =
+            self.upgrade(&format!(" --set {}", quote(&format!("{field}={value}"))))
+        {
             Remedy::fix(
                 format!("{advice} CHARTS is the address of your charts."),
-                self.helm_command("upgrade", &rest),
+                command,
             )
         } else {
             Remedy::inspect(

@@ -46,6 +46,17 @@ impl Finding {
     }
 }
 
+impl Display for Finding {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let severity = format!("{:?}", self.severity).to_uppercase();
+        writeln!(formatter, "{severity}: {} ({})", self.title, self.id)?;
+        for evidence in &self.evidence {
+            writeln!(formatter, "  - {evidence}")?;
+        }
+        writeln!(formatter, "  {}\n    {}", self.advice, self.command)
+    }
+}
+
 /// The advice and the command of a finding.
 #[derive(Clone, Debug)]
 pub(super) struct Remedy {
@@ -206,12 +217,7 @@ impl Told for Diagnosis {
             self.release, self.namespace
         );
         for finding in &self.findings {
-            let severity = format!("{:?}", finding.severity).to_uppercase();
-            let _ = writeln!(text, "\n{severity}: {} ({})", finding.title, finding.id);
-            for evidence in &finding.evidence {
-                let _ = writeln!(text, "  - {evidence}");
-            }
-            let _ = writeln!(text, "  {}\n    {}", finding.advice, finding.command);
+            let _ = write!(text, "\n{finding}");
         }
         for Unknown { part, why } in &self.unknown {
             let _ = write!(text, "\nnot checked: {part}: {why}");

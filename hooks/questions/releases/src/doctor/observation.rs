@@ -55,6 +55,8 @@ pub(super) struct Unready {
 #[derive(Debug)]
 pub(super) struct Observation {
     pub now: Timestamp,
+    /// The cluster, if it is one of several.
+    pub context: Option<String>,
     pub desired: Desired<Value>,
     /// The hash of `desired.json`.
     pub digest: String,
@@ -136,6 +138,7 @@ impl Observation {
             Box::pin(async { futures::join!(helm(client.as_ref(), &desired.release), tls) }).await;
         let mut seen = Self {
             now: Timestamp::now(),
+            context: api.context().map(str::to_owned),
             desired,
             digest,
             is_stopped,

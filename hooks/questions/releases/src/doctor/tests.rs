@@ -45,6 +45,7 @@ fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) -> Observat
     desired["values"] = values;
     Observation {
         now: "2030-01-10T00:00:00Z".parse().unwrap(),
+        context: None,
         desired: typed(desired),
         digest: "new".to_owned(),
         is_stopped: false,

@@ -3,11 +3,9 @@
 use jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;
 use midships_client_kubernetes::degradation;
-use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY};
+use midships_model::fields::certificates::CERTIFICATE_KEY;
 use midships_model::monitoring::common::CommonThresholds;
 use midships_model::{rabbitmq, redis};
-use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject;
 
 use super::catalog::Kind;
 use super::commands::quote;
@@ -16,6 +14,7 @@ use super::observation::Observation;
 use crate::access::TLS_SECRET;
 use crate::backup_jobs::BackupAction;
 use crate::details::{JobState, state_of};
+use crate::inventory::{expiries, last_backup};
 use crate::recorder;
 
 /// As in `helm test`.
@@ -61,20 +60,12 @@ fn backups(seen: &Observation, found: &mut Diagnosis) {
     else {
         return;
     };
-    let backups = seen
-        .jobs
-        .iter()
-        .filter(|job| BackupAction::of_job(full_name, job) == Some(BackupAction::Create));
-    let ended = |state| backups.clone().filter(move |job| state_of(job) == state);
-    let recorded = cron_job
-        .status
-        .as_ref()
-        .and_then(|status| status.last_successful_time.as_ref());
-    let completed =
-        ended(JobState::Complete).filter_map(|job| job.status.as_ref()?.completion_time.as_ref());
-    let success = completed.chain(recorded).map(|time| time.0).max();
-    let failed = ended(JobState::Failed)
-        .filter(|job| job.creation_timestamp().map(|time| time.0) >= success);
+    let success = last_backup(full_name, cron_job, &seen.jobs);
+    let failed = seen.jobs.iter().filter(|job| {
+        BackupAction::of_job(full_name, job) == Some(BackupAction::Create)
+            && state_of(job) == JobState::Failed
+            && job.creation_timestamp().map(|time| time.0) >= success
+    });
     if let Some(job) = failed.max_by_key(|job| job.creation_timestamp().map(|time| time.0)) {
         let name = job.name_any();
         found.add(
@@ -169,15 +160,6 @@ fn recording(observed: &Observation, found: &mut Diagnosis) {
 fn certificates(seen: &Observation, found: &mut Diagnosis) {
     let name = seen.text(TLS_SECRET);
     let Some(secret) = &seen.tls else { return };
-    let times = |key| {
-        let pem = secret
-            .data
-            .as_ref()
-            .and_then(|data| data.get(key))
-            .map_or(&[][..], |pem| &pem.0);
-        CertificateDer::pem_slice_iter(pem)
-            .filter_map(|certificate| midships_client_tls::expiry(&certificate.ok()?))
-    };
     let remedy =
         if let Some(certificate) = secret.annotations().get("cert-manager.io/certificate-name") {
             let command = seen.kubectl(&format!("describe certificate {}", quote(certificate)));
@@ -197,12 +179,7 @@ fn certificates(seen: &Observation, found: &mut Diagnosis) {
                 command,
             )
         };
-    // A bundle keeps the old CA during a rotation, so it lasts as long as its newest certificate.
-    let ends: [(_, Option<Timestamp>); 2] = [
-        (CERTIFICATE_KEY, times(CERTIFICATE_KEY).min()),
-        (AUTHORITIES_KEY, times(AUTHORITIES_KEY).max()),
-    ];
-    for (key, end) in ends {
+    for (key, end) in expiries(secret) {
         let (kind, state) = match end {
             None if key == CERTIFICATE_KEY => (
                 Kind::CertificateInvalid,

@@ -1,0 +1,28 @@
+//! Links between releases at different sites: Redis standbys, shared RocketMQ name servers, and RabbitMQ federation and shovels.
+//!
+//! [`survey`] reads one cluster. [`connect`] joins the surveys without I/O, so that no request needs the tokens of two clusters.
+
+mod addresses;
+mod graph;
+mod pairs;
+mod read;
+mod site;
+mod switchover;
+#[cfg(test)]
+mod tests;
+
+pub use self::graph::{Group, Lag, Link, Node};
+pub use self::read::{Survey, survey};
+pub use self::site::{LinkKind, Role, Site};
+pub use self::switchover::{Step, Switchover};
+
+/// Groups the sites that belong together, and judges each group.
+#[must_use]
+pub fn connect(sites: &[Site]) -> Vec<Group> {
+    let groups = graph::groups(sites).into_iter();
+    let judged = groups.map(|(members, mut group)| {
+        pairs::judge(&members, &mut group);
+        group
+    });
+    judged.collect()
+}

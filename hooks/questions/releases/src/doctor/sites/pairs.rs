@@ -1,0 +1,130 @@
+//! Findings about a group of sites.
+
+use super::graph::{Group, are_paired};
+use super::site::{LinkKind, Role, Site};
+use super::switchover;
+use crate::doctor::catalog::{Kind, Severity};
+use crate::doctor::finding::{Diagnosis, Remedy};
+
+/// Adds the findings and the switchover plans. `members` are the group's first nodes.
+pub(super) fn judge(members: &[&Site], group: &mut Group) {
+    let mut found = Diagnosis::default();
+    let broken = group.links.iter().filter(|link| link.is_up == Some(false));
+    for link in broken
+        .clone()
+        .filter(|link| link.kind != LinkKind::Replication)
+    {
+        let (site, to) = (members[link.from], &group.nodes[link.to].label);
+        let remedy = Remedy::inspect(
+            "Check both releases, and the network between the sites.",
+            site.inspect.clone(),
+        );
+        found.add(
+            Kind::SiteLinkDown,
+            format!("{} is not connected to {to}", site.label()),
+            remedy,
+        );
+    }
+    let (standbys, primaries): (Vec<&Site>, Vec<&Site>) = members
+        .iter()
+        .filter(|site| site.chart.starts_with("redis"))
+        .partition(|site| site.role == Role::Standby);
+    match primaries[..] {
+        [] => without_primary(&standbys, group, &mut found),
+        [primary] => {
+            for link in broken.filter(|link| link.kind == LinkKind::Replication) {
+                let site = members[link.from];
+                let remedy = Remedy::inspect(
+                    "Check the network between the sites, and the standby's findings.",
+                    site.inspect.clone(),
+                );
+                found.add(
+                    Kind::StandbyDisconnected,
+                    format!(
+                        "{} is not replicating from {}",
+                        site.label(),
+                        primary.label()
+                    ),
+                    remedy,
+                );
+            }
+            group.switchovers = standbys
+                .iter()
+                .map(|standby| switchover::plan(primary, standby, &standbys))
+                .collect();
+        }
+        _ => several_primaries(&primaries, &mut found),
+    }
+    group.findings = found.ranked().findings;
+}
+
+fn several_primaries(primaries: &[&Site], found: &mut Diagnosis) {
+    let advice = "Each site takes writes that the other lacks. Cut clients off from the one to give up, and save what you need from it. \
+                  Then make it a standby with replication.discardLocalData, which replaces its data.";
+    for (index, site) in primaries.iter().enumerate() {
+        for other in &primaries[index + 1..] {
+            let (names, is_certain) = (
+                format!("{} and {}", site.label(), other.label()),
+                are_paired(site, other),
+            );
+            let evidence = if is_certain {
+                format!("{names} were a pair, and neither is a standby now")
+            } else {
+                format!("{names} are primaries with the same name, and neither has a standby")
+            };
+            let is_first = !found.has(Kind::TwoPrimaries);
+            let finding = found.add(
+                Kind::TwoPrimaries,
+                evidence,
+                Remedy::inspect(advice, site.inspect.clone()),
+            );
+            if is_certain {
+                finding.severity = Severity::Critical;
+            } else if is_first {
+                finding.severity = Severity::Warning;
+            }
+        }
+    }
+}
+
+fn without_primary(standbys: &[&Site], group: &Group, found: &mut Diagnosis) {
+    let is_outside = |index: usize| group.nodes[index].chart.is_empty();
+    let mut to_outside = group
+        .links
+        .iter()
+        .filter(|link| is_outside(link.to))
+        .peekable();
+    let is_closed = to_outside.peek().is_none();
+    // A working link shows that the primary exists, in a cluster that was not queried.
+    if to_outside.any(|link| link.is_up != Some(false)) {
+        return;
+    }
+    let Some(newest) = standbys
+        .iter()
+        .max_by_key(|site| site.replication.as_ref().map(|it| it.offset))
+    else {
+        return;
+    };
+    let remedy = match newest.change(&["replication.role=Primary".to_owned()]).1 {
+        Some(command) if is_closed => Remedy::fix(
+            "A switchover was not finished, so no site accepts writes. Promote one; the Job verifies that it has every write. CHARTS is \
+             the address of your charts.",
+            command,
+        ),
+        _ => Remedy::inspect(
+            "Restore the primary or the link to it. If the primary is lost, promote a standby with replication.forcePromotion.",
+            newest.inspect.clone(),
+        ),
+    };
+    for site in standbys {
+        let evidence = match site.upstream().filter(|_| !is_closed) {
+            Some(peer) => format!(
+                "{} has no link to {}, and no primary was found in the queried clusters",
+                site.label(),
+                peer.address()
+            ),
+            None => format!("{} follows another standby", site.label()),
+        };
+        found.add(Kind::PrimaryMissing, evidence, remedy.clone());
+    }
+}

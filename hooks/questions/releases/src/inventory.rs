@@ -1,0 +1,224 @@
+//! The version, last backup and certificate expiry of many releases, with few requests.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures::{StreamExt, stream};
+use jiff::Timestamp;
+use k8s_openapi::api::batch::v1::{CronJob, Job};
+use k8s_openapi::api::core::v1::{ConfigMap, Secret};
+use kube::{Resource, ResourceExt};
+use midships_model::desired::Desired;
+use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY};
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::access::{TLS_SECRET, text};
+use crate::api::{Api, Objects, Place, Result, get, labelled, list, path};
+use crate::backup_jobs::BackupAction;
+use crate::details::{CLUSTER, JobState, OF_HOOKS, desired_of, standing, state_of};
+use crate::families;
+use crate::partial::{Unknown, known};
+use crate::releases::Release;
+
+/// How many requests are sent at a time.
+pub(crate) const AT_ONCE: usize = 8;
+
+/// What is known about a release besides its health.
+#[derive(Clone, Debug, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Facts {
+    /// Release namespace.
+    pub namespace: String,
+    /// Name prefix of the release's objects.
+    pub full_name: String,
+    /// The product and version in the values, such as `Redis 8.8`.
+    pub version: String,
+    /// Whether backups are enabled.
+    pub has_backups: bool,
+    /// When a backup last succeeded; null if none is known.
+    pub last_backup: Option<String>,
+    /// Whether TLS is enabled.
+    pub has_tls: bool,
+    /// When the certificate or its CA expires; null if the Secret could not be read.
+    pub certificate_expiry: Option<String>,
+}
+
+/// The facts about the releases that have servers.
+#[derive(Clone, Debug, Default, JsonSchema, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Inventory {
+    /// In the order of the release list.
+    pub releases: Vec<Facts>,
+    /// Resources that could not be read.
+    pub unknown: Vec<Unknown>,
+}
+
+/// Objects by their namespace and release.
+type ByRelease<T> = BTreeMap<(String, String), Vec<T>>;
+
+/// Lists the objects of some releases: with one request if the caller may list in all namespaces, otherwise by namespace.
+pub(crate) async fn objects_of<T: DeserializeOwned + Resource + Send>(
+    api: &impl Api,
+    (group, kind): (&str, &str),
+    labels: &str,
+    releases: &[&Release],
+    unknown: &mut Vec<Unknown>,
+) -> ByRelease<T> {
+    let read = async |namespace: Option<&str>| -> Result<Vec<T>> {
+        let request = list(&path(group, namespace, kind), labels)?;
+        let found: Objects<T> = api.ask(kind, request).await?;
+        Ok(found.items.unwrap_or_default())
+    };
+    let namespaces: BTreeSet<_> = releases.iter().map(|it| it.namespace.as_str()).collect();
+    let mut lists = Vec::new();
+    if namespaces.len() > 1 {
+        lists.push(read(None).await);
+        lists.retain(|list| !list.as_ref().is_err_and(|refusal| refusal.status == 403));
+    }
+    if lists.is_empty() {
+        let reads = stream::iter(namespaces).map(|namespace| read(Some(namespace)));
+        lists = reads.buffered(AT_ONCE).collect().await;
+    }
+    let mut found = ByRelease::new();
+    let objects = lists
+        .into_iter()
+        .filter_map(|list| known(kind, list, unknown));
+    for object in objects.flatten() {
+        let release = labelled(object.meta(), CLUSTER).map(str::to_owned);
+        if let Some(key) = object.namespace().zip(release) {
+            found.entry(key).or_default().push(object);
+        }
+    }
+    found
+}
+
+/// The objects of one release.
+pub(crate) fn own<'a, T>(objects: &'a ByRelease<T>, release: &Release) -> &'a [T] {
+    let key = (release.namespace.clone(), release.full_name.clone());
+    objects.get(&key).map_or(&[], Vec::as_slice)
+}
+
+/// The releases that have servers, with their values.
+pub(crate) async fn with_values<'a>(
+    api: &impl Api,
+    releases: &'a [Release],
+    unknown: &mut Vec<Unknown>,
+) -> Vec<(&'a Release, Desired<Value>)> {
+    let releases = releases.iter();
+    let releases: Vec<_> = releases
+        .filter(|it| families::of_chart(&it.chart).is_some())
+        .collect();
+    let maps =
+        objects_of::<ConfigMap>(api, ("/api/v1", "configmaps"), OF_HOOKS, &releases, unknown).await;
+    let read = releases.into_iter().filter_map(|release| {
+        let place = Place {
+            namespace: release.namespace.clone(),
+            full_name: release.full_name.clone(),
+        };
+        let applied = standing(own(&maps, release), &place).ok()?;
+        Some((
+            release,
+            known(&release.full_name, desired_of(applied), unknown)?,
+        ))
+    });
+    read.collect()
+}
+
+/// Reads the facts about listed releases.
+pub async fn inventory(api: &impl Api, releases: &[Release]) -> Inventory {
+    let mut unknown = Vec::new();
+    let releases = with_values(api, releases, &mut unknown).await;
+    let has_backups = |desired: &Desired<Value>| desired.values["backup"]["enabled"] == true;
+    let backed_up = releases.iter().filter(|(_, desired)| has_backups(desired));
+    let backed_up: Vec<_> = backed_up.map(|(release, _)| *release).collect();
+    let batch = "/apis/batch/v1";
+    let schedules =
+        objects_of::<CronJob>(api, (batch, "cronjobs"), OF_HOOKS, &backed_up, &mut unknown).await;
+    let jobs = objects_of::<Job>(api, (batch, "jobs"), OF_HOOKS, &backed_up, &mut unknown).await;
+    let facts = stream::iter(&releases).map(async |(release, desired)| {
+        let (full_name, secret) = (&release.full_name, text(&desired.values, TLS_SECRET));
+        let template = BackupAction::Create.template(full_name);
+        let schedule = own(&schedules, release)
+            .iter()
+            .find(|it| it.name_any() == template);
+        let backup = schedule.and_then(|it| last_backup(full_name, it, own(&jobs, release)));
+        Facts {
+            namespace: release.namespace.clone(),
+            full_name: full_name.clone(),
+            version: version(desired),
+            has_backups: has_backups(desired),
+            last_backup: backup.map(|time| time.to_string()),
+            has_tls: !secret.is_empty(),
+            certificate_expiry: expiry(api, &release.namespace, secret)
+                .await
+                .map(|time| time.to_string()),
+        }
+    });
+    Inventory {
+        releases: facts.buffered(AT_ONCE).collect().await,
+        unknown,
+    }
+}
+
+fn version(desired: &Desired<Value>) -> String {
+    let field = |pointer| text(&desired.values, pointer);
+    match desired.chart.as_str() {
+        midships_model::rocketmq::CHART => {
+            let tag = field("/brokers/image/tag");
+            format!("RocketMQ {}", tag.split('@').next().unwrap_or(tag))
+        }
+        midships_model::rabbitmq::CHART => {
+            format!(
+                "RabbitMQ {}",
+                field("/version").trim_start_matches("RabbitMQ ")
+            )
+        }
+        _ => field("/version").to_owned(),
+    }
+}
+
+/// A read-only role cannot read Secrets, which is too ordinary to report for each release.
+async fn expiry(api: &impl Api, namespace: &str, name: &str) -> Option<Timestamp> {
+    if name.is_empty() {
+        return None;
+    }
+    let request = get(&path("/api/v1", Some(namespace), "secrets"), name).ok()?;
+    let secret: Secret = api.ask(name, request).await.ok()?;
+    expiries(&secret)
+        .into_iter()
+        .filter_map(|(_, end)| end)
+        .min()
+}
+
+/// When the certificate and the CA in a Secret expire, by key.
+pub(crate) fn expiries(secret: &Secret) -> [(&'static str, Option<Timestamp>); 2] {
+    let times = |key| {
+        let pem = secret.data.as_ref().and_then(|data| data.get(key));
+        CertificateDer::pem_slice_iter(pem.map_or(&[][..], |pem| &pem.0))
+            .filter_map(|certificate| midships_client_tls::expiry(&certificate.ok()?))
+    };
+    // A bundle keeps the old CA during a rotation, so it lasts as long as its newest certificate.
+    [
+        (CERTIFICATE_KEY, times(CERTIFICATE_KEY).min()),
+        (AUTHORITIES_KEY, times(AUTHORITIES_KEY).max()),
+    ]
+}
+
+/// When a scheduled or on-demand backup of a release last succeeded.
+pub(crate) fn last_backup(full_name: &str, schedule: &CronJob, jobs: &[Job]) -> Option<Timestamp> {
+    let recorded = schedule
+        .status
+        .as_ref()
+        .and_then(|status| status.last_successful_time.as_ref());
+    let completed = jobs
+        .iter()
+        .filter(|job| BackupAction::of_job(full_name, job) == Some(BackupAction::Create))
+        .filter(|job| state_of(job) == JobState::Complete)
+        .filter_map(|job| job.status.as_ref()?.completion_time.as_ref());
+    completed.chain(recorded).map(|time| time.0).max()
+}
