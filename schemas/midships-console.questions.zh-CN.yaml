@@ -337,3 +337,15 @@ questions:
     group: "平台 – 专家"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: fleet.name
+    label: "本集群名称"
+    description: "控制台所在集群的名称。页面给出的命令将其用作 kubeconfig 上下文。更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    group: "多集群 – 高级"
+    type: "string"
+    max_length: 100
+  - variable: fleet.site
+    label: "本集群站点"
+    description: "控制台所在集群的地域或数据中心。更改会逐个重启 Pod。没有副本时会造成服务中断；除非升级被拒绝，仅存于内存或 EmptyDir 的数据将丢失。"
+    group: "多集群 – 高级"
+    type: "string"
+    max_length: 63

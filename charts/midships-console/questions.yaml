@@ -337,3 +337,15 @@ questions:
     group: "Platform – Expert"
     type: "enum"
     options: ["Auto", "Enabled", "Disabled"]
+  - variable: fleet.name
+    label: "Name of this cluster"
+    description: "Name of the cluster that the console runs in. Printed commands use it as the kubeconfig context. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    group: "Fleet – Advanced"
+    type: "string"
+    max_length: 100
+  - variable: fleet.site
+    label: "Site of this cluster"
+    description: "Region or data center of the cluster that the console runs in. Changing this restarts pods one at a time. Without replicas it causes downtime, and data that is only in memory or on an EmptyDir is lost unless the upgrade is refused."
+    group: "Fleet – Advanced"
+    type: "string"
+    max_length: 63

@@ -228,5 +228,15 @@ platform:
   # at their next restart. Allowed: Auto, Enabled, Disabled.
   legacyDefaults: Auto
 
+# Other Kubernetes clusters whose releases the console shows and operates, with each user's own token.
+fleet:
+  # Name of the cluster that the console runs in. Printed commands use it as the kubeconfig context. Allowed:
+  # letters, digits and . _ @ : -, starting with a letter or digit.
+  name: local
+  # Region or data center of the cluster that the console runs in.
+  site: ""
+  # The other clusters. The console contacts only their API servers and their Prometheus servers.
+  clusters: []
+
 # Global values of a parent chart: imageRegistry, imagePullSecrets and storageClass.
 global: {}

@@ -94,12 +94,18 @@ await browse(directory, async (/** @type {import("./console-session.mjs").Browse
   await page.locator("#release").fill("carts");
 
   // Viewing a field must not change it.
-  for (const section of await page.locator("[data-section]").all()) {
-    await section.click();
-    for (const button of await page.getByRole("button", { name: "Show advanced" }).all()) {
-      await button.click();
+  assert.doesNotMatch(await page.locator("#form").innerText(), /`|Changing this (triggers|restarts)/);
+  const categories = await page.locator("[data-category]").all();
+  assert.ok(categories.length > 0);
+  for (const category of categories) {
+    await category.click();
+    for (const section of await page.locator('[data-section]:not([data-section="essentials"])').all()) {
+      await section.click();
+      for (const button of await page.getByRole("button", { name: "Show advanced" }).all()) {
+        await button.click();
+      }
+      assert.doesNotMatch(await page.locator("#form").innerText(), /`|Changing this (triggers|restarts)/);
     }
-    assert.doesNotMatch(await page.locator("#form").innerText(), /`|Changing this (triggers|restarts)/);
   }
   assert.deepEqual(await output(), initial);
 

@@ -68,6 +68,28 @@ Release.Name|{{ (printf "%v with %v characters" (include "midships-console.fullN
 {{- include "midships-console.unprintable" (list "" (omit .Values "global")) }}
 {{- end }}
 
+{{- define "midships-console.rule.cluster-names-are-distinct" -}}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.fleet.clusters }}
+{{- $identity := (default "" $item.name | toString) }}
+{{- if (or (hasKey $seen $identity) (eq (default "" $item.name | toString) $.Values.fleet.name)) }}
+fleet.clusters[{{ $index }}].name|{{ (default "" $item.name | toString) }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
+{{- end }}
+{{- end }}
+
+{{- define "midships-console.rule.clusters-have-their-own-prometheus" -}}
+{{- $seen := dict }}
+{{- range $index, $item := $.Values.fleet.clusters }}
+{{- $identity := (printf "%v %v" (regexReplaceAll "/+$" (default "" $item.prometheusUrl | toString) "") (default "" $item.prometheusTokenSecretName | toString)) }}
+{{- if (and (default "" $item.prometheusUrl | toString) (or (hasKey $seen $identity) (eq (printf "%v %v" (regexReplaceAll "/+$" (default "" $item.prometheusUrl | toString) "") (default "" $item.prometheusTokenSecretName | toString)) (printf "%v %v" (regexReplaceAll "/+$" $.Values.console.prometheus.url "") $.Values.console.prometheus.tokenSecretName)))) }}
+fleet.clusters[{{ $index }}].prometheusUrl|{{ (default "" $item.prometheusUrl | toString) }}
+{{- end }}
+{{- $_ := set $seen $identity 1 }}
+{{- end }}
+{{- end }}
+
 {{/* Reports characters that would not stay text. Takes a list of a path and its value. */}}
 {{- define "midships-console.unprintable" -}}
 {{- $path := first . }}
@@ -201,6 +223,20 @@ Release.Name|{{ (printf "%v with %v characters" (include "midships-console.fullN
 {{- with trim $line }}
 {{- $parts := splitn "|" 2 . }}
 {{- $advice := "; allowed: text without control characters or Unicode line separators; remove the character; it is usually invisible, so retype the value" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "midships-console.rule.cluster-names-are-distinct" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: each name once, including fleet.name; rename the entry; the console's own cluster needs no entry" }}
+{{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
+{{- end }}
+{{- end }}
+{{- range $line := splitList "\n" (include "midships-console.rule.clusters-have-their-own-prometheus" .) }}
+{{- with trim $line }}
+{{- $parts := splitn "|" 2 . }}
+{{- $advice := "; allowed: another URL or token for each cluster, because queries select by namespace and would mix the clusters' data; use the cluster's own Prometheus, or a proxy or tenant that returns only its series" }}
 {{- $violations = append $violations (list $parts._0 (print $parts._0 ": found " $parts._1 $advice)) }}
 {{- end }}
 {{- end }}

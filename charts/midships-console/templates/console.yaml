@@ -1,6 +1,7 @@
 {{- include "midships-console.prepare" . -}}
 {{/* The server: its configuration, an account that may do nothing, a Service, a PodDisruptionBudget and a Deployment. */}}
 {{- $name := include "midships-console.fullName" . }}
+{{- $fleetSecrets := include "midships-console.fleetSecrets" . | trim }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -27,6 +28,9 @@ metadata:
   {{- end }}
 data:
   configuration.json: {{ include "midships-console.configuration" . | quote }}
+  {{- if .Values.fleet.clusters }}
+  fleet.json: {{ include "midships-console.fleet" . | quote }}
+  {{- end }}
 ---
 apiVersion: v1
 kind: Service
@@ -110,6 +114,9 @@ spec:
       annotations:
         # The server reads its configuration when it starts.
         midships/configuration: {{ include "midships-console.configuration" . | sha256sum }}
+        {{- if .Values.fleet.clusters }}
+        midships/fleet: {{ include "midships-console.fleet" . | sha256sum | quote }}
+        {{- end }}
         {{- with .Values.console.pod.annotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -215,7 +222,7 @@ spec:
         - name: console
           image: {{ include "midships-console.image" (dict "root" . "image" .Values.console.image) | quote }}
           imagePullPolicy: {{ .Values.console.image.pullPolicy }}
-          args: [serve, --configuration, /etc/midships/configuration.json{{ if .Values.console.policies }}, --policies, /etc/midships-policies{{ end }}{{ if .Values.console.offerings }}, --offerings, /etc/midships-offerings{{ end }}{{ if .Values.service.tlsSecretName }}, --tls, /etc/midships-tls{{ end }}]
+          args: [serve, --configuration, /etc/midships/configuration.json{{ if .Values.fleet.clusters }}, --fleet, /etc/midships/fleet.json{{ end }}{{ if .Values.console.policies }}, --policies, /etc/midships-policies{{ end }}{{ if .Values.console.offerings }}, --offerings, /etc/midships-offerings{{ end }}{{ if .Values.service.tlsSecretName }}, --tls, /etc/midships-tls{{ end }}]
           ports:
             - name: http
               containerPort: 8080
@@ -270,6 +277,11 @@ spec:
               readOnly: true
             {{- end }}
             {{- end }}
+            {{- if $fleetSecrets }}
+            - name: fleet
+              mountPath: /etc/midships-fleet
+              readOnly: true
+            {{- end }}
             {{- if .Values.console.policies }}
             - name: policies
               mountPath: /etc/midships-policies
@@ -313,6 +325,12 @@ spec:
               - key: ca.crt
                 path: ca.crt
         {{- end }}
+        {{- end }}
+        {{- with $fleetSecrets }}
+        - name: fleet
+          projected:
+            sources:
+              {{- . | nindent 14 }}
         {{- end }}
         {{- with .Values.console.policies }}
         - name: policies

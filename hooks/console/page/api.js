@@ -1,10 +1,5 @@
-// Calls to the server. The token is kept in this page's memory alone: who loads the page anew signs in anew.
-
-let token = "";
-
-export function signIn(given) {
-  token = given.trim();
-}
+// Calls to the server.
+import { noteResponse, route } from "./clusters.js";
 
 /** What the server says is wrong, with its status. */
 export class Problem extends Error {
@@ -15,13 +10,10 @@ export class Problem extends Error {
 }
 
 async function send(path, options = {}) {
-  const headers = { ...options.headers };
-  if (token) {
-    headers.Authorization = `Bearer ${token}`;
-  }
+  const { cluster, url, headers } = route(path);
   let answer;
   try {
-    answer = await fetch(`api/v1/${path}`, { ...options, headers, credentials: "same-origin" });
+    answer = await fetch(url, { ...options, headers: { ...options.headers, ...headers }, credentials: "same-origin" });
   } catch (error) {
     if (error.name === "AbortError") {
       throw error;
@@ -32,6 +24,7 @@ async function send(path, options = {}) {
     const told = await answer.json().catch(() => ({}));
     throw new Problem({ status: answer.status, detail: told.detail ?? answer.statusText });
   }
+  noteResponse(cluster);
   return answer;
 }
 
@@ -44,11 +37,9 @@ export function order(path, wanted) {
   return ask(path, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(wanted) });
 }
 
-/** Opens a WebSocket. Browsers cannot set headers on one, so the token is sent as a second subprotocol. */
 export function openSocket(path, protocol) {
-  const address = new URL(`api/v1/${path}`, document.baseURI).href.replace(/^http/, "ws");
-  const encoded = btoa(token).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
-  return new WebSocket(address, token ? [protocol, `base64url.bearer.authorization.k8s.io.${encoded}`] : [protocol]);
+  const { url, protocols } = route(path);
+  return new WebSocket(new URL(url, document.baseURI).href.replace(/^http/, "ws"), [protocol, ...protocols]);
 }
 
 export function preview(chart, old, changed) {

@@ -2,14 +2,19 @@
 import { useContext, useState } from "react";
 import { Alert, Box, Button, LinearProgress, Paper, TextField, Typography } from "@mui/material";
 import { ask } from "./api.js";
-import { Drawing, Rates } from "./landscape.jsx";
-import { Rows, Wrong } from "./parts.jsx";
+import { Drawing, Rates, podAt } from "./landscape.jsx";
+import { PodName, Rows, Wrong } from "./parts.jsx";
 import { useRenewed } from "./releases.jsx";
 import { Language, englishFields, fields, useStates, useWords } from "./words.js";
 
-const MOST_COLUMNS = 8;
+const MOST_COLUMNS = 9;
 /** Columns that hold enum values, which are shown by their labels. */
 const ENUMS = ["part", "state"];
+/** Columns that hold the address of a server, which is shown as its pod. */
+const ADDRESSES = ["address", "master"];
+
+/** Whether a value is the healthy default. A cross there would look like a fault. */
+const isQuiet = (column, value) => column === "isSynchronizing" && !value;
 
 /** Lists in an answer, whatever the product calls them. */
 function lists(answer) {
@@ -20,6 +25,9 @@ function lists(answer) {
 function shown(value) {
   if (typeof value === "string" && /\.svc\./.test(value)) {
     return <span title={value}>{value.split(".")[0]}</span>;
+  }
+  if (typeof value === "string" && /^[0-9a-f]{40}$/.test(value)) {
+    return <span title={value}>{value.slice(0, 8)}</span>;
   }
   if (typeof value === "boolean") {
     return value ? "✓" : "✗";
@@ -38,11 +46,21 @@ function heading(name, language) {
 }
 
 /** A table of what was answered; where there is more to tell of a row, its first cell asks for it. */
-function Table({ name, rows, onChoose }) {
+function Table({ name, rows, pods, onChoose }) {
   const language = useContext(Language);
-  const names = Object.keys(rows[0]).filter((column) => rows.some((row) => row[column] !== null));
+  const names = Object.keys(rows[0]).filter((column) => rows.some((row) => row[column] !== null && !isQuiet(column, row[column])));
   const state = useStates();
-  const text = (row, column) => (ENUMS.includes(column) ? state(row[column]) : shown(row[column]));
+  const text = (row, column) => {
+    const value = row[column];
+    const pod = ADDRESSES.includes(column) && value && podAt(pods, value);
+    if (pod) {
+      return <><PodName name={pod.name} />{column === "address" && <Typography variant="caption" component="div" color="text.secondary">{pod.address}</Typography>}</>;
+    }
+    if (column === "isSynchronizing") {
+      return value ? state("begun") : "";
+    }
+    return ENUMS.includes(column) ? state(value) : shown(value);
+  };
   const cell = (column) => (row) => (
     onChoose && column === names[0] ? <Button size="small" sx={{ textTransform: "none" }}>{text(row, column)}</Button> : text(row, column)
   );
@@ -64,8 +82,8 @@ export function Problems({ problems }) {
   );
 }
 
-function Answer({ answer, onChoose }) {
-  return <><Problems problems={answer.problems} />{lists(answer).map(([name, rows]) => <Table key={name} name={name} rows={rows} onChoose={onChoose} />)}</>;
+function Answer({ answer, pods, onChoose }) {
+  return <><Problems problems={answer.problems} />{lists(answer).map(([name, rows]) => <Table key={name} name={name} rows={rows} pods={pods} onChoose={onChoose} />)}</>;
 }
 
 function Keys({ place }) {
@@ -137,13 +155,27 @@ function Groups({ place }) {
   );
 }
 
+/** The other site of a Redis pair is never queried from this release, which is no fault. */
+function withoutOtherSite(answer, { values }) {
+  if (!answer?.servers || !["Primary", "Standby"].includes(values.replication?.role)) {
+    return answer;
+  }
+  const others = ["127.0.0.1:1", `${values.replication.primaryHost}:${values.replication.primaryPort}`];
+  return {
+    ...answer,
+    servers: answer.servers.map((server) => (others.includes(server.address) ? { ...server, state: "other site" } : server)),
+    problems: answer.problems.filter(({ object }) => !others.includes(object)),
+  };
+}
+
 function Servers({ release, path }) {
-  const { answer, seen, problem } = useRenewed(path, 5000);
+  const { answer: found, seen, problem } = useRenewed(path, 5000);
+  const answer = withoutOtherSite(found, release);
   return (
     <>
       <Wrong problem={problem} seen={seen} />
       {!answer && !problem && <LinearProgress aria-label={path} />}
-      {answer && <><Drawing answer={answer} pods={release.pods} /><Rates answer={answer} /><Answer answer={answer} /></>}
+      {answer && <><Drawing answer={answer} pods={release.pods} /><Rates answer={found} /><Answer answer={answer} pods={release.pods} /></>}
     </>
   );
 }

@@ -16,9 +16,9 @@ export function Events({ place }) {
       {answer && (
         <Rows label={word("events")} rows={answer.map((event, index) => ({ ...event, index }))} keyOf={(event) => event.index} columns={[
           [word("seen"), (event) => when(event.seen, language)],
-          [word("object"), (event) => event.object],
+          [word("object"), (event) => <span style={{ whiteSpace: "nowrap" }}>{event.object}</span>],
           [word("reason"), (event) => `${event.isWarning ? "⚠ " : ""}${event.reason}${event.count > 1 ? ` × ${event.count}` : ""}`],
-          [word("message"), (event) => event.message],
+          [word("message"), (event) => <span style={{ overflowWrap: "anywhere" }}>{event.message}</span>],
         ]} />
       )}
     </>

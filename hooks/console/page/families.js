@@ -3,9 +3,9 @@ import { Data } from "./data.jsx";
 import { Members, Queues } from "./rabbitmq.jsx";
 
 const FAMILIES = [
-  { charts: ["rocketmq"], views: { servers: Data, topics: Data, groups: Data }, backsUpData: false },
-  { charts: ["redis", "redis-sentinel", "redis-cluster"], views: { servers: Data, keys: Data }, backsUpData: true },
-  { charts: ["rabbitmq"], views: { servers: Members, queues: Queues }, backsUpData: false },
+  { name: "RocketMQ", charts: ["rocketmq"], views: { servers: Data, topics: Data, groups: Data }, backsUpData: false },
+  { name: "Redis", charts: ["redis", "redis-sentinel", "redis-cluster"], views: { servers: Data, keys: Data }, backsUpData: true },
+  { name: "RabbitMQ", charts: ["rabbitmq"], views: { servers: Members, queues: Queues }, backsUpData: false },
 ];
 
 /**

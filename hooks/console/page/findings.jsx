@@ -9,20 +9,25 @@ const EXAMINED_EVERY = 30_000;
 /** @type {Record<string, import("@mui/material").AlertColor>} */
 const colors = { critical: "error", warning: "warning", notice: "info" };
 
+/** A shell command that one click selects. @param {{ text: string }} props */
+export function Command({ text }) {
+  return (
+    <Box component="code" sx={{ display: "block", mt: 0.5, p: 1, bgcolor: "action.hover", userSelect: "all", overflowWrap: "anywhere" }}>{text}</Box>
+  );
+}
+
 /**
  * @typedef {{ id: string, severity: string, title: string, titleZh: string, evidence: string[], advice: string, command: string }} Finding
  * @param {{ finding: Finding }} props
  */
-function Found({ finding }) {
+export function Found({ finding }) {
   const language = useContext(Language);
   return (
     <Alert role="listitem" severity={colors[finding.severity]} sx={{ "& .MuiAlert-message": { width: "100%" } }}>
       <AlertTitle>{language.startsWith("zh") ? finding.titleZh : finding.title}</AlertTitle>
       {finding.evidence.map((line) => <Box key={line} sx={{ overflowWrap: "anywhere" }}>{line}</Box>)}
       <Box sx={{ mt: 1 }}>{finding.advice}</Box>
-      <Box component="code" sx={{ display: "block", mt: 0.5, p: 1, bgcolor: "action.hover", userSelect: "all", overflowWrap: "anywhere" }}>
-        {finding.command}
-      </Box>
+      <Command text={finding.command} />
     </Alert>
   );
 }

@@ -5,6 +5,7 @@ import { Box, Paper, Typography, useTheme } from "@mui/material";
 import { LineChart } from "@mui/x-charts/LineChart";
 import { Handle, Position, ReactFlow } from "@xyflow/react";
 import looks from "@xyflow/react/dist/base.css";
+import { PodName } from "./parts.jsx";
 import { useStates, useWords } from "./words.js";
 
 const WIDTH = 230;
@@ -18,6 +19,12 @@ const unseen = { opacity: 0 };
 
 /** The name of the pod in an address. */
 const short = (address) => (/^[0-9.[]/.test(address) ? address : address.split(".")[0].split(":")[0]);
+
+/** The pod behind the address of a server. */
+export function podAt(pods, server) {
+  const host = short(server);
+  return pods?.find(({ name, address }) => name === host || name === `${host}-0` || address === host.replace(/^\[|\]?:\d+$/g, ""));
+}
 
 /** Places servers: who watches or lists others above, and below it each master with its replicas. */
 function placed(above, masters, replicasOf) {
@@ -70,7 +77,7 @@ function Server({ data }) {
   return (
     <Paper variant="outlined" sx={{ p: 1, width: WIDTH - 30, borderColor: isForeign ? "text.secondary" : known, borderWidth: 2 }}>
       <Handle type="target" position={Position.Bottom} isConnectable={false} style={unseen} />
-      <Typography variant="subtitle2" sx={{ overflowWrap: "anywhere", lineHeight: 1.2 }}>{pod?.name ?? server.title}</Typography>
+      <Typography variant="subtitle2" sx={{ overflowWrap: "anywhere", lineHeight: 1.2 }}><PodName name={pod?.name ?? server.title} /></Typography>
       <Typography variant="caption" component="div" sx={{ whiteSpace: "pre-line" }}>{isForeign ? word("foreign") : server.text}{pod?.node && `\n${pod.node}`}</Typography>
       <Handle type="source" position={Position.Top} isConnectable={false} style={unseen} />
     </Paper>
@@ -79,15 +86,32 @@ function Server({ data }) {
 
 const kinds = { server: Server };
 
+/** Nodes and lines that fit into a frame, and can only be looked at. */
+export function Diagram({ label, height, nodes, edges, nodeTypes }) {
+  const theme = useTheme();
+  // React Flow hides a node that is passed again without its measured size.
+  const [sizes, setSizes] = useState({});
+  const measure = (changes) => setSizes((before) => (
+    { ...before, ...Object.fromEntries(changes.filter(({ dimensions }) => dimensions).map(({ id, dimensions }) => [id, dimensions])) }
+  ));
+  return (
+    <Box role="figure" aria-label={label} sx={{ height: Math.min(height, 600), my: 2, border: 1, borderColor: "divider", borderRadius: 1 }}>
+      <Global styles={looks + own} />
+      <ReactFlow key={nodes.length} nodes={nodes.map((node) => ({ ...node, measured: sizes[node.id] }))} onNodesChange={measure}
+        edges={edges} nodeTypes={nodeTypes} colorMode={theme.palette.mode} fitView fitViewOptions={{ maxZoom: 1.1 }}
+        minZoom={0.1} nodesDraggable={false} nodesConnectable={false} nodesFocusable={false} elementsSelectable={false} preventScrolling={false} zoomOnScroll={false} />
+    </Box>
+  );
+}
+
 /** Who copies whom, with the node that each server is on. */
 export function Drawing({ answer, pods }) {
   const word = useWords();
   const state = useStates();
   const theme = useTheme();
   const { servers, edges } = answer.brokers ? ofRocketmq(answer) : ofRedis(answer, word, state);
-  const podOf = ({ title }) => pods?.find(({ name, address }) => name === title || name === `${title}-0` || address === title.replace(/:\d+$/, ""));
   const shown = servers.map(({ server, x, y }) => {
-    const pod = podOf(server);
+    const pod = podAt(pods, server.id);
     // Releases that share their name servers see each other there, and ask their own servers only.
     const isForeign = Boolean(pods) && !pod && !server.isWell;
     return { id: server.id, type: "server", position: { x: x * WIDTH, y: y * HEIGHT }, data: { server, pod, isForeign } };
@@ -98,11 +122,7 @@ export function Drawing({ answer, pods }) {
   }));
   const rows = 1 + Math.max(0, ...servers.map(({ y }) => y));
   return (
-    <Box role="figure" aria-label={word("drawing")} sx={{ height: Math.min(rows * HEIGHT + 40, 600), my: 2, border: 1, borderColor: "divider", borderRadius: 1 }}>
-      <Global styles={looks + own} />
-      <ReactFlow nodes={shown} edges={lines} nodeTypes={kinds} colorMode={theme.palette.mode} fitView minZoom={0.1} nodesDraggable={false}
-        nodesConnectable={false} nodesFocusable={false} elementsSelectable={false} preventScrolling={false} zoomOnScroll={false} />
-    </Box>
+    <Diagram label={word("drawing")} height={rows * HEIGHT + 40} nodes={shown} edges={lines} nodeTypes={kinds} />
   );
 }
 

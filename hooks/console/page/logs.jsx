@@ -2,6 +2,7 @@
 import { useEffect, useRef, useState } from "react";
 import { Box, Button, Checkbox, FormControlLabel, MenuItem, Paper, TextField } from "@mui/material";
 import { ask, download, read, save, watch } from "./api.js";
+import { prefixOf } from "./clusters.js";
 import { Wrong } from "./parts.jsx";
 import { useWords } from "./words.js";
 
@@ -29,7 +30,7 @@ function useList(path, field, version) {
   return path && list.path === path ? [list.items, list.problem] : [[]];
 }
 
-export function Logs({ release, place }) {
+export function Logs({ release, cluster, place }) {
   const word = useWords();
   // Servers first: pods of operations come and go.
   const pods = [...(release.pods ?? [])].sort((one, other) => (one.component === "hook") - (other.component === "hook"));
@@ -49,7 +50,7 @@ export function Logs({ release, place }) {
   const [problem, setProblem] = useState();
   const end = useRef(null);
   const [pod, container] = chosen.split("/");
-  const ofPod = `namespaces/${release.namespace}/pods/${pod}`;
+  const ofPod = `${prefixOf(cluster)}namespaces/${release.namespace}/pods/${pod}`;
   const older = `${ofPod}/rotated-logs/${container}`;
   const [rotated, rotatedProblem] = useList(chosen && older, "files");
   const [files, filesProblem] = useList(menu.of === chosen && there.includes(chosen) && `${place}/pods/${pod}/log-files`, "files", menu.opened);

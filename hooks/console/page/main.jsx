@@ -3,12 +3,15 @@ import { useEffect, useMemo, useState } from "react";
 import { createRoot } from "react-dom/client";
 import createCache from "@emotion/cache";
 import { CacheProvider } from "@emotion/react";
-import { AppBar, Box, Button, Container, CssBaseline, Link, Paper, TextField, ThemeProvider, Toolbar, Typography, createTheme, useMediaQuery } from "@mui/material";
-import { ask, signIn } from "./api.js";
+import { AppBar, Box, Button, Container, CssBaseline, Link, ThemeProvider, Toolbar, Typography, createTheme, useMediaQuery } from "@mui/material";
+import { ask } from "./api.js";
+import { allClusters, isFleet, isSignedIn, setClusters, setToken, signOut } from "./clusters.js";
+import { Fleet } from "./fleet.jsx";
 import { ChartList, Install } from "./install.jsx";
 import { Wrong } from "./parts.jsx";
 import { Release } from "./release.jsx";
 import { Releases } from "./releases.jsx";
+import { SignIn } from "./sign-in.jsx";
 import { Language, useWords } from "./words.js";
 
 // The security policy takes styles with the mark of this answer alone.
@@ -30,32 +33,6 @@ function themeOf(mode) {
   });
 }
 
-function SignIn({ onDone }) {
-  const word = useWords();
-  const [token, setToken] = useState("");
-  const [problem, setProblem] = useState();
-  const enter = async (event) => {
-    event.preventDefault();
-    signIn(token);
-    try {
-      await ask("charts");
-      onDone();
-    } catch (error) {
-      signIn("");
-      setProblem(error);
-    }
-  };
-  return (
-    <Paper variant="outlined" component="form" onSubmit={enter} sx={{ p: 3, mx: "auto", maxWidth: 520 }}>
-      <Typography variant="h5" component="h1" gutterBottom>{word("signIn")}</Typography>
-      <TextField fullWidth required type="password" autoComplete="off" label={word("token")} helperText={word("tokenHelp")} value={token}
-        onChange={(event) => setToken(event.target.value)} sx={{ my: 2 }} />
-      <Wrong problem={problem} />
-      <Button type="submit" variant="contained">{word("signIn")}</Button>
-    </Paper>
-  );
-}
-
 /** Where the address leads: a release, or all of them. */
 function usePlace() {
   const read = () => window.location.hash.replace(/^#\/?/, "").split("/").filter(Boolean);
@@ -69,23 +46,43 @@ function usePlace() {
 }
 
 function View() {
-  const [namespace, name] = usePlace();
+  const word = useWords();
+  const place = usePlace();
+  const [, setSignIns] = useState(0);
+  const [namespace, name] = place[0]?.startsWith("@") ? place.slice(1) : place;
   // No namespace has an underscore in its name.
   if (isFormsOnly || namespace === "_new") {
     return name ? <Install key={name} chart={name} /> : <ChartList />;
   }
-  return name ? <Release key={`${namespace}/${name}`} namespace={namespace} fullName={name} /> : <Releases />;
+  if (!name) {
+    return isFleet() ? <Fleet /> : <Releases />;
+  }
+  const cluster = place[0].startsWith("@") ? allClusters().find((one) => `@${one.name}` === place[0]) : allClusters()[0];
+  if (!cluster) {
+    return <Wrong problem={{ message: word("unknownCluster") }} />;
+  }
+  return isSignedIn(cluster)
+    ? <Release key={place.join("/")} cluster={cluster.name} namespace={namespace} fullName={name} />
+    : <SignIn key={cluster.name} wanted={cluster} onDone={() => setSignIns((count) => count + 1)} />;
+}
+
+/** Loads the list of clusters. Behind a proxy that signs people in, the console's own cluster needs no token. */
+async function start() {
+  if (!isFormsOnly) {
+    setClusters(await fetch("clusters.json").then((answer) => (answer.ok ? answer.json() : [])).catch(() => []));
+  }
+  await ask("charts");
+  setToken(allClusters()[0], "");
 }
 
 function Page({ onLanguage, onMode }) {
   const word = useWords();
   const [isIn, setIsIn] = useState(undefined);
   useEffect(() => {
-    // Behind a proxy that signs people in, no token is asked for.
-    ask("charts").then(() => setIsIn(true), () => setIsIn(isFormsOnly));
+    start().then(() => setIsIn(true), () => setIsIn(isFormsOnly));
   }, []);
   const leave = () => {
-    signIn("");
+    signOut();
     setIsIn(false);
   };
   return (

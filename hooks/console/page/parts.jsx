@@ -10,6 +10,12 @@ export function Health({ health }) {
   return <Chip size="small" color={colours[health]} label={word(health)} />;
 }
 
+/** A pod name that never wraps between its last word and its ordinals. */
+export function PodName({ name }) {
+  const [, start, end] = /^(.*?)((?:(?:shard|broker)-\d+-)?[a-z]+(?:-\d+)+)$/.exec(name) ?? [name, name, ""];
+  return <>{start}<span style={{ whiteSpace: "nowrap" }}>{end}</span></>;
+}
+
 /** A table: columns are pairs of a title and what to show of a row. */
 export function Rows({ columns, rows, keyOf, onChoose = undefined, label }) {
   const word = useWords();

@@ -4,13 +4,14 @@ import { Box, Button, Card, CardContent, Chip, Link, Tab, Tabs, Typography } fro
 import { Actions } from "./actions.jsx";
 import { ask, order } from "./api.js";
 import { Backups } from "./backups.jsx";
+import { prefixOf } from "./clusters.js";
 import { Events } from "./events.jsx";
 import { familyOf } from "./families.js";
 import { Findings } from "./findings.jsx";
 import { Logs } from "./logs.jsx";
 import { Monitoring } from "./monitoring.jsx";
 import { Operations } from "./operations.jsx";
-import { Missing, Rows, Sure, Wrong, when } from "./parts.jsx";
+import { Missing, PodName, Rows, Sure, Wrong, when } from "./parts.jsx";
 import { useRenewed } from "./releases.jsx";
 import { Settings } from "./settings.jsx";
 import { Terminal } from "./terminal.jsx";
@@ -30,7 +31,7 @@ function Nodes({ pods, onRestart }) {
             {own.map((pod) => (
               <Box key={pod.name} sx={{ display: "flex", alignItems: "center", gap: 1, my: 0.5 }}>
                 <Chip size="small" variant={pod.isReady ? "filled" : "outlined"} color={pod.isReady || pod.state === "Succeeded" ? "success" : "warning"} label={pod.state} />
-                <Typography variant="body2" sx={{ overflowWrap: "anywhere", flexGrow: 1 }}>{pod.name}{pod.restarts > 0 && ` (${word("restarts")}: ${pod.restarts})`}</Typography>
+                <Typography variant="body2" sx={{ overflowWrap: "anywhere", flexGrow: 1 }}><PodName name={pod.name} />{pod.restarts > 0 && ` (${word("restarts")}: ${pod.restarts})`}</Typography>
                 {pod.component !== "hook" && (
                   <Sure size="small" label={`${word("restartPod")} ${pod.name}`} aria-label={`${word("restartPod")} ${pod.name}`} what={word("restartPodHelp")}
                     onSure={() => onRestart(pod)} sx={{ minWidth: 0 }}>⟳</Sure>
@@ -54,13 +55,13 @@ function Section({ title, rows, columns }) {
   );
 }
 
-function Overview({ release, family, place, onView }) {
+function Overview({ release, family, cluster, place, onView }) {
   const word = useWords();
   const state = useStates();
   const language = useContext(Language);
   const [problem, setProblem] = useState();
   const asked = (answer) => answer.then(() => setProblem(undefined), setProblem);
-  const restart = ({ name, uid }) => asked(ask(`namespaces/${release.namespace}/pods/${name}?${new URLSearchParams({ uid })}`, { method: "DELETE" }));
+  const restart = ({ name, uid }) => asked(ask(`${prefixOf(cluster)}namespaces/${release.namespace}/pods/${name}?${new URLSearchParams({ uid })}`, { method: "DELETE" }));
   const renewal = ({ name }) => (
     <Sure size="small" label={`${word("restartWorkload")} ${name}`} aria-label={`${word("restartWorkload")} ${name}`} what={word("restartAllHelp")}
       onSure={() => asked(order(`${place}/restart`, { workloads: [name] }))} sx={{ minWidth: 0 }}>⟳</Sure>
@@ -98,11 +99,12 @@ function Overview({ release, family, place, onView }) {
   );
 }
 
-export function Release({ namespace, fullName }) {
+export function Release({ cluster, namespace, fullName }) {
   const word = useWords();
   const language = useContext(Language);
-  const { answer: release, seen, problem } = useWatched(`namespaces/${namespace}/releases/${fullName}/events`);
-  const { answer: features } = useRenewed("features", 60_000);
+  const place = `${prefixOf(cluster)}namespaces/${namespace}/releases/${fullName}`;
+  const { answer: release, seen, problem } = useWatched(`${place}/events`);
+  const { answer: features } = useRenewed(`${prefixOf(cluster)}features`, 60_000);
   const [selected, setView] = useState();
   const family = familyOf(release?.chart);
   // An operation chart has no servers, so it opens on its operation.
@@ -123,7 +125,7 @@ export function Release({ namespace, fullName }) {
   return (
     <>
       <Link href="#/">← {word("back")}</Link>
-      <Typography variant="h5" component="h1" sx={{ mt: 1, overflowWrap: "anywhere" }}>{release?.name ?? fullName}</Typography>
+      <Typography variant="h5" component="h1" sx={{ mt: 1, overflowWrap: "anywhere" }}>{release?.name ?? fullName}{cluster && <Chip label={cluster} color="primary" variant="outlined" sx={{ ml: 1.5 }} />}</Typography>
       {release && (
         <Typography color="text.secondary">
           {release.namespace} · {release.offering && `${release.offering.chart} ${release.offering.version} · `}{release.chart} {release.chartVersion} · {word("revision")} {release.revision}
@@ -137,7 +139,7 @@ export function Release({ namespace, fullName }) {
           <Tabs value={view} onChange={(_, next) => setView(next)} variant="scrollable" allowScrollButtonsMobile sx={{ mb: 2 }}>
             {Object.keys(views).map((name) => <Tab key={name} value={name} label={word(name)} />)}
           </Tabs>
-          <View key={view} release={release} family={family} view={view} onView={setView} place={`namespaces/${namespace}/releases/${fullName}`} />
+          <View key={view} release={release} family={family} view={view} onView={setView} cluster={cluster} place={place} />
         </>
       )}
     </>

@@ -2,6 +2,7 @@
 import { useEffect, useState } from "react";
 import { Box, Button, Link, TablePagination, TextField, Typography } from "@mui/material";
 import { ask } from "./api.js";
+import { prefixOf } from "./clusters.js";
 import { Health, Missing, Rows, Wrong } from "./parts.jsx";
 import { useWords } from "./words.js";
 
@@ -44,7 +45,7 @@ export function useRenewed(path, every, trigger) {
 const refinements = { Serving: "Degraded", Degraded: "Stopped" };
 
 /** The fast list, with the last result from the servers where Kubernetes still reports the same state. */
-function confirmed(releases, checked) {
+export function confirmed(releases, checked) {
   const key = ({ namespace, fullName, pods }) => JSON.stringify([namespace, fullName, pods]);
   const results = new Map(checked.map((release) => [key(release), release]));
   return releases.map((release) => {
@@ -53,48 +54,76 @@ function confirmed(releases, checked) {
   });
 }
 
+/** The page address of a release. */
+export const addressOf = ({ cluster, namespace, fullName }) => `#/${cluster ? prefixOf(cluster) : ""}${namespace}/${fullName}`;
+
+/** Whether some fields together contain every word of a search. */
+export function matches(search, fields) {
+  const text = fields.join(" ").toLowerCase();
+  return search.toLowerCase().split(" ").every((part) => text.includes(part));
+}
+
+/** The title of a list, with its search field. */
+export function Heading({ title, search, onSearch }) {
+  const word = useWords();
+  return (
+    <Box sx={{ display: "flex", flexWrap: "wrap", gap: 2, alignItems: "center", mb: 2 }}>
+      <Typography variant="h5" component="h1" sx={{ flexGrow: 1 }}>{title}</Typography>
+      <TextField type="search" size="small" label={word("search")} value={search} onChange={(event) => onSearch(event.target.value)} />
+      <Button variant="contained" href="#/_new">{word("newRelease")}</Button>
+    </Box>
+  );
+}
+
+/**
+ * Releases in pages. `where` are further columns after the name, and `more` before the details.
+ * @param {{ releases: any[], where?: any[], more?: any[] }} props
+ */
+export function ReleaseTable({ releases, where = [], more = [] }) {
+  const word = useWords();
+  const [page, setPage] = useState(0);
+  const first = Math.min(page, Math.floor(Math.max(releases.length - 1, 0) / A_PAGE)) * A_PAGE;
+  return (
+    <>
+      <Rows
+        label={word("releases")}
+        rows={releases.slice(first, first + A_PAGE)}
+        keyOf={addressOf}
+        onChoose={(release) => { window.location.hash = addressOf(release); }}
+        columns={[
+          [word("name"), (release) => <Link href={addressOf(release)} onClick={(event) => event.stopPropagation()}>{release.name}</Link>],
+          ...where,
+          [word("namespace"), (release) => release.namespace],
+          [word("chart"), (release) => release.chart],
+          [word("health"), (release) => <Health health={release.health} />],
+          [word("pods"), ({ pods }) => (pods ? `${pods.ready}/${pods.wanted}` : "–")],
+          ...more,
+          [word("healthDetails"), ({ cause, pending, source, pods }) => (
+            [cause, ...pending, pods && source === "Kubernetes" && word("fromObjects")].filter(Boolean).join("; ")
+          )],
+        ]}
+      />
+      {releases.length > A_PAGE && (
+        <TablePagination component="div" count={releases.length} page={first / A_PAGE} rowsPerPage={A_PAGE} rowsPerPageOptions={[A_PAGE]}
+          onPageChange={(_, next) => setPage(next)} />
+      )}
+    </>
+  );
+}
+
 export function Releases() {
   const word = useWords();
   const { answer, seen, problem } = useRenewed("releases", RENEWED_EVERY);
   const { answer: checked } = useRenewed("releases?check=true", CHECKED_EVERY);
   const [search, setSearch] = useState("");
-  const [page, setPage] = useState(0);
-  const wanted = search.toLowerCase().split(" ").filter(Boolean);
-  const text = (release) => `${release.namespace} ${release.name} ${release.chart} ${release.health}`.toLowerCase();
-  const releases = confirmed(answer?.releases ?? [], checked?.releases ?? []).filter((release) => wanted.every((part) => text(release).includes(part)));
-  const first = Math.min(page, Math.floor(Math.max(releases.length - 1, 0) / A_PAGE)) * A_PAGE;
-  const address = ({ namespace, fullName }) => `#/${namespace}/${fullName}`;
+  const releases = confirmed(answer?.releases ?? [], checked?.releases ?? [])
+    .filter(({ namespace, name, chart, health }) => matches(search, [namespace, name, chart, health]));
   return (
     <>
-      <Box sx={{ display: "flex", flexWrap: "wrap", gap: 2, alignItems: "center", mb: 2 }}>
-        <Typography variant="h5" component="h1" sx={{ flexGrow: 1 }}>{word("releases")}</Typography>
-        <TextField type="search" size="small" label={word("search")} value={search} onChange={(event) => setSearch(event.target.value)} />
-        <Button variant="contained" href="#/_new">{word("newRelease")}</Button>
-      </Box>
+      <Heading title={word("releases")} search={search} onSearch={setSearch} />
       <Wrong problem={problem} seen={seen} />
       <Missing unknown={answer?.unknown} />
-      {answer && (
-        <Rows
-          label={word("releases")}
-          rows={releases.slice(first, first + A_PAGE)}
-          keyOf={(release) => `${release.namespace}/${release.fullName}`}
-          onChoose={(release) => { window.location.hash = address(release); }}
-          columns={[
-            [word("name"), (release) => <Link href={address(release)} onClick={(event) => event.stopPropagation()}>{release.name}</Link>],
-            [word("namespace"), (release) => release.namespace],
-            [word("chart"), (release) => release.chart],
-            [word("health"), (release) => <Health health={release.health} />],
-            [word("pods"), ({ pods }) => (pods ? `${pods.ready}/${pods.wanted}` : "–")],
-            [word("healthDetails"), ({ cause, pending, source, pods }) => (
-              [cause, ...pending, pods && source === "Kubernetes" && word("fromObjects")].filter(Boolean).join("; ")
-            )],
-          ]}
-        />
-      )}
-      {releases.length > A_PAGE && (
-        <TablePagination component="div" count={releases.length} page={first / A_PAGE} rowsPerPage={A_PAGE} rowsPerPageOptions={[A_PAGE]}
-          onPageChange={(_, next) => setPage(next)} />
-      )}
+      {answer && <ReleaseTable releases={releases} />}
     </>
   );
 }

@@ -109,7 +109,7 @@ function Effect({ answer }) {
   );
 }
 
-export function Settings({ release }) {
+export function Settings({ release, cluster }) {
   const word = useWords();
   const { offering } = release;
   const chart = offering?.chart ?? release.chart;
@@ -120,10 +120,10 @@ export function Settings({ release }) {
   if (!files) {
     return <><Wrong problem={problem} />{!problem && <LinearProgress aria-label={word("settings")} />}</>;
   }
-  return <Edited release={release} chart={chart} version={offering?.version ?? release.chartVersion} files={files} />;
+  return <Edited release={release} cluster={cluster} chart={chart} version={offering?.version ?? release.chartVersion} files={files} />;
 }
 
-function Edited({ release, chart, version, files }) {
+function Edited({ release, cluster, chart, version, files }) {
   const word = useWords();
   const current = useMemo(
     () => (release.offering ? within({ ...release.values, ...release.offering.values }, files.model) : release.values),
@@ -163,6 +163,7 @@ function Edited({ release, chart, version, files }) {
   const review = useReview(chart, { values: JSON.stringify(values), before: JSON.stringify(old) });
   const timeout = answer?.changes?.timeoutSeconds;
   const command = `helm upgrade ${release.name} REPOSITORY/${chart} --version ${version} --namespace ${release.namespace}`
+    + (cluster ? ` --kube-context ${cluster}` : "")
     + ` --values values.yaml${timeout ? ` --timeout ${timeout}s` : ""}`;
   return (
     <Box sx={{ display: "grid", gridTemplateColumns: { xs: "minmax(0, 1fr)", lg: "minmax(0, 1fr) 380px" }, gap: 2, alignItems: "start" }}>

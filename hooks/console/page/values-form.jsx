@@ -1,10 +1,12 @@
 // A chart's form: the essentials first, and all other fields by section or search.
 import { Fragment, useContext, useEffect, useMemo, useState } from "react";
 import { Alert, Box, Button, FormHelperText, Link, ListItemButton, Paper, TextField, Typography } from "@mui/material";
+import ExpandMore from "@mui/icons-material/ExpandMore";
 import { ask } from "./api.js";
 import { FieldInput, Prose, isCollection } from "./form-field.jsx";
 import { at, breadcrumb, essentials, fieldsOf, helpOf, isVisible, isWithin, search, titleOf, unmetConditions, withDefaults } from "./form-model.js";
 import { FindingText } from "./form-review.jsx";
+import { categorize } from "./form-sections.js";
 import { Language, useWords } from "./words.js";
 
 /**
@@ -17,6 +19,8 @@ import { Language, useWords } from "./words.js";
 
 const ESSENTIALS = "essentials";
 const MAX_RESULTS = 40;
+/** A form with more sections shows them by category. */
+const MAX_UNGROUPED = 12;
 
 /** @type {(name: string) => Promise<Form>} */
 async function load(name) {
@@ -41,15 +45,31 @@ export function useChartForm(name) {
 /** @param {{ sections: Map<string, string>, current: string, withErrors: string[], onChoose: (section: string) => void }} props */
 function Sections({ sections, current, withErrors, onChoose }) {
   const word = useWords();
+  const names = [...sections.keys()].filter((name) => name !== ESSENTIALS);
+  const mark = <Box component="span" role="img" aria-label={word("refused")} sx={{ ml: 1, color: "error.main" }}>●</Box>;
+  const style = { py: 0.25, px: 1, flexShrink: 0, borderRadius: 0.5, fontSize: 13 };
+  /** @type {(name: string, more?: object) => import("react").ReactNode} */
+  const item = (name, more) => (
+    <ListItemButton key={name} selected={name === current} aria-current={name === current} data-section={name} onClick={() => onChoose(name)}
+      sx={{ ...style, ...more }}>
+      {sections.get(name)}{withErrors.includes(name) && mark}
+    </ListItemButton>
+  );
   return (
     <Box component="nav" aria-label={word("sections")} sx={{ display: { xs: "flex", md: "block" }, maxHeight: "calc(100vh - 180px)", overflow: "auto" }}>
-      {[...sections].map(([name, title]) => (
-        <ListItemButton key={name} selected={name === current} aria-current={name === current} data-section={name} onClick={() => onChoose(name)}
-          sx={{ py: 0.25, px: 1, flexShrink: 0, borderRadius: 0.5, fontSize: 13, fontWeight: name === ESSENTIALS ? 600 : 400 }}>
-          {title}
-          {withErrors.includes(name) && <Box component="span" role="img" aria-label={word("refused")} sx={{ ml: 1, color: "error.main" }}>●</Box>}
-        </ListItemButton>
-      ))}
+      {item(ESSENTIALS, { fontWeight: 600 })}
+      {names.length <= MAX_UNGROUPED ? names.map((name) => item(name)) : categorize(names).map(([category, own]) => {
+        const isOpen = own.includes(current);
+        return (
+          <Fragment key={category}>
+            <ListItemButton aria-expanded={isOpen} data-category={category} onClick={() => onChoose(own[0])} sx={{ ...style, fontWeight: 600 }}>
+              <Box component="span" sx={{ flexGrow: 1 }}>{word(category)}{!isOpen && own.some((name) => withErrors.includes(name)) && mark}</Box>
+              <ExpandMore fontSize="small" sx={{ rotate: isOpen ? "0deg" : "-90deg" }} />
+            </ListItemButton>
+            {isOpen && own.map((name) => item(name, { pl: 2.5 }))}
+          </Fragment>
+        );
+      })}
     </Box>
   );
 }

@@ -1,16 +1,18 @@
 // All words of the page, in both languages.
 import { createContext, useContext } from "react";
+import { fleetWords } from "./fleet-words.js";
 import { formWords } from "./form-words.js";
 
 const words = {
+  ...fleetWords,
   ...formWords,
   title: ["Console", "控制台"],
   signIn: ["Sign in", "登录"],
   signOut: ["Sign out", "退出"],
   token: ["Token", "令牌"],
   tokenHelp: [
-    "A Kubernetes API bearer token, for example from `kubectl create token SERVICE_ACCOUNT`. It is kept in memory until you reload or close this page.",
-    "Kubernetes API 的 Bearer 令牌，可通过 `kubectl create token SERVICE_ACCOUNT` 获取。令牌仅保存在内存中，刷新或关闭页面后即清除。",
+    "A Kubernetes API bearer token, for example from \"kubectl create token SERVICE_ACCOUNT\". It is kept in memory until you reload or close this page.",
+    "Kubernetes API 的 Bearer 令牌，可通过“kubectl create token SERVICE_ACCOUNT”获取。令牌仅保存在内存中，刷新或关闭页面后即清除。",
   ],
   releases: ["Releases", "Release 列表"],
   search: ["Search", "搜索"],
@@ -330,6 +332,7 @@ const states = {
   well: ["healthy", "健康"],
   loading: ["loading", "加载中"],
   suspected: ["suspected", "疑似下线"],
+  "other site": ["at the other site", "位于另一站点"],
   silent: ["unreachable", "无法连接"],
   master: ["master", "主节点"],
   replica: ["replica", "副本"],

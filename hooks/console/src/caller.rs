@@ -11,6 +11,8 @@ use crate::problem::Problem;
 /// The longest token that is passed on. Those of Kubernetes have about 1,000 characters, those of others seldom more than 8,000.
 const LONGEST_TOKEN: usize = 16_384;
 
+const CLUSTER_TOKEN: &str = "cluster-token";
+
 /// Who calls: a token that this server passes on and never keeps.
 #[derive(Clone)]
 pub struct Caller(HeaderValue);
@@ -35,10 +37,9 @@ impl Caller {
         headers: &HeaderMap,
         forwarded: Option<&HeaderName>,
     ) -> Result<Self, Problem> {
-        let refused = |detail: &str| Err(Problem::new(StatusCode::UNAUTHORIZED, detail));
         let own = headers.get_all(header::AUTHORIZATION).iter();
         let others = forwarded.map(|name| headers.get_all(name).iter());
-        let subprotocols = subprotocol_tokens(headers);
+        let subprotocols = subprotocol_tokens(headers, "base64url.bearer.authorization.k8s.io.");
         let mut found = own
             .map(|value| {
                 let value = value.as_bytes();
@@ -64,6 +65,34 @@ impl Caller {
             }
             (Some(Some(token)), None) => token,
         };
+        Self::checked(token)
+    }
+
+    /// The token of a request to a cluster with its own sign-in.
+    ///
+    /// The request must name the sign-in that the token was given for. `Authorization` and the forwarded header are ignored, because a
+    /// proxy in front of the console adds them to every request, with the token for the console's own cluster.
+    pub(crate) fn read_for(headers: &HeaderMap, sign_in: &str) -> Result<Self, Problem> {
+        let mut given = subprotocol_tokens(headers, "base64url.cluster-token.midships.");
+        given.extend(
+            headers
+                .get_all(CLUSTER_TOKEN)
+                .iter()
+                .map(|value| value.as_bytes().to_vec()),
+        );
+        let tokens: Vec<_> = given
+            .iter()
+            .map(|one| one.strip_prefix(format!("{sign_in} ").as_bytes()))
+            .collect();
+        match tokens[..] {
+            [Some(token)] => Self::checked(token),
+            _ => refused(&format!(
+                "this cluster has its own sign-in; send its token once, in the header `Cluster-Token: {sign_in} TOKEN`"
+            )),
+        }
+    }
+
+    fn checked(token: &[u8]) -> Result<Self, Problem> {
         // RFC 6750, section 2.1.
         let is_good = |byte: &u8| {
             byte.is_ascii_alphanumeric()
@@ -80,18 +109,18 @@ impl Caller {
     }
 }
 
+fn refused<T>(detail: &str) -> Result<T, Problem> {
+    Err(Problem::new(StatusCode::UNAUTHORIZED, detail))
+}
+
 /// Browsers cannot set `Authorization` on a WebSocket, and URLs end up in access logs. The token therefore travels as a
 /// subprotocol, in the Kubernetes API server's format. One that cannot be decoded is returned empty.
-fn subprotocol_tokens(headers: &HeaderMap) -> Vec<Vec<u8>> {
+fn subprotocol_tokens(headers: &HeaderMap, prefix: &str) -> Vec<Vec<u8>> {
     headers
         .get_all(header::SEC_WEBSOCKET_PROTOCOL)
         .iter()
         .flat_map(|value| value.to_str().unwrap_or_default().split(','))
-        .filter_map(|protocol| {
-            protocol
-                .trim()
-                .strip_prefix("base64url.bearer.authorization.k8s.io.")
-        })
+        .filter_map(|protocol| protocol.trim().strip_prefix(prefix))
         .map(|token| BASE64_URL_SAFE_NO_PAD.decode(token).unwrap_or_default())
         .collect()
 }

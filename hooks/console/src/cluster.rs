@@ -65,6 +65,9 @@ pub enum Error {
 #[derive(Clone)]
 pub struct Cluster {
     client: kube::Client,
+    /// Its name in a fleet.
+    name: Option<String>,
+    is_remote: bool,
 }
 
 impl Debug for Cluster {
@@ -80,20 +83,39 @@ impl Cluster {
     /// When the address or the authorities cannot be used.
     pub fn new(address: &str, authorities: &Path) -> Result<Self, Error> {
         let uri: Uri = address.parse().context(AddressSnafu { address })?;
-        // Nothing of the environment, and no token that is mounted.
-        let mut configuration = Config::new(uri);
         // Read here: the library would add the authorities of the system, of which an image made from scratch has none.
         let read = CertificateDer::pem_file_iter(authorities)
             .and_then(Iterator::collect::<Result<Vec<_>, _>>);
         let read = read.context(AuthoritiesSnafu { path: authorities })?;
         let read = read.iter().map(|certificate| certificate.to_vec());
-        configuration.root_cert = Some(read.collect());
+        Self::trusting(uri, read.collect())
+    }
+
+    /// Like [`Self::new`], with CA certificates in DER format.
+    pub(crate) fn trusting(uri: Uri, authorities: Vec<Vec<u8>>) -> Result<Self, Error> {
+        let address = uri.to_string();
+        // Nothing of the environment, and no token that is mounted.
+        let mut configuration = Config::new(uri);
+        configuration.root_cert = Some(authorities);
         configuration.connect_timeout = Some(TIMEOUT);
         configuration.read_timeout = None;
         configuration.write_timeout = None;
         configuration.default_retry = false;
         let client = kube::Client::try_from(configuration).context(ClientSnafu { address })?;
-        Ok(Self { client })
+        Ok(Self {
+            client,
+            name: None,
+            is_remote: false,
+        })
+    }
+
+    /// The same cluster as a member of a fleet. The pods of a remote one are reached only through its API server.
+    pub(crate) fn named(self, name: &str, is_remote: bool) -> Self {
+        Self {
+            name: Some(name.to_owned()),
+            is_remote,
+            ..self
+        }
     }
 
     /// The API with the token of a caller.
@@ -322,6 +344,14 @@ impl Api for Asking<'_> {
             kube::Client::new(signed, namespace),
             namespace,
         ))
+    }
+
+    fn is_remote(&self) -> bool {
+        self.cluster.is_remote
+    }
+
+    fn context(&self) -> Option<&str> {
+        self.cluster.name.as_deref()
     }
 }
 

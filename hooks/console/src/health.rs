@@ -3,6 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use midships_questions_releases::doctor::{Diagnosis, examine};
+use midships_questions_releases::inventory::{self, Inventory};
 use midships_questions_releases::summaries::{Check, Summaries, summarize};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -41,6 +42,19 @@ pub(crate) async fn releases(
     let check = if check { Check::IfFast } else { Check::Never };
     on_own_thread(move || async move {
         Json(summarize(&shared.cluster().asked_by(&caller), listed, check).await)
+    })
+    .await
+}
+
+/// Lists the version, last backup and certificate expiry of the releases that the caller may see.
+pub(crate) async fn inventory(
+    State(shared): State<Shared>,
+    caller: Caller,
+    asked: Asked<Where>,
+) -> Result<Json<Inventory>> {
+    let Json(listed) = releases::releases(State(shared.clone()), caller.clone(), asked).await?;
+    on_own_thread(move || async move {
+        Json(inventory::inventory(&shared.cluster().asked_by(&caller), &listed.releases).await)
     })
     .await
 }

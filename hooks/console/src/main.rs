@@ -9,6 +9,7 @@ use clap::{Args, CommandFactory, Parser, Subcommand};
 use midships_console::charts::Catalogue;
 use midships_console::cluster::Cluster;
 use midships_console::configuration::Configuration;
+use midships_console::fleet::Fleet;
 use midships_console::server::{self, Shared};
 use midships_console::{certificate, local_form, offerings, policies};
 use tokio::signal::unix::{SignalKind, signal};
@@ -45,6 +46,9 @@ struct Serve {
     /// JSON configuration file; omit it to use the defaults
     #[arg(long, value_name = "FILE")]
     configuration: Option<PathBuf>,
+    /// JSON file with other Kubernetes clusters to show; omit it for one cluster
+    #[arg(long, value_name = "FILE")]
+    fleet: Option<PathBuf>,
     /// Directory of post-render policies, one NAME.yaml per policy
     #[arg(long, value_name = "DIRECTORY")]
     policies: Option<PathBuf>,
@@ -119,7 +123,10 @@ fn serve(options: Serve) -> Result<(), String> {
     runtime.block_on(async {
         let cluster =
             Cluster::new(&address, &options.api_server_ca).map_err(|error| told(&error))?;
-        let shared = Shared::new(cluster, configuration, catalogue, policies)?;
+        let mut shared = Shared::new(cluster, configuration, catalogue, policies)?;
+        if let Some(path) = &options.fleet {
+            shared = shared.with_fleet(&Fleet::read(path)?)?;
+        }
         let mut terminated = signal(SignalKind::terminate()).map_err(|error| told(&error))?;
         let stop = async move {
             tokio::select! {

@@ -20,7 +20,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_RESPONSE_BYTES: usize = 16 << 20;
 
 /// A Prometheus server.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Prometheus {
     client: reqwest::Client,
     url: String,
@@ -173,7 +173,7 @@ fn tls(settings: &PrometheusSettings) -> Result<ClientConfig, Box<dyn std::error
 
 fn failed(cause: impl std::fmt::Display) -> Problem {
     let detail = format!(
-        "Prometheus request failed: {cause}; check `console.prometheus` in the console's values"
+        "Prometheus request failed: {cause}; check `console.prometheus`, or the cluster's entry under `fleet.clusters`, in the console's values"
     );
     Problem::new(StatusCode::BAD_GATEWAY, detail)
 }

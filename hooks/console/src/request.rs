@@ -183,7 +183,10 @@ impl FromRequestParts<Shared> for Caller {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, state: &Shared) -> Result<Self, Problem> {
-        Self::read(&parts.headers, state.forwarded_token())
+        match &state.0.sign_in {
+            Some(sign_in) => Self::read_for(&parts.headers, sign_in),
+            None => Self::read(&parts.headers, state.forwarded_token()),
+        }
     }
 }
 

@@ -13,7 +13,7 @@ use crate::request::At;
 use crate::state::Shared;
 use crate::{
     actions, archive, backups, charts, events, features, health, live, logs, monitoring, pods,
-    policies, products, review, rotated, starting, terminal,
+    policies, products, review, rotated, sites, starting, terminal,
 };
 
 const RELEASE: &str = "/api/v1/namespaces/{namespace}/releases/{release}";
@@ -85,6 +85,7 @@ pub(crate) fn endpoints() -> ApiRouter<Shared> {
         .merge(of_products())
         .merge(of_families())
         .merge(optional())
+        .merge(of_fleet())
         .api_route(
             "/api/v1/charts",
             get_with(
@@ -139,6 +140,27 @@ pub(crate) fn endpoints() -> ApiRouter<Shared> {
                     "application/yaml",
                 ),
             ),
+        )
+}
+
+/// The endpoints behind the fleet view.
+fn of_fleet() -> ApiRouter<Shared> {
+    let about_inventory = "List each release's version, last backup and certificate expiry.";
+    let about_sites = "List the releases that may be linked to other sites.";
+    let about_groups = "Join the sites of several clusters into groups, with their links, findings and switchover plans.";
+    ApiRouter::new()
+        .api_route(
+            "/api/v1/inventory",
+            get_with(health::inventory, told("getInventory", about_inventory)),
+        )
+        .api_route(
+            "/api/v1/sites",
+            get_with(sites::survey, told("listSites", about_sites)),
+        )
+        .api_route(
+            "/api/v1/site-groups",
+            post_with(sites::connect, told("joinSites", about_groups))
+                .layer(DefaultBodyLimit::max(4 * PREVIEW)),
         )
 }
 

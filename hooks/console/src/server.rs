@@ -27,7 +27,7 @@ use crate::metrics::Measures;
 use crate::problem::{Problem, Result};
 use crate::prometheus::Prometheus;
 use crate::routes::endpoints;
-use crate::state::{Parts, Policies};
+use crate::state::{Common, Parts, Policies};
 pub use crate::state::{Shared, Watcher};
 use crate::{listener, measures, page};
 
@@ -65,14 +65,18 @@ impl Shared {
         Ok(Self(Arc::new(Parts {
             prometheus: Prometheus::new(&configuration.prometheus)?,
             cluster,
-            configuration,
-            catalogue,
-            policies,
-            measures: Measures::default(),
             looks: Looks::default(),
-            watchers,
-            forwarded_token,
-            description: Bytes::from(description),
+            sign_in: None,
+            fleet: Vec::new(),
+            common: Arc::new(Common {
+                configuration,
+                catalogue,
+                policies,
+                measures: Measures::default(),
+                watchers,
+                forwarded_token,
+                description: Bytes::from(description),
+            }),
         })))
     }
 }
@@ -87,7 +91,8 @@ pub fn description() -> serde_json::Result<Vec<u8>> {
             title: "midships console".to_owned(),
             description: Some(
                 "Inspect and operate midships releases. Every request needs a Kubernetes API bearer token and uses that caller's \
-                 RBAC permissions. Errors are RFC 9457 problem details."
+                 RBAC permissions. Errors are RFC 9457 problem details. For another cluster of a fleet, put `/clusters/NAME` before \
+                 the path, and send its token in the header `Cluster-Token: SIGN_IN TOKEN`; `/clusters.json` lists the names."
                     .to_owned(),
             ),
             version: "v1".to_owned(),
@@ -119,7 +124,20 @@ pub fn application(shared: Shared) -> Router {
         Duration::from_secs(limits.request_seconds),
     );
     let prefix = shared.configuration().path_prefix.clone();
-    let router = Router::from(endpoints())
+    let api = Router::from(endpoints());
+    // Each cluster has its own state, so no handler can pick another cluster's address or reuse its responses.
+    let router = shared
+        .0
+        .fleet
+        .iter()
+        .fold(api.clone(), |router, (entry, member)| {
+            router.nest(
+                &format!("/clusters/{}", entry.name),
+                api.clone().with_state(member.clone()),
+            )
+        });
+    let router = router
+        .route("/clusters.json", get(clusters))
         .route("/api/v1/openapi.json", get(openapi))
         .route("/", get(page::index))
         .route("/page.js", get(page::script))
@@ -186,8 +204,14 @@ async fn limit_told(State(shared): State<Shared>, response: Response) -> Respons
     Problem::new(response.status(), detail).into_response()
 }
 
+/// The names, sites and sign-ins of a fleet. It needs no token, because the sign-in form offers them.
+async fn clusters(State(shared): State<Shared>) -> Response {
+    let entries: Vec<_> = shared.0.fleet.iter().map(|(entry, _)| entry).collect();
+    axum::Json(entries).into_response()
+}
+
 async fn openapi(State(shared): State<Shared>) -> Response {
-    let description = shared.0.description.clone();
+    let description = shared.0.common.description.clone();
     ([(header::CONTENT_TYPE, "application/json")], description).into_response()
 }
 

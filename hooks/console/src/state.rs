@@ -12,6 +12,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use crate::catalogue::Catalogue;
 use crate::cluster::Cluster;
 use crate::configuration::Configuration;
+use crate::fleet::{Entry, Fleet};
 use crate::looks::Looks;
 use crate::metrics::Measures;
 use crate::problem::{Problem, Result};
@@ -21,15 +22,26 @@ use crate::prometheus::Prometheus;
 #[derive(Clone, Debug)]
 pub struct Shared(pub(crate) Arc<Parts>);
 
+/// The state for the requests to one cluster.
 #[derive(Debug)]
 pub(crate) struct Parts {
     pub cluster: Cluster,
+    pub prometheus: Option<Prometheus>,
+    pub looks: Looks,
+    /// The name of its sign-in, unless it takes the token for the console's own cluster.
+    pub sign_in: Option<String>,
+    /// All clusters of a fleet, the console's own first. Only the root state has them.
+    pub fleet: Vec<(Entry, Shared)>,
+    pub common: Arc<Common>,
+}
+
+/// The state that does not depend on the cluster.
+#[derive(Debug)]
+pub(crate) struct Common {
     pub configuration: Configuration,
     pub catalogue: Catalogue,
     pub policies: Policies,
     pub measures: Measures,
-    pub looks: Looks,
-    pub prometheus: Option<Prometheus>,
     pub watchers: Arc<Semaphore>,
     pub forwarded_token: Option<HeaderName>,
     pub description: Bytes,
@@ -49,6 +61,44 @@ impl Drop for Watcher {
 }
 
 impl Shared {
+    /// Adds the other clusters of a fleet.
+    ///
+    /// # Errors
+    /// When the address, CA certificate or Prometheus settings of one cannot be used.
+    pub fn with_fleet(self, fleet: &Fleet) -> Result<Self, String> {
+        let entries = fleet.entries();
+        let own = entries
+            .first()
+            .map(|entry| entry.name.clone())
+            .unwrap_or_default();
+        let parts = |cluster, prometheus, sign_in: &String| Parts {
+            cluster,
+            prometheus,
+            looks: Looks::default(),
+            sign_in: (*sign_in != own).then(|| sign_in.clone()),
+            fleet: Vec::new(),
+            common: Arc::clone(&self.0.common),
+        };
+        let local = || {
+            parts(
+                self.cluster().clone().named(&own, false),
+                self.0.prometheus.clone(),
+                &own,
+            )
+        };
+        let mut members = vec![local()];
+        for (remote, entry) in fleet.clusters.iter().zip(entries.iter().skip(1)) {
+            let prometheus = Prometheus::new(&remote.prometheus)
+                .map_err(|why| format!("cluster {}: {why}", remote.name))?;
+            members.push(parts(remote.connect()?, prometheus, &entry.sign_in));
+        }
+        let fleet = entries
+            .into_iter()
+            .zip(members.into_iter().map(|parts| Self(Arc::new(parts))))
+            .collect();
+        Ok(Self(Arc::new(Parts { fleet, ..local() })))
+    }
+
     /// The Kubernetes API.
     #[must_use]
     pub fn cluster(&self) -> &Cluster {
@@ -58,7 +108,7 @@ impl Shared {
     /// What the server was told.
     #[must_use]
     pub fn configuration(&self) -> &Configuration {
-        &self.0.configuration
+        &self.0.common.configuration
     }
 
     /// The Prometheus server, if one is configured.
@@ -69,19 +119,19 @@ impl Shared {
     /// The charts.
     #[must_use]
     pub fn catalogue(&self) -> &Catalogue {
-        &self.0.catalogue
+        &self.0.common.catalogue
     }
 
     /// The policies of post-rendering.
     #[must_use]
     pub fn policies(&self) -> &Policies {
-        &self.0.policies
+        &self.0.common.policies
     }
 
     /// What is measured.
     #[must_use]
     pub fn measures(&self) -> &Measures {
-        &self.0.measures
+        &self.0.common.measures
     }
 
     /// What those who watch the same share.
@@ -93,7 +143,7 @@ impl Shared {
     /// The header in which a reverse proxy hands on the caller's token, where one does.
     #[must_use]
     pub fn forwarded_token(&self) -> Option<&HeaderName> {
-        self.0.forwarded_token.as_ref()
+        self.0.common.forwarded_token.as_ref()
     }
 
     /// A place for one who watches or follows.
@@ -101,7 +151,7 @@ impl Shared {
     /// # Errors
     /// When all are taken.
     pub fn watcher(&self) -> Result<Watcher> {
-        let place = self.0.watchers.clone().try_acquire_owned().map_err(|_| {
+        let place = self.0.common.watchers.clone().try_acquire_owned().map_err(|_| {
             let detail = "too many open watch, log and terminal streams; try again later, or raise `console.limits.watchers`";
             Problem::new(StatusCode::SERVICE_UNAVAILABLE, detail)
         })?;

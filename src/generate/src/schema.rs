@@ -11,7 +11,7 @@ use midships_model::fields::self_healing::SCHEDULE_PATTERN;
 use midships_model::fields::{
     IMAGE_REGISTRY_PATTERN, KEY_PATTERN, NAME_OR_EMPTY_PATTERN, NAME_PATTERN,
 };
-use midships_model::manifest::{CERTIFICATE_NAME_PATTERN, KIND_PATTERN, MANIFEST_PATTERN};
+use midships_model::manifest::{self, CERTIFICATE_NAME_PATTERN, KIND_PATTERN, MANIFEST_PATTERN};
 use midships_model::monitoring::values::{DURATION_PATTERN, LABEL_NAME_PATTERN, RUNBOOK_PATTERN};
 use midships_model::{
     backup, midships_console, nfs_storage, redis, redis_sentinel, rocketmq, rocketmq_topic_transfer,
@@ -258,14 +258,6 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         CIDR_OR_EMPTY_PATTERN => "a CIDR such as 10.0.0.0/16 or 192.0.2.7/32, or empty",
         HOST_OR_EMPTY_PATTERN => "a host name or IP address, or empty",
         nfs_storage::SERVER_PATTERN => "a host name or IP address without scheme, port or path",
-        midships_console::PREFIX_PATTERN => "a URL path such as `/console`, or empty",
-        midships_console::features::ORIGIN_PATTERN => {
-            "an origin such as https://console.example.org, without a path"
-        }
-        midships_console::features::BASE_URL_PATTERN => {
-            "a URL such as http://prometheus:9090 without credentials or query, or empty"
-        }
-        midships_console::HEADER_PATTERN => "an HTTP header name of letters, digits and dashes",
         nfs_storage::EXPORT_PATTERN => "an absolute path with no segment that starts with a dot",
         nfs_storage::MOUNT_OPTION_PATTERN => "an option such as hard or nfsvers=4.1",
         nfs_storage::PATH_PATTERN => {
@@ -276,8 +268,23 @@ pub(crate) fn in_words(pattern: &str) -> &str {
         }
         other => midships_model::rabbitmq::describe_pattern(other)
             .or(midships_model::redis::patterns::describe(other))
+            .or(describe_console_pattern(other))
             .unwrap_or(other),
     }
+}
+
+fn describe_console_pattern(pattern: &str) -> Option<&'static str> {
+    Some(match pattern {
+        midships_console::PREFIX_PATTERN => "a URL path such as `/console`, or empty",
+        midships_console::features::ORIGIN_PATTERN => {
+            "an origin such as https://console.example.org, without a path"
+        }
+        midships_console::features::BASE_URL_PATTERN => {
+            "a URL such as http://prometheus:9090 without credentials or query, or empty"
+        }
+        midships_console::HEADER_PATTERN => "an HTTP header name of letters, digits and dashes",
+        other => return manifest::describe_fleet_pattern(other),
+    })
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ pub(crate) mod emit;
 pub(crate) mod evaluate;
 mod examples;
 pub(crate) mod expression;
+mod fleet;
 pub(crate) mod manifest;
 pub mod pods;
 pub(crate) mod prelude;

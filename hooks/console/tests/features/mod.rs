@@ -1,6 +1,7 @@
 //! The optional features, against a mock Kubernetes API. The tokens are `editor`, `reader` and `stranger`.
 
 mod backups;
+mod fleet;
 mod local_form;
 mod monitoring;
 mod stored_logs;

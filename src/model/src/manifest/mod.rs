@@ -8,6 +8,7 @@ mod alerts;
 mod continuous;
 mod egress;
 mod fields;
+mod fleet;
 mod kubernetes;
 mod log_files;
 mod moving;
@@ -27,6 +28,8 @@ use self::alerts::{CertificateThresholds, Robots};
 use self::continuous::ContinuousBackup;
 use self::egress::{OperationPolicy, Policy};
 use self::fields::{OtherResources, PodAdditions, Root, Security, ServerChecks};
+use self::fleet::FleetRoot;
+pub use self::fleet::describe_fleet_pattern;
 use self::log_files::LogFilesRoot;
 use self::moving::ExtraNameServers;
 use self::operating::{HealingRestarts, Resize, Stop};
@@ -79,6 +82,8 @@ impl Extension {
                 Self::of::<OperationPolicy>("target"),
                 Self::of::<ServerChecks>("selfHealing"),
                 Self::of::<Stop>("selfHealing"),
+                Self::of::<FleetRoot>("route")
+                    .only(|chart| chart == crate::midships_console::CHART),
                 Self::of::<ServerRoot>("imagePullSecrets").only(has_servers),
                 // RocketMQ always writes log files.
                 Self::of::<LogFilesRoot>("imagePullSecrets")

@@ -11,4 +11,4 @@ pub(crate) use super::expression::{
     RELEASE_NAMESPACE, SECTION, Text, all, any, full_name, helper, int, is_set, json, literal,
     message, number, text,
 };
-pub(crate) use super::spec::{Spec, rule};
+pub(crate) use super::spec::{Spec, json_rule, rule};

@@ -4,17 +4,7 @@ use serde_json::Value;
 
 use super::prelude::*;
 use crate::backup::rules::with_destination;
-use crate::condition::at;
 use crate::redis::version::Version;
-
-/// `rule!` for JSON values, which need no conversion to read a field.
-macro_rules! json_rule {
-    ($spec:expr) => {
-        rule!($spec, |_, _| None, |values, path| at(values, path)
-            .cloned()
-            .unwrap_or_default())
-    };
-}
 
 /// The caller passes the release as `RELEASE/FULLNAME`, so no chart name is needed.
 const FULL_NAME: Text = full_name("");
@@ -366,6 +356,7 @@ pub(crate) fn of_chart(chart: &str) -> Vec<Rule<Value>> {
             json_rule!(SERVICE_ROLE_IS_DEPLOYED),
             ROCKETMQ_ENV_FROM,
         ],
+        crate::midships_console::CHART => return super::fleet::rules(),
         _ => return Vec::new(),
     };
     rules.extend([SERVICE_ACCOUNT_IS_FREE, ISSUER_KIND_EXISTS]);

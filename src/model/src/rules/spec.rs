@@ -75,4 +75,15 @@ macro_rules! rule {
     }};
 }
 
-pub(crate) use {rule, template};
+/// `rule!` for JSON values, which need no conversion to read a field.
+macro_rules! json_rule {
+    ($spec:expr) => {
+        $crate::rules::spec::rule!($spec, |_, _| None, |values, path| $crate::condition::at(
+            values, path
+        )
+        .cloned()
+        .unwrap_or_default())
+    };
+}
+
+pub(crate) use {json_rule, rule, template};

@@ -36,3 +36,38 @@
 {{- end }}
 {{- toJson $configuration }}
 {{- end }}
+
+{{/* The clusters that the server shows. */}}
+{{- define "midships-console.fleet" -}}
+{{- $clusters := list }}
+{{- range $index, $given := .Values.fleet.clusters }}
+{{- $cluster := pick $given "name" "site" "apiServer" "caCertificate" "shareSignIn" }}
+{{- if .prometheusUrl }}
+{{- $prometheus := dict "url" .prometheusUrl }}
+{{- if .prometheusTokenSecretName }}
+{{- $_ := set $prometheus "tokenFile" (printf "/etc/midships-fleet/%d/token" $index) }}
+{{- end }}
+{{- if .prometheusCaSecretName }}
+{{- $_ := set $prometheus "caFile" (printf "/etc/midships-fleet/%d/ca.crt" $index) }}
+{{- end }}
+{{- $_ := set $cluster "prometheus" $prometheus }}
+{{- end }}
+{{- $clusters = append $clusters $cluster }}
+{{- end }}
+{{- toJson (dict "name" .Values.fleet.name "site" .Values.fleet.site "clusters" $clusters) }}
+{{- end }}
+
+{{/* The sources of a projected volume with the files that the clusters' Prometheus servers need. */}}
+{{- define "midships-console.fleetSecrets" -}}
+{{- range $index, $cluster := .Values.fleet.clusters }}
+{{- range $key, $secret := dict "token" .prometheusTokenSecretName "ca.crt" .prometheusCaSecretName }}
+{{- if and $cluster.prometheusUrl $secret }}
+- secret:
+    name: {{ quote $secret }}
+    items:
+      - key: {{ $key }}
+        path: {{ $index }}/{{ $key }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -2,6 +2,7 @@
 <% from "shared/macros" import affinity, container_security, metadata, pod_start %>
 <% from "shared/pods" import init_containers, service_account, sidecars %>
 {{- $name := include "midships-console.fullName" . }}
+{{- $fleetSecrets := include "midships-console.fleetSecrets" . | trim }}
 << service_account("{{ $name }}") >>
 ---
 apiVersion: v1
@@ -9,6 +10,9 @@ kind: ConfigMap
 << metadata("{{ $name }}") >>
 data:
   configuration.json: {{ include "midships-console.configuration" . | quote }}
+  {{- if .Values.fleet.clusters }}
+  fleet.json: {{ include "midships-console.fleet" . | quote }}
+  {{- end }}
 ---
 apiVersion: v1
 kind: Service
@@ -65,6 +69,9 @@ spec:
       annotations:
         # The server reads its configuration when it starts.
         midships/configuration: {{ include "midships-console.configuration" . | sha256sum }}
+        {{- if .Values.fleet.clusters }}
+        midships/fleet: {{ include "midships-console.fleet" . | sha256sum | quote }}
+        {{- end }}
         {{- with .Values.console.pod.annotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -78,7 +85,7 @@ spec:
         - name: console
           image: {{ include "midships-console.image" (dict "root" . "image" .Values.console.image) | quote }}
           imagePullPolicy: {{ .Values.console.image.pullPolicy }}
-          args: [serve, --configuration, /etc/midships/configuration.json{{ if .Values.console.policies }}, --policies, /etc/midships-policies{{ end }}{{ if .Values.console.offerings }}, --offerings, /etc/midships-offerings{{ end }}{{ if .Values.service.tlsSecretName }}, --tls, /etc/midships-tls{{ end }}]
+          args: [serve, --configuration, /etc/midships/configuration.json{{ if .Values.fleet.clusters }}, --fleet, /etc/midships/fleet.json{{ end }}{{ if .Values.console.policies }}, --policies, /etc/midships-policies{{ end }}{{ if .Values.console.offerings }}, --offerings, /etc/midships-offerings{{ end }}{{ if .Values.service.tlsSecretName }}, --tls, /etc/midships-tls{{ end }}]
           ports:
             - name: http
               containerPort: 8080
@@ -124,6 +131,11 @@ spec:
               readOnly: true
             {{- end }}
             {{- end }}
+            {{- if $fleetSecrets }}
+            - name: fleet
+              mountPath: /etc/midships-fleet
+              readOnly: true
+            {{- end }}
             {{- if .Values.console.policies }}
             - name: policies
               mountPath: /etc/midships-policies
@@ -165,6 +177,12 @@ spec:
               - key: ca.crt
                 path: ca.crt
         {{- end }}
+        {{- end }}
+        {{- with $fleetSecrets }}
+        - name: fleet
+          projected:
+            sources:
+              {{- . | nindent 14 }}
         {{- end }}
         {{- with .Values.console.policies }}
         - name: policies

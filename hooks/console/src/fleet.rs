@@ -1,0 +1,156 @@
+//! The list of Kubernetes clusters, and the sign-in that each of them receives.
+
+use std::path::Path;
+
+use axum::http::Uri;
+use base64::prelude::{BASE64_STANDARD, Engine};
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::Cluster;
+use crate::configuration::PrometheusSettings;
+
+/// What precedes a member's name in the path of Karmada's cluster proxy.
+const KARMADA: &str = "/apis/cluster.karmada.io/v1alpha1/clusters/";
+
+/// The content of the `--fleet` file.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Fleet {
+    name: String,
+    #[serde(default)]
+    site: String,
+    pub(crate) clusters: Vec<Remote>,
+}
+
+/// Another cluster.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+pub(crate) struct Remote {
+    pub name: String,
+    site: String,
+    api_server: String,
+    ca_certificate: String,
+    share_sign_in: bool,
+    pub prometheus: PrometheusSettings,
+}
+
+/// A cluster as the page knows it before anyone has signed in, so it has no address.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Entry {
+    pub name: String,
+    site: String,
+    /// The cluster whose token it receives.
+    pub sign_in: String,
+}
+
+impl Fleet {
+    /// Reads a file.
+    ///
+    /// # Errors
+    /// When it cannot be read, or a name is invalid or repeated.
+    pub fn read(path: &Path) -> Result<Self, String> {
+        let failed = |why: &dyn std::fmt::Display| format!("--fleet `{}`: {why}", path.display());
+        let text = std::fs::read(path).map_err(|error| failed(&error))?;
+        let fleet: Self = serde_json::from_slice(&text).map_err(|error| failed(&error))?;
+        let names: Vec<_> = fleet
+            .entries()
+            .into_iter()
+            .map(|entry| entry.name)
+            .collect();
+        for (index, name) in names.iter().enumerate() {
+            let is_valid = name.starts_with(|first: char| first.is_ascii_alphanumeric())
+                && name
+                    .chars()
+                    .all(|it| it.is_ascii_alphanumeric() || "._@:-".contains(it));
+            if !is_valid || names[..index].contains(name) {
+                return Err(failed(&format!(
+                    "the cluster name `{name}` is repeated or invalid; use letters, digits and . _ @ : -"
+                )));
+            }
+        }
+        Ok(fleet)
+    }
+
+    /// The console's own cluster, then the others.
+    pub(crate) fn entries(&self) -> Vec<Entry> {
+        let entry = |name: &String, site: &String, sign_in: &String| Entry {
+            name: name.clone(),
+            site: site.clone(),
+            sign_in: sign_in.clone(),
+        };
+        let remotes = self.clusters.iter().map(|remote| {
+            // Karmada's API server receives the token for all of its members, and passes it to none.
+            let mut peers = self.clusters.iter().filter(|other| !other.share_sign_in);
+            let first = remote
+                .control_plane()
+                .and_then(|own| peers.find(|other| other.control_plane() == Some(own)));
+            let sign_in = if remote.share_sign_in {
+                &self.name
+            } else {
+                &first.unwrap_or(remote).name
+            };
+            entry(&remote.name, &remote.site, sign_in)
+        });
+        std::iter::once(entry(&self.name, &self.site, &self.name))
+            .chain(remotes)
+            .collect()
+    }
+}
+
+impl Remote {
+    /// The address of the Karmada control plane that proxies this cluster.
+    fn control_plane(&self) -> Option<&str> {
+        let (address, rest) = self.api_server.split_once(KARMADA)?;
+        rest.trim_end_matches('/')
+            .ends_with("/proxy")
+            .then_some(address)
+    }
+
+    pub fn connect(&self) -> Result<Cluster, String> {
+        let failed = |field: &str, why: &dyn std::fmt::Display| {
+            format!("cluster {}: {field}: {why}", self.name)
+        };
+        let address: Uri = self
+            .api_server
+            .trim_end_matches('/')
+            .parse()
+            .map_err(|error| failed("apiServer", &error))?;
+        // `kubectl proxy` serves plain HTTP on loopback.
+        let is_loopback = matches!(address.host(), Some("127.0.0.1" | "[::1]"));
+        if address.scheme_str() != Some("https") && !is_loopback {
+            return Err(failed(
+                "apiServer",
+                &"it receives tokens, so use an https:// URL",
+            ));
+        }
+        let authorities = self
+            .authorities()
+            .map_err(|why| failed("caCertificate", &why))?;
+        let cluster = Cluster::trusting(address, authorities)
+            .map_err(|error| failed("caCertificate", &error))?;
+        Ok(cluster.named(&self.name, true))
+    }
+
+    fn authorities(&self) -> Result<Vec<Vec<u8>>, &'static str> {
+        let given = self.ca_certificate.trim();
+        if given.is_empty() {
+            return Ok(webpki_root_certs::TLS_SERVER_ROOT_CERTS
+                .iter()
+                .map(|it| it.to_vec())
+                .collect());
+        }
+        let pem = BASE64_STANDARD
+            .decode(given.split_whitespace().collect::<String>())
+            .unwrap_or_else(|_| given.into());
+        let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem)
+            .map(|it| it.map(|it| it.to_vec()))
+            .collect();
+        found
+            .ok()
+            .filter(|found| !found.is_empty())
+            .ok_or("no certificate found; use PEM, or a kubeconfig's certificate-authority-data")
+    }
+}

@@ -1,0 +1,59 @@
+//! The links between releases at different sites.
+//!
+//! The page collects each cluster's sites with that cluster's token, and posts them back to be joined.
+
+use axum::Json;
+use axum::extract::State;
+use midships_questions_releases::doctor::sites::{self, Group, Site, Survey};
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::caller::Caller;
+use crate::problem::{Problem, Result};
+use crate::products::on_own_thread;
+use crate::releases::{self, Where};
+use crate::request::{Asked, Given, Known};
+use crate::state::Shared;
+
+/// Joining compares every site with every other.
+const MOST_SITES: usize = 2_000;
+
+/// The sites of one or more clusters.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct SiteList {
+    /// As the clusters have returned them.
+    sites: Vec<Site>,
+}
+
+/// Lists the releases that may be linked to other sites.
+pub(crate) async fn survey(
+    State(shared): State<Shared>,
+    caller: Caller,
+    asked: Asked<Where>,
+) -> Result<Json<Survey>> {
+    let Json(listed) = releases::releases(State(shared.clone()), caller.clone(), asked).await?;
+    on_own_thread(move || async move {
+        Json(
+            Box::pin(sites::survey(
+                &shared.cluster().asked_by(&caller),
+                &listed.releases,
+            ))
+            .await,
+        )
+    })
+    .await
+}
+
+/// Joins sites. It contacts nothing that they name.
+pub(crate) async fn connect(
+    _: Known,
+    Given(SiteList { sites }): Given<SiteList>,
+) -> Result<Json<Vec<Group>>> {
+    if sites.len() > MOST_SITES {
+        return Err(Problem::malformed(format!(
+            "more than {MOST_SITES} sites; send those of fewer clusters or namespaces"
+        )));
+    }
+    on_own_thread(move || async move { Json(sites::connect(&sites)) }).await
+}
