@@ -91,13 +91,12 @@ export function Diagram({ label, height, nodes, edges, nodeTypes }) {
   const theme = useTheme();
   // React Flow hides a node that is passed again without its measured size.
   const [sizes, setSizes] = useState({});
-  const measure = (changes) => setSizes((before) => (
-    { ...before, ...Object.fromEntries(changes.filter(({ dimensions }) => dimensions).map(({ id, dimensions }) => [id, dimensions])) }
-  ));
+  const sized = nodes.map((node) => ({ ...node, measured: sizes[node.id] }));
+  const measure = (changes) => setSizes(Object.fromEntries(changes.applyTo(sized).map(({ id, measured }) => [id, measured])));
   return (
     <Box role="figure" aria-label={label} sx={{ height: Math.min(height, 600), my: 2, border: 1, borderColor: "divider", borderRadius: 1 }}>
       <Global styles={looks + own} />
-      <ReactFlow key={nodes.length} nodes={nodes.map((node) => ({ ...node, measured: sizes[node.id] }))} onNodesChange={measure}
+      <ReactFlow key={nodes.length} nodes={sized} onNodesChange={measure}
         edges={edges} nodeTypes={nodeTypes} colorMode={theme.palette.mode} fitView fitViewOptions={{ maxZoom: 1.1 }}
         minZoom={0.1} nodesDraggable={false} nodesConnectable={false} nodesFocusable={false} elementsSelectable={false} preventScrolling={false} zoomOnScroll={false} />
     </Box>
