@@ -34,6 +34,11 @@ class Site(Set):
 
     port: int = 0
 
+    @property
+    def address(self) -> str:
+        """Where clients reach it."""
+        return f"{node_address(self.trial, NODE)}:{self.port}"
+
     def expose(self) -> None:
         """Sets the values and creates the Secret that both roles need."""
         self.bed.api.create("secrets", self.namespace, {"metadata": {"name": "shared"}, "stringData": {"password": PASSWORD}})
@@ -90,7 +95,7 @@ class Writer:
         self._directory = tempfile.TemporaryDirectory(prefix="midships-sites-")
         self._log = Path(self._directory.name, "acknowledged")
         self._checked = 0
-        addresses = [f"{node_address(self.trial, NODE)}:{site.port}" for site in sites]
+        addresses = [site.address for site in sites]
         # -I keeps the scenario modules from shadowing those of the standard library.
         command = [str(TESTBED), "client", sys.executable, "-I", redis_site_writer.__file__, *addresses]
         with self._log.open("w") as log:

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from .bed import CI, TESTBED, output
+from .bed import CI, TESTBED, command_result, output, program
 from .chart_release import ChartRelease
 from .rabbitmq_release import RabbitMQ
 from .release import Release
@@ -53,6 +53,14 @@ def outage(release: ChartRelease) -> Iterator[None]:
     output([*kubectl, "scale", "statefulset", "--all", "--replicas=1"])
 
 
+def site_links(trial: Trial, namespace: str) -> list[dict[str, Any]]:
+    """The links that `doctor` finds around the releases of a namespace."""
+    result = command_result(trial.bed.net(program("midships-hook"), "doctor", "--namespace", namespace, "--output", "json"))
+    links = [link for group in json.loads(result.stdout)["sites"] for link in group["links"]]
+    trial.note(f"links: {links}")
+    return links
+
+
 def rocketmq_sites(trial: Trial, east: str, west: str) -> None:
     """Install a name server and a broker at each site, then lose one site under load."""
     addresses = []
@@ -74,6 +82,9 @@ def rocketmq_sites(trial: Trial, east: str, west: str) -> None:
     expected = {f"{name}-0": f"{balanced_ip(site, 'broker-0-master')}:10911" for name, site in (("east", first), ("west", second))}
     for address in addresses:
         trial.equal(Server(address, "client").masters("orders"), expected, f"masters listed by {address}")
+
+    links = [(link["kind"], link["isUp"]) for link in site_links(trial, east)]
+    trial.equal(links, [("NameServer", True)] * 4, "the links that doctor finds")
 
     survivor = Server(addresses[1], "client")
     with tempfile.TemporaryDirectory() as directory:
@@ -128,8 +139,12 @@ def rabbitmq_sites(trial: Trial, east: str, west: str) -> None:
     standby.install()
     until("the federation link is bound", lambda: len(upstream.api("exchanges/%2F/events/bindings/source")) == 2, PATIENCE, every=3)
 
+    until("doctor shows the link", lambda: [link["isUp"] for link in site_links(trial, east)] == [True], 90, every=5)
+
     with outage(standby):
         buffered = publish(upstream, "buffered")
+        waiting = [("Federation", False, {"messages": len(buffered)})]
+        until("the lag shows", lambda: [(it["kind"], it["isUp"], it["lag"]) for it in site_links(trial, east)] == waiting, 90, every=5)
     standby.check_one_cluster(PATIENCE)
     received: set[str] = set()
 
