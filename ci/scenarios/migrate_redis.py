@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 import tempfile
 from pathlib import Path
@@ -10,7 +11,7 @@ from typing import Any
 
 from .application import Application
 from .authority import Authority
-from .bed import command_result, output, values_file
+from .bed import ROOT, command_result, output, values_file
 from .chart_release import journal_entries
 from .guide import Guide
 from .kubernetes import lives
@@ -123,7 +124,13 @@ def by_the_guide(trial: Trial, namespace: str) -> None:
     guide.save("takeover.yaml", "takeover:")
 
     trial.check("not copied: reports." in guide.run("helm install orders"), "no warning names the missing user")
-    guide.run("replication.role=Primary")
+    subscribe = f"REDISCLI_AUTH={OLD_PASSWORD} redis-cli --tls --cacert ca.crt SUBSCRIBE news >/dev/null 2>&1 </dev/null &"
+    master.run("sh", "-c", subscribe)
+    until("the source has a subscriber", lambda: secured(master, "PUBSUB", "NUMSUB", "news").split()[-1] == "1", 30)
+    trial.check("1 subscribers are still connected" in guide.run("replication.role=Primary"), "no warning mentions the subscriber")
+    for command in re.findall(r"`(CLIENT KILL [^`]+)`", (ROOT / "docs/redis/migrate.md").read_text()):
+        secured(master, *command.split())
+    trial.equal(secured(master, "PUBSUB", "NUMSUB", "news").split()[-1], "0", "subscribers of the source after the guide's commands")
     trial.check("NOREPLICAS" in secured(master, "SET", "early", 1), "the source accepts writes")
     for pod in release.pod_names():
         trial.equal(len(release.cli(pod, "KEYS", "kept:*").split()), 2000, f"keys on {pod}")
@@ -201,6 +208,13 @@ def to_sentinel(trial: Trial, namespace: str) -> None:
     check_fails(site, "install", {}, "export a dump.rdb")
     ask(source, "ACL", "SETUSER", "default", "+psync")
     site.succeed("upgrade")
+    trial.note("the source changes its history and loses keys; the refusal names the way out, which works")
+    failovers = r"replicaof 127.0.0.1 1\nreplicaof no one\n" * 2
+    source.run("sh", "-c", rf"printf '{failovers}flushall\nset job 1\n' | redis-cli")
+    until("the standby declines to sync", lambda: "declin" in hook(site, "status", "--release", site.name), 120, every=3)
+    check_fails(site, "upgrade", CUTOVER, "replication.discardLocalData")
+    site.succeed("upgrade", {"replication": {"role": "Standby", "discardLocalData": True}})
+    site.succeed("upgrade", {"replication": {"discardLocalData": False}})
     writer, before = writer_of(site), lives(site.pods())
     site.succeed("upgrade", CUTOVER)
     trial.equal(writer.lost(site, "cutover"), [], "acknowledged writes that were lost")
