@@ -228,6 +228,23 @@ where
         }
     }
 
+    /// Observes several operations once, so that they share the pause before the confirming observation. Returns since when each has had
+    /// nothing to do.
+    fn glance_at(
+        &mut self,
+        operations: &[&'a dyn Operation<Step = S>],
+    ) -> Result<Vec<Option<Moment>>, Stop> {
+        if operations.len() < 2 {
+            return Ok(vec![None; operations.len()]);
+        }
+        let each = operations.iter().map(|&operation| {
+            let mut survey = survey(operation, Some(self.lease), None);
+            survey.glance(self.world)?;
+            Ok(survey.nothing_since)
+        });
+        each.collect()
+    }
+
     /// Carries the operations out, each when those before it are done.
     fn in_turn(
         &mut self,
@@ -235,15 +252,7 @@ where
         surveys: Surveys,
         mut changed: bool,
     ) -> Result<Outcome, Stop> {
-        // All are looked at before the first one is judged, so that they share the pause between two looks.
-        let mut nothing_since = vec![None; operations.len()];
-        if operations.len() > 1 {
-            for (&operation, since) in operations.iter().zip(&mut nothing_since) {
-                let mut survey = survey(operation, Some(self.lease), None);
-                survey.glance(self.world)?;
-                *since = survey.nothing_since;
-            }
-        }
+        let mut nothing_since = self.glance_at(operations)?;
         let mut found: Vec<Option<Planning<S>>> = Vec::new();
         if surveys == Surveys::First {
             for (&operation, since) in operations.iter().zip(&nothing_since) {
@@ -258,23 +267,26 @@ where
             }
         }
         found.resize_with(operations.len(), || None);
-        // What was found is of no use once something has been changed.
-        let mut fresh = true;
-        for ((&operation, planning), since) in operations.iter().zip(found).zip(nothing_since) {
+        for (index, &operation) in operations.iter().enumerate() {
             self.operation = operation;
             let began = self.world.now();
-            let planning = if let Some(planning) = planning.filter(|_| fresh) {
-                planning
-            } else {
-                let since = since.filter(|_| fresh);
-                survey(operation, Some(self.lease), since).carry(self.world)?
+            let planning = match found[index].take() {
+                Some(planning) => planning,
+                None => {
+                    survey(operation, Some(self.lease), nothing_since[index]).carry(self.world)?
+                }
             };
             let outcome = self.begin(planning)?;
             tell_end(self.world, operation.name(), &outcome, began);
             let Outcome::Done { changed: now } = outcome else {
                 return Ok(outcome);
             };
-            fresh &= !now;
+            if now {
+                // Earlier observations are outdated by the change.
+                found.fill_with(|| None);
+                nothing_since.truncate(index + 1);
+                nothing_since.extend(self.glance_at(&operations[index + 1..])?);
+            }
             changed |= now;
         }
         Ok(Outcome::Done { changed })

@@ -639,6 +639,23 @@ fn a_runner_is_overtaken_even_by_one_that_had_nothing_to_do() {
 }
 
 #[test]
+fn operations_without_work_share_one_pause_after_a_change() {
+    use midships_engine::runner::{Surveys, run_all};
+
+    let elapsed = |idle: usize| {
+        let (ground, operation) = (ground(), ChangeSetting::to(2));
+        let mut world = ToyWorld::new(&ground, "first");
+        let operations: Vec<&dyn Operation<Step = ToyStep>> = vec![&operation; 1 + idle];
+        let outcome = run_all(&mut world, &operations, Surveys::InTurn, "first");
+        assert_eq!(outcome, Ok(Outcome::Done { changed: true }));
+        world.now()
+    };
+    let pause = ChangeSetting::to(2).limits().poll_milliseconds;
+    let added = elapsed(5) - elapsed(0);
+    assert!((pause..3 * pause).contains(&added), "{added} ms");
+}
+
+#[test]
 fn planning_alone_tells_the_steps_and_the_open_plan() {
     let ground = ground();
     let operation = ChangeSetting::to(2);

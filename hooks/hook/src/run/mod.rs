@@ -5,6 +5,7 @@ mod components;
 mod connection_secret;
 mod guards;
 mod installation;
+mod new_pods;
 mod probe;
 mod stages;
 mod stop;

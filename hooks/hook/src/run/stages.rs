@@ -9,7 +9,7 @@ use midships_operations_members::Request;
 
 use super::connection_secret::{self, Stage as Secret};
 use super::installation::Installation;
-use super::{actions, components, guards, probe, stop, zones};
+use super::{actions, components, guards, new_pods, probe, stop, zones};
 use crate::engine::execution::Execution;
 use crate::engine::reporter::Reporter;
 use crate::engine::session::Session;
@@ -79,6 +79,7 @@ const POST_UPGRADE: &[Stage] = &[
     protect,
     await_secrets,
     check_rendering,
+    await_new_pods,
     check_credentials,
     |run| run.connection_secret(Secret::Pending),
     preflight,
@@ -418,6 +419,16 @@ fn await_secrets(run: &Run<'_>) -> Result<(), Failure> {
         late_secrets::wait(|| run.release.missing_secret(run.access));
     }
     Ok(())
+}
+
+fn await_new_pods(run: &Run<'_>) -> Result<(), Failure> {
+    run.request(
+        |_| true,
+        async |client, rollout, _| {
+            new_pods::wait(client, &rollout.desired.full_name).await;
+            Ok(())
+        },
+    )
 }
 
 /// The checks that the templates can make only with `lookup`.

@@ -1,0 +1,77 @@
+//! Waits until new pods have DNS records.
+//!
+//! The cluster's DNS caches a failed lookup, for 30 seconds with kubeadm's defaults. Looking up a new server too early therefore hides it
+//! for longer than it takes to start.
+
+use std::time::Duration;
+
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Pod;
+use midships_client_kubernetes::Client;
+use midships_client_kubernetes::objects::CLUSTER_LABEL;
+use tokio::time::sleep;
+
+use crate::output::log;
+
+const POLL: Duration = Duration::from_millis(250);
+/// A pod that takes longer is left to the operations, which report why it does not start.
+const YOUNG: SignedDuration = SignedDuration::from_secs(20);
+
+/// Whether a pod is likely to get its IP in a moment.
+fn is_starting(pod: &Pod, now: Timestamp) -> bool {
+    let status = pod.status.clone().unwrap_or_default();
+    let mut conditions = status.conditions.iter().flatten();
+    let created = pod.metadata.creation_timestamp.as_ref();
+    status.pod_ip.is_none()
+        && !conditions.any(|it| it.reason.as_deref() == Some("Unschedulable"))
+        && created.is_some_and(|created| now.duration_since(created.0) < YOUNG)
+}
+
+/// Returns when no server pod is about to get its IP. It saves only time, so an API error ends it too.
+pub async fn wait(client: &Client, cluster: &str) {
+    let labels = format!("{CLUSTER_LABEL}={cluster},statefulset.kubernetes.io/pod-name");
+    let (deadline, mut has_waited) = (Timestamp::now() + YOUNG, false);
+    while Timestamp::now() < deadline {
+        let starting = client.list_with(&labels, |pod| {
+            is_starting(&pod, Timestamp::now()).then_some(())
+        });
+        let is_done = starting.await.unwrap_or_default().is_empty();
+        if !is_done && !has_waited {
+            log::note("waiting for the new pods to get their IPs");
+            has_waited = true;
+        }
+        // After the last IP, this lets the record reach the DNS servers.
+        if has_waited {
+            sleep(POLL).await;
+        }
+        if is_done {
+            return;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_a_young_pod_that_can_be_scheduled_is_awaited() {
+        let unschedulable = json!({"conditions": [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable"}]});
+        for (second, status, expected) in [
+            (55, json!({"phase": "Pending"}), true),
+            (55, json!({"podIP": "192.0.2.1"}), false),
+            (55, unschedulable, false),
+            (10, json!({"phase": "Pending"}), false),
+        ] {
+            let pod = json!({"metadata": {"creationTimestamp": format!("2030-01-01T00:00:{second}Z")}, "status": status});
+            let now = "2030-01-01T00:01:00Z".parse().unwrap();
+            assert_eq!(
+                is_starting(&serde_json::from_value(pod).unwrap(), now),
+                expected,
+                "{second} {status}"
+            );
+        }
+    }
+}
