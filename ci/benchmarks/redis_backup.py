@@ -113,8 +113,26 @@ class Bench:
         if (found := sum(int(self.cli(port, "DBSIZE")) for port in PORTS)) != keys:
             raise Failed(f"the servers have {found} keys instead of {keys}")
 
+    def load_at_startup(self, keys: int) -> float:
+        """How long three new servers take to load the shards' RDB files, which no restore over a connection can beat."""
+        self.per_shard('"$0" -p $1 --rdb $1.rdb 2>/dev/null')
+        begun, ports = time.monotonic(), {port + len(PORTS): f"{port}.rdb" for port in PORTS}
+        with ExitStack() as stack:
+            servers = []
+            for port, file in ports.items():
+                options = f"--port {port} --bind 127.0.0.1 --dbfilename {file} --cluster-enabled yes --cluster-config-file {port}.conf"
+                command = [str(self.programs / "redis-server"), *options.split(), "--save", ""]
+                servers.append(stack.enter_context(subprocess.Popen(command, cwd=self.work, stdout=subprocess.PIPE, text=True)))
+                stack.callback(servers[-1].kill)
+            if not all(any("Ready to accept" in line for line in server.stdout or ()) for server in servers):
+                raise Failed("a server did not load its RDB file")
+            seconds = time.monotonic() - begun
+            if (found := sum(int(self.cli(port, "DBSIZE")) for port in ports)) != keys:
+                raise Failed(f"the servers loaded {found} keys instead of {keys}")
+        return seconds
+
     def once(self, keys: int) -> list[float]:
-        """The seconds of: our backup, the baseline backup, our restore, the baseline restore."""
+        """The seconds of: our backup, the baseline backup, our restore, the baseline restore, the load at startup."""
         with self.refilled(keys):
             pipe = self.per_shard('"$0" -p $1 --pipe <$1.resp')
         # SeaweedFS can fail its first parallel uploads. curl reports each retry, and the median leaves that run out.
@@ -122,15 +140,21 @@ class Bench:
         baseline = self.per_shard(f'"$0" -p $1 --rdb - 2>/dev/null | zstd -1 >$1.zst; {upload}')
         backup = self.midships("create", keys)
         with self.refilled(keys):
-            return [backup, baseline, self.midships("restore", keys), pipe]
+            restore = self.midships("restore", keys)
+        return [backup, baseline, restore, pipe, self.load_at_startup(keys)]
 
     def report(self, dataset: Dataset, runs: int) -> None:
         """Measures one dataset and prints its rows."""
         self.write_commands(dataset)
         self.megabytes.clear()
         seconds = [statistics.median(column) for column in zip(*(self.once(dataset.keys) for _ in range(runs)), strict=True)]
-        for verb, (ours, theirs), name in (("create", seconds[:2], "--rdb`, `zstd -1`, upload"), ("restore", seconds[2:], "--pipe`")):
-            cells = f"{ours:.2f} s | {self.megabytes[verb]:.0f} MB | `redis-cli {name}: {theirs:.2f} s | {theirs / ours:.2f}x"
+        backup, baseline, restore, pipe, startup = seconds
+        for verb, ours, theirs, name in (
+            ("create", backup, baseline, "`redis-cli --rdb`, `zstd -1`, upload"),
+            ("restore", restore, pipe, "`redis-cli --pipe`"),
+            ("restore", restore, startup, "RDB load at startup"),
+        ):
+            cells = f"{ours:.2f} s | {self.megabytes[verb]:.0f} MB | {name}: {theirs:.2f} s | {theirs / ours:.2f}x"
             print(f"| {dataset.title} | `backup {verb}` | {cells} | {runs} |", flush=True)
 
 
