@@ -15,6 +15,8 @@ use crate::waits::SINCE;
 
 /// How long servers may take to hear of each other before one of them is told again, in milliseconds.
 const GOSSIP: i64 = 15_000;
+/// Up to this many servers are introduced to each other directly. Gossip takes several seconds, but scales to any size.
+const FULL_MESH: usize = 16;
 
 /// Assigns the unassigned slots.
 pub(crate) struct SlotsAssigned<'a> {
@@ -101,7 +103,7 @@ pub(crate) fn met(landscape: &Landscape<'_>, seen: &Observation) -> Verdict<Comm
     let is_late = since.is_some_and(|since| now - since > GOSSIP);
     let mut commands = Vec::new();
     for (index, one) in servers.iter().enumerate() {
-        if index != first && !is_late {
+        if index != first && !is_late && servers.len() > FULL_MESH {
             continue;
         }
         let is_met = |host: &str, port: u16| {
@@ -111,12 +113,7 @@ pub(crate) fn met(landscape: &Landscape<'_>, seen: &Observation) -> Verdict<Comm
         for other in lacks(index) {
             let myself = other.myself();
             if !is_met(&myself.host, myself.port) {
-                let request = Request::Meet {
-                    host: myself.host.clone(),
-                    port: myself.port,
-                    bus_port: myself.bus_port,
-                };
-                commands.push(Command::redis(&one.server.address, request));
+                commands.push(meet(one.server, myself));
             }
         }
     }
@@ -135,6 +132,15 @@ pub(crate) fn met(landscape: &Landscape<'_>, seen: &Observation) -> Verdict<Comm
         };
     }
     Verdict::Act { commands, why }
+}
+
+fn meet(server: &Server, other: &Node) -> Command {
+    let request = Request::Meet {
+        host: other.host.clone(),
+        port: other.port,
+        bus_port: other.bus_port,
+    };
+    Command::redis(&server.address, request)
 }
 
 /// Attaches the replicas to their masters.
@@ -161,6 +167,7 @@ pub(crate) fn attached(
     known: impl Fn(&NodeId) -> bool,
 ) -> Verdict<Command> {
     let mut commands = Vec::new();
+    let mut attaching = Vec::new();
     let mut unknown = Vec::new();
     for shard in landscape.shards() {
         let Some(master) = landscape.master(shard) else {
@@ -186,6 +193,7 @@ pub(crate) fn attached(
             if one.knows(id) {
                 let request = Request::Replicate(id.clone());
                 commands.push(Command::redis(&one.server.address, request));
+                attaching.push(one);
             } else {
                 unknown.push(one.server.pod.as_str());
             }
@@ -193,6 +201,16 @@ pub(crate) fn attached(
     }
     if !commands.is_empty() {
         let why = format!("attaching {} replicas to their masters", commands.len());
+        // Redis announces a new role only with its next ping. `CLUSTER MEET` of a known server sends one at once.
+        if landscape.servers().count() <= FULL_MESH {
+            for one in &attaching {
+                let others = landscape
+                    .servers()
+                    .filter(|other| other.server != one.server && one.knows(&other.myself().id));
+                let others = others.filter(|other| !other.myself().host.is_empty());
+                commands.extend(others.map(|other| meet(one.server, other.myself())));
+            }
+        }
         Verdict::Act { commands, why }
     } else if unknown.is_empty() {
         Verdict::Done

@@ -133,6 +133,26 @@ fn a_cluster_is_made() {
 }
 
 #[test]
+fn only_a_small_cluster_is_introduced_without_gossip() {
+    let commands = |shards| {
+        let wanted = desired(shards, 1);
+        let ground = Arc::new(Mutex::new(Ground::new(Cluster::fresh(&wanted))));
+        let operation = CreateCluster::new(wanted, Phase::After);
+        let outcome = runner::run(
+            &mut SimulatedWorld::new(&ground, "only"),
+            &operation,
+            "only",
+        )
+        .unwrap();
+        assert_eq!(outcome, Outcome::Done { changed: true });
+        locked(&ground).performed
+    };
+    // Each shard gets an epoch, its slots and a replica. The other commands are `CLUSTER MEET`.
+    assert_eq!(commands(3), 3 * 3 + 6 * 5 + 3 * 5);
+    assert_eq!(commands(20), 20 * 3 + 39);
+}
+
+#[test]
 fn shards_and_replicas_join() {
     let before = desired(2, 1);
     for (name, after) in [
