@@ -204,6 +204,13 @@ fn describe(cluster: Option<&str>, release: &Release, desired: &Desired<Value>) 
         site.obstacles
             .push("takeover.enabled is true; finish the migration first".to_owned());
     }
+    // An upstream's backlog matters most while the downstream is down and cannot report its cluster name.
+    if release.chart == rabbitmq::CHART {
+        site.identity = match text(values, "/tuning/configuration/cluster_name") {
+            "" => format!("{}.{}", release.full_name, release.namespace),
+            name => name.to_owned(),
+        };
+    }
     if text(values, "/nameServers/source") == "Addresses" && values["brokers"]["enabled"] != false {
         let addresses = items(values, "/nameServers/addresses")
             .iter()
