@@ -80,7 +80,27 @@ pub struct Releases {
 /// An object of which only the metadata matter.
 #[derive(Deserialize)]
 struct Bare {
+    #[serde(deserialize_with = "names_and_labels")]
     metadata: ObjectMeta,
+}
+
+/// Skips `managedFields`, which is most of a list and costly to build.
+fn names_and_labels<'de, D: serde::Deserializer<'de>>(input: D) -> Result<ObjectMeta, D::Error> {
+    #[derive(Deserialize)]
+    struct Wanted {
+        name: Option<String>,
+        namespace: Option<String>,
+        labels: Option<BTreeMap<String, String>>,
+        annotations: Option<BTreeMap<String, String>>,
+    }
+    let wanted = Wanted::deserialize(input)?;
+    Ok(ObjectMeta {
+        name: wanted.name,
+        namespace: wanted.namespace,
+        labels: wanted.labels,
+        annotations: wanted.annotations,
+        ..ObjectMeta::default()
+    })
 }
 
 /// What `kubectl get` prints.
