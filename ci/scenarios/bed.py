@@ -67,6 +67,8 @@ class Bed:
         self.registry = os.environ.get("MIDSHIPS_REGISTRY", "") if self.foreign else BED_REGISTRY
         if self.foreign and not self.registry:
             raise Failed("KUBECONFIG is set: set MIDSHIPS_REGISTRY to the registry that its nodes pull from, as host:port/path")
+        # Where the servers' images come from. The test bed's registry has them under their names on Docker Hub.
+        self.mirror = os.environ.get("MIDSHIPS_IMAGES", self.registry) if self.foreign else BED_REGISTRY
         self.plain_http = not self.foreign or os.environ.get("MIDSHIPS_REGISTRY_PLAIN_HTTP") == "1"
         self._published: str | None = None
         self._endings: list[Callable[[], None]] = []
@@ -141,7 +143,7 @@ class Bed:
         return self._published
 
     def images(self, *names: str) -> None:
-        """Makes sure that the registry has the named images; another cluster's registry is expected to have them."""
+        """Makes sure that the registry has the named images; another cluster must find them at its `mirror`."""
         if not self.foreign:
             self.testbed("images", *names)
 

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import gzip
 import os
+import re
 import socket
 import subprocess
 import tempfile
 from pathlib import Path
 
-from .bed import CI, ROOT, command_result, output
-from .redis_release import RedisRelease
+from .bed import CI, ROOT, command_result, output, program
+from .guide import Guide
+from .redis_release import CLUSTER, RedisRelease
 from .thorough import ends_well
 from .trial import Trial, scenario, until
 
@@ -77,3 +79,21 @@ def check_plugin(trial: Trial, home: Path) -> None:
     renderer = ["--post-renderer=midships", f"--post-renderer-args=--policy={home}/policy.yaml"]
     rendered = output([*helm, "template", "shop", home / "empty/out/charts/redis", *renderer], env=environment)
     trial.check("from-the-archive" in rendered, "the post-renderer did not add its label")
+
+
+@scenario("without-registry", needs_power=True, product="redis")
+def without_registry(trial: Trial) -> None:
+    """The guide for local clusters works as written: an image archive imported into containerd, and charts from a directory."""
+    bed = trial.bed
+    with bed.namespace("accept-without-registry") as namespace:
+        release = RedisRelease(trial, namespace, "Redis 8.8", "orders", chart_name=CLUSTER)
+        bed.images(release.image)
+        guide = Guide(release, "without-registry.md", {"--out hook.tar": "--out hook.tar --allow-large-images"})
+        for name in ("midships", "midships-hook"):
+            (guide.home / name).symlink_to(program(name))
+        guide.run("midships image")
+        [command] = re.findall(r"`sudo (ctr [^`]+) hook.tar`", (ROOT / "docs/without-registry.md").read_text())
+        for node in bed.api.ask("GET", "/api/v1/nodes")["items"]:
+            bed.testbed("node", node["metadata"]["name"], *command.split(), guide.home / "hook.tar")
+        guide.run("helm install orders")
+        trial.check("cluster_state:ok" in release.cli(release.pod_names()[0], "CLUSTER", "INFO"), "the cluster does not serve")

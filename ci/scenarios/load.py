@@ -88,7 +88,7 @@ class Load:
         if prepare is not None:
             before += f"{load} prepare {topic} {prepare}--queues {self.queues}{administrator}\n"
         if not image:
-            image = f"{bed.registry}/apache/rocketmq:5.4.0"
+            image = f"{bed.mirror}/apache/rocketmq:5.4.0"
             volumes.append({"name": "sources", "configMap": {"name": SOURCES}})
             mounts.append({"name": "sources", "mountPath": "/sources"})
             sources = {file.name: file.read_text() for file in (CI / "load/src/main/java/midships/load").glob("*.java")}

@@ -68,7 +68,7 @@ class Source(RabbitMQ):
         api, labels = self.bed.api, {"app.kubernetes.io/name": "rabbitmq", "app.kubernetes.io/instance": "old"}
         container = {
             "name": "rabbitmq",
-            "image": f"{self.bed.registry}/library/{self.image}",
+            "image": f"{self.bed.mirror}/library/{self.image}",
             "readinessProbe": {"tcpSocket": {"port": 5672}, "periodSeconds": 3},
             "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}},
             "volumeMounts": [{"name": "files", "mountPath": "/etc/rabbitmq"}, {"name": "data", "mountPath": "/var/lib/rabbitmq"}],

@@ -29,7 +29,7 @@ LISTENING = 8000
 def start_client(trial: Trial, namespace: str, name: str) -> dict[str, Any]:
     """Starts a pod with the label `app: NAME`. It also listens, as a target for egress."""
     command = ["httpd", "-f", "-p", str(LISTENING), "-h", "/tmp"]
-    container = {"name": "client", "image": f"{trial.bed.registry}/busybox:1", "command": command}
+    container = {"name": "client", "image": f"{trial.bed.mirror}/busybox:1", "command": command}
     trial.bed.api.create("pods", namespace, {"metadata": {"name": name, "labels": {"app": name}}, "spec": {"containers": [container]}})
     until(f"pod {name} is ready", lambda: ready(trial.bed.api.get("pods", namespace, name) or {}), 60)
     return trial.bed.api.get("pods", namespace, name) or {}

@@ -25,7 +25,7 @@ class PlainServer:
         api = self.trial.bed.api
         container = {
             "name": "server",
-            "image": f"{self.trial.bed.registry}/{image}",
+            "image": f"{self.trial.bed.mirror}/{image}",
             "command": ["sh", "-ec", script],
             "workingDir": "/data",
             "securityContext": SECURE,

@@ -41,7 +41,7 @@ class RabbitMQ(ChartRelease):
     components = ("server",)
 
     def __post_init__(self) -> None:
-        self.values = merged({**SMALL, "version": self.version, "imageRegistry": self.bed.registry}, self.values)
+        self.values = merged({**SMALL, "version": self.version, "imageRegistry": self.bed.mirror}, self.values)
 
     @property
     def product(self) -> str:

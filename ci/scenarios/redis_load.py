@@ -63,7 +63,7 @@ class Pod:
     def _create(self, trial: Trial) -> None:
         container = {
             "name": POD,
-            "image": f"{trial.bed.registry}/library/redis:7.0",
+            "image": f"{trial.bed.mirror}/library/redis:7.0",
             "command": ["sleep", "infinity"],
             # What measures must not be what waits.
             "resources": {"requests": {"cpu": "400m", "memory": "64Mi"}, "limits": {"memory": "256Mi"}},

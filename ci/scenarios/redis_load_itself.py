@@ -71,7 +71,7 @@ class Servers:
         self._api = trial.bed.api
         names = [f"server-{number}" for number in range(MASTERS + 1)]
         for name in names:
-            self._create(name, f"{trial.bed.registry}/library/redis:{version}")
+            self._create(name, f"{trial.bed.mirror}/library/redis:{version}")
         until("the servers are ready", lambda: all(ready(self._pod(name)) for name in names), 120)
         self.addresses = {name: f"{self._pod(name)['status']['podIP']}:{PORT}" for name in names}
         masters = [self.addresses[name] for name in names if name != REPLICA]

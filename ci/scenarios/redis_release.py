@@ -45,7 +45,7 @@ class RedisRelease(ChartRelease):
     components = ("server", "sentinel")
 
     def __post_init__(self) -> None:
-        own = {"version": self.version, "imageRegistry": self.bed.registry, "hook": {"outputLogs": "Always"}}
+        own = {"version": self.version, "imageRegistry": self.bed.mirror, "hook": {"outputLogs": "Always"}}
         self.values = merged(merged(SMALL, own), self.values)
 
     @property

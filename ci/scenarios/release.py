@@ -80,7 +80,7 @@ class Release(ChartRelease):
     components: ClassVar[tuple[str, ...]] = ("name-server", "broker", "controller", "proxy")
 
     def __post_init__(self) -> None:
-        image = {"image": {"repository": f"{self.bed.registry}/apache/rocketmq", "tag": self.version}}
+        image = {"image": {"repository": f"{self.bed.mirror}/apache/rocketmq", "tag": self.version}}
         is_old = self.version.startswith("4.")
         own = {"nameServers": image, "proxy": image, "controllers": image, "brokers": image if is_old else {**image, **IDLER}}
         self.values = merged(merged(SMALL, own), self.values)

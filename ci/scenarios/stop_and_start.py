@@ -104,7 +104,7 @@ def rocketmq(trial: Trial, namespace: str) -> None:
     # The broker rewrites its offsets until it ends, so a script that runs before it backdates the files.
     backdate = "touch -d @$(($(date +%s) - 432000)) /data/store/commitlog/0* /data/store/config/consumerOffset.json"
     mount = {"name": "data", "mountPath": "/data"}
-    image = f"{release.bed.registry}/apache/rocketmq:{release.version}"
+    image = f"{release.bed.mirror}/apache/rocketmq:{release.version}"
     with stopped(release):
         container = {"name": "backdate", "image": image, "command": ["sh", "-c", backdate], "volumeMounts": [mount]}
         release.change({"brokers": {"pod": {"initContainers": [container]}}})

@@ -64,7 +64,7 @@ def write_parent(trial: Trial, directory: Path) -> None:
 def parent_values(redis: RedisRelease, broker: Broker, storage_class: str) -> dict[str, Any]:
     """Values in which only `global` names the registry, and the two Redis subcharts still collide."""
     shared = {"imageRegistry": None, "podSecurityContext": SECURITY}
-    image = f"{redis.bed.registry}/library/{redis.image}"
+    image = f"{redis.bed.mirror}/library/{redis.image}"
     data = [{"name": "data", "mountPath": "/data"}]
     extended = {
         "server": {
@@ -81,7 +81,7 @@ def parent_values(redis: RedisRelease, broker: Broker, storage_class: str) -> di
         "extraManifests": ["apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {{ .Release.Name }}-extra"],
     }
     return {
-        "global": {"imageRegistry": redis.bed.registry, "imagePullSecrets": [{"name": "pull"}], "storageClass": storage_class},
+        "global": {"imageRegistry": redis.bed.mirror, "imagePullSecrets": [{"name": "pull"}], "storageClass": storage_class},
         "cache": {**redis.values, **shared},
         "sessions": merged({**redis.values, **shared}, extended),
         "broker": {**broker.values, **shared, "fullnameOverride": BROKER},
@@ -96,7 +96,7 @@ def check_installed(parent: Umbrella, redis: RedisRelease) -> None:
         name, spec = pod["metadata"]["name"], pod["spec"]
         trial.equal(int(redis.run(name, "id -u", container=spec["containers"][0]["name"])), UID, f"the UID in {name}")
         trial.equal(spec["imagePullSecrets"], [{"name": "pull"}], f"the pull Secrets of {name}")
-        trial.check(all(one["image"].startswith(parent.bed.registry) for one in spec["containers"]), f"{name} uses another registry")
+        trial.check(all(one["image"].startswith(parent.bed.mirror) for one in spec["containers"]), f"{name} uses another registry")
     classes = {one["spec"]["volumeClaimTemplates"][0]["spec"].get("storageClassName") for one in api.list("statefulsets", parent.namespace)}
     trial.equal(classes, {parent.values["global"]["storageClass"]}, "the storage classes")
     trial.equal(int(redis.run(f"{SESSIONS}-server-0", "cat /data/mark", container="reader")), UID, "the init container's file")

@@ -99,7 +99,6 @@ def parts():
         Prebuilt(f"kubernetes-helm={PREBUILT['helm3']}", helm3, "helm"),
         Prebuilt(f"kubernetes-helm={PREBUILT['helm4']}", helm4, "helm"),
         Prebuilt(f"kubernetes={KUBERNETES}", kubernetes()),
-        go_part("policy", "the NetworkPolicy controller", "about 2 minutes", ["network-policy"], ["."], ""),
     ]
 
 
@@ -109,6 +108,7 @@ def extras():
     conda = ["micromamba", "create", "-y", "-q", "-p", "OUT", "-c", "conda-forge"]
     unpack, script = ["python3", "-B", "monitoring.py"], [PARTS / "monitoring.py"]
     return [
+        go_part("policy", "the NetworkPolicy controller", "about 2 minutes", ["network-policy"], ["."], ""),
         go_part("cosign", f"cosign {COSIGN}", "about 2 minutes", ["cosign"], ["github.com/sigstore/cosign/v3/cmd/cosign"], stamp),
         go_part("gitops", "Argo CD's sync library", "about 4 minutes", ["gitops"], ["."], ""),
         go_part("cert-manager", "cert-manager's controllers", "about 4 minutes", ["cert-manager"], ["."], ""),

@@ -18,8 +18,8 @@ import processes
 from binaries import build, parts, program
 from nodes import Node
 from places import (
-    API_ADDRESS, BALANCED_RANGE, CACHE, CLIENT_ADDRESS, CONTROL_ADDRESS, DNS_SERVICE_ADDRESS, FIRST_STATE, IPV6, IS_SECOND, NAME, PARTS, PKI,
-    POD_RANGE, REGISTRY_ADDRESS, SERVICE_RANGE, STATE, SUBNET, BedError, fingerprint, lock, run, say,
+    API_ADDRESS, BALANCED_RANGE, CACHE, CLIENT_ADDRESS, CONTROL_ADDRESS, DNS_SERVICE_ADDRESS, FIRST_STATE, IPV6, IS_SECOND, NAME,
+    NO_POLICIES, PARTS, PKI, POD_RANGE, REGISTRY_ADDRESS, SERVICE_RANGE, STATE, SUBNET, BedError, fingerprint, lock, run, say,
 )
 
 CONTROL_NETWORK = f"{NAME}-control"
@@ -83,13 +83,17 @@ def answers():
     return subprocess.run(command, env=environment(), capture_output=True, check=False).returncode == 0
 
 
-def up(count):
+def up(count, policies=True):
     """Boots the cluster, or starts what is off in the one that runs."""
     if subprocess.run([PARTS.parent / "install", "testbed"]).returncode != 0:
         raise BedError("this machine lacks what `ci/install` names")
     if IS_SECOND and (IPV6 or not FIRST_STATE.exists()):
         raise BedError("the second cluster needs the first to be up, with IPv4; run `ci/testbed up`")
+    # The IPv6 rules of this kube-router version name IP sets that do not exist.
+    policies = policies and not IPV6
     build()
+    if policies:
+        build(["network-policy"])
     with bed_lock():
         if STATE.exists():
             wrong = unhealthy()
@@ -100,21 +104,25 @@ def up(count):
                     start_node(node)
                 wait_for_nodes()
                 say("is up" if off else "is up already")
+                if policies and NO_POLICIES.exists():
+                    raise BedError("it runs without NetworkPolicies; run `ci/testbed down` first, or pass --without-policies")
                 if (STATE / "recipe").read_text() != recipe():
                     say("its recipe has changed since it booted; `ci/testbed down` and `up` renew it")
                 return
             say(f"a bed that is not well is in the way ({'; '.join(wrong)}): cleaning up")
         clean()
-        boot([Node(f"node{number}") for number in range(1, count + 1)])
+        boot([Node(f"node{number}") for number in range(1, count + 1)], policies)
 
 
-def boot(bed_nodes):
+def boot(bed_nodes, policies):
     """Boots a cluster on a clean machine."""
     begin = time.monotonic()
     say(f"booting {len(bed_nodes)} nodes (about 30 s)")
     base = [images.built(name) for name in images.BASE]
     STATE.mkdir(parents=True)
     (STATE / "recipe").write_text(recipe())
+    if not policies:
+        NO_POLICIES.touch()
     certificates.create({node.name: node.node_ip for node in bed_nodes})
     create_mount_points()
     create_network(bed_nodes)

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import processes
 from binaries import program
-from places import DNS_SERVICE_ADDRESS, DOMAIN, IPV6, NAME, PARTS, PKI, POD_RANGE, REGISTRY, REGISTRY_ADDRESS, STATE, SUBNET, BedError, run
+from places import DNS_SERVICE_ADDRESS, DOMAIN, IPV6, NAME, NO_POLICIES, PARTS, PKI, POD_RANGE, REGISTRY, REGISTRY_ADDRESS, STATE, SUBNET, BedError, run
 
 # Where each directory of STATE/NAME is seen inside the node; the rest of the machine's files are shared by all nodes.
 PLACES = {
@@ -23,8 +23,11 @@ PLACES = {
     "etc-cni": "/etc/cni/net.d",
     "etc-containerd": "/etc/containerd",
 }
-# The IPv6 rules of this kube-router version name IP sets that do not exist.
-DAEMONS = ["containerd", "kubelet", "proxy", *([] if IPV6 else ["policy"])]
+
+
+def daemons():
+    """The daemons of each node."""
+    return ["containerd", "kubelet", "proxy", *([] if NO_POLICIES.exists() else ["policy"])]
 
 
 class Node:
@@ -47,7 +50,7 @@ class Node:
 
     def running(self):
         """Whether the node is on and has all of its daemons."""
-        return bool(self.process_one()) and all(processes.alive(self.state / f"{daemon}.pid") for daemon in DAEMONS)
+        return bool(self.process_one()) and all(processes.alive(self.state / f"{daemon}.pid") for daemon in daemons())
 
     def inside(self, command):
         """The command line that runs a command in this node's namespaces."""
@@ -90,7 +93,7 @@ class Node:
         identity = [f"--hostname-override={self.name}", f"--node-ip={self.node_ip}"]
         self.spawn("kubelet", [program("kubelet"), f"--config={self.state}/kubelet.json", f"--kubeconfig={conf}", *identity])
         self.spawn("proxy", [program("kube-proxy"), f"--config={self.state}/proxy.json"])
-        if "policy" in DAEMONS:
+        if "policy" in daemons():
             self.spawn("policy", [program("network-policy"), PKI / "admin.conf", self.name])
 
     def spawn(self, name, command):

@@ -42,6 +42,7 @@ FIRST_STATE = Path(os.environ.get("MIDSHIPS_STATE") or default_state()).absolute
 SECOND_STATE = FIRST_STATE.with_name(f"{FIRST_STATE.name}2")
 STATE = SECOND_STATE if IS_SECOND else FIRST_STATE
 PKI = STATE / "pki"
+NO_POLICIES = STATE / "without-policies"  # exists while the bed runs no NetworkPolicy controller
 
 KUBERNETES = "1.34.3"  # 1.35 and later refuse the cgroups of version 1 that some machines still have
 HELM3 = "3.22.0"
