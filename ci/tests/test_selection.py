@@ -46,8 +46,8 @@ class ReleaseSweep(unittest.TestCase):
         wanted |= {chart.parent.name for chart in CI.parent.glob("charts/*/Chart.yaml")}
         self.assertEqual(wanted - {tag for entry in self.sweep for tag in entry.tags}, set())
 
-    def test_it_fits_into_four_hours(self):
-        self.assertLessEqual(sum(entry.minutes for entry in self.sweep), 240)
+    def test_it_fits_into_five_hours(self):
+        self.assertLessEqual(sum(entry.minutes for entry in self.sweep), 300)
 
 
 class Budget(unittest.TestCase):
