@@ -63,6 +63,11 @@ def scale_with_kill(release: RabbitMQ, replicas: int, job: str, step: str) -> No
     trial.equal(len(leaders), replicas, "nodes that lead a queue")
 
 
+def publish_rate(release: RabbitMQ, queue: str) -> float:
+    """Messages per second. The management API omits statistics for which it has no samples."""
+    return float(release.api(f"queues/%2F/{queue}").get("message_stats", {}).get("publish_details", {}).get("rate", 0))
+
+
 @scenario("rabbitmq-scale")
 def scale(trial: Trial) -> None:
     """3 to 5 to 3 nodes under load with 50 quorum queues and a stream, with the Job killed in each direction."""
@@ -75,7 +80,7 @@ def scale(trial: Trial) -> None:
         add_classic_queue(release, 4)
         release.check_refused({"replicas": 3}, "invoices", "scaleIn.discardMessages")
         release.api("queues/%2F/invoices/contents", "DELETE")
-        until("the queue is idle", lambda: not release.api("queues/%2F/invoices")["message_stats"]["publish_details"]["rate"], 30, every=2)
+        until("the queue is idle", lambda: not publish_rate(release, "invoices"), 30, every=2)
         scale_with_kill(release, 3, "before", "replicas_removed")
         check_classic_queue(release)
         trial.equal(lives(release.pods()), before, "UID and container restarts of the remaining pods")
