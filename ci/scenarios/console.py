@@ -107,7 +107,8 @@ def endpoints(names: dict[str, str]) -> list[dict]:
         for name, value in names.items():
             path = path.replace(f"{{{name}}}", value)
         path += next((f"?{asked}=a" for end, asked in (("/value", "key"), (f"/{names['pod']}", "uid")) if path.endswith(end)), "")
-        body = {names["operation"]: '{"act": "Start"}', "backups": '{"action": "List"}'}.get(path.rpartition("/")[2], "{}")
+        bodies = {names["operation"]: '{"act": "Start"}', "backups": '{"action": "List"}', "actions": '{"action": "reconcile"}'}
+        body = bodies.get(path.rpartition("/")[2], "{}")
         for method in operations:
             requests.append({"method": method.upper(), "path": path, "body": body if method == "post" else ""})
     return requests
@@ -323,6 +324,7 @@ def check_reader(trial: Trial, console: Console, release: RedisRelease, good: st
     pod = release.pods()[0]["metadata"]
     acts = [("POST", f"{place}/operations/bring_about", {"act": act}) for act in ("Plan", "Start")]
     acts += [("POST", f"{place}/restart", {}), ("DELETE", f"/api/v1/namespaces/{release.namespace}/pods/{pod['name']}?uid={pod['uid']}", {})]
+    acts.append(("POST", f"{place}/actions", {"action": "reconcile"}))
     headers = [*bearer(good), ("Content-Type", "application/json")]
     answers = console.answers([{"method": method, "path": path, "headers": headers, "body": json.dumps(body)} for method, path, body in acts])
     trial.equal([answer["status"] for answer in answers], [403] * len(acts), "status of what a reader may not have done")
