@@ -106,11 +106,12 @@ def endpoints(names: dict[str, str]) -> list[dict]:
     for path, operations in described["paths"].items():
         for name, value in names.items():
             path = path.replace(f"{{{name}}}", value)
-        path += next((f"?{asked}=a" for end, asked in (("/value", "key"), (f"/{names['pod']}", "uid")) if path.endswith(end)), "")
+        required = {"value": "?key=a", names["pod"]: "?uid=a", "log-file": "?name=a"}
+        query = required.get(path.rpartition("/")[2], "")
         bodies = {names["operation"]: '{"act": "Start"}', "backups": '{"action": "List"}', "actions": '{"action": "reconcile"}'}
         body = bodies.get(path.rpartition("/")[2], "{}")
         for method in operations:
-            requests.append({"method": method.upper(), "path": path, "body": body if method == "post" else ""})
+            requests.append({"method": method.upper(), "path": path + query, "body": body if method == "post" else ""})
     return requests
 
 
