@@ -85,8 +85,8 @@ def change_topics(release: Release, broker: Server) -> None:
 
 
 def repeat_values(release: Release) -> None:
-    """Check that an unchanged upgrade skips the pre-upgrade Job, and that a rollback to its revision would still run it."""
+    """Check that an unchanged upgrade runs both Jobs, and that a rollback to its revision would too."""
     release.succeed("upgrade")
     hooks = output([*release.bed.helm(), "get", "hooks", release.name, "--namespace", release.namespace])
     events = "".join(line for line in hooks.splitlines() if "helm.sh/hook:" in line)
-    release.trial.equal([event in events for event in ("pre-upgrade", "pre-rollback", "post-upgrade")], [False, True, True], "hook events")
+    release.trial.equal([event in events for event in ("pre-upgrade", "pre-rollback", "post-upgrade")], [True, True, True], "hook events")
