@@ -200,6 +200,8 @@ class Bed:
         for pod in self.api.list("pods", namespace):
             name = pod["metadata"]["name"]
             commands[f"{name}.log"] = ["logs", name, "--tail=2000"]
+            if any(status["restartCount"] for status in pod["status"].get("containerStatuses", [])):
+                commands[f"{name}.previous.log"] = ["logs", name, "--previous", "--tail=2000"]
             commands[f"{name}.yaml"] = ["get", "pod", name, "-o", "yaml"]
         for file, words in commands.items():
             result = command_result([*self.kubectl, "--namespace", namespace, *words])
