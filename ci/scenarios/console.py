@@ -12,7 +12,7 @@ import subprocess
 import sys
 import tarfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -441,6 +441,15 @@ def browsing(trial: Trial, page: str, *words: object) -> Iterator[tuple[subproce
         yield browser, tell
         if browser.wait() != 0:
             raise Failed("the page did not show what it should; what it said stands above")
+
+
+def follow_cues(trial: Trial, browser: subprocess.Popen, tell: Callable[[str], None], cues: Mapping[str, Callable[[], object]]) -> None:
+    """Logs the browser's output until it ends. When a line is a cue, runs its function and lets the browser continue."""
+    for line in browser.stdout or ():
+        trial.note(line.strip())
+        if cue := cues.get(line.strip()):
+            cue()
+            tell("done")
 
 
 def reached(trial: Trial, namespace: str, **values: object) -> Console:

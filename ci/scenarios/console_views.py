@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 from .alerting import alert_values
 from .bed import command_result, output, program
 from .chart_release import ChartRelease
-from .console import account, bearer, browsing, reached, screenshots, token
+from .console import account, bearer, browsing, follow_cues, reached, screenshots, token
 from .object_store import ObjectStore, listed_backups
 from .prometheus import free_address, monitoring
 from .rabbitmq_release import RabbitMQ, declared
@@ -27,11 +27,7 @@ def browse(release: ChartRelease, host: str, group: str, role: str, cues: dict[s
     account(trial, release.namespace, "user", role)
     with browsing(trial, "console-views.mjs", group, f"http://{host}/", release.full_name, pictures) as (browser, tell):
         tell(token(trial, release.namespace, "user"))
-        for line in browser.stdout or ():
-            trial.note(line.strip())
-            if cue := cues.get(line.strip()):
-                cue()
-                tell("done")
+        follow_cues(trial, browser, tell, cues)
     trial.note(f"screenshots: {pictures}")
 
 

@@ -13,7 +13,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 from .bed import Bed, command_result, output, program
-from .console import Console, account, browsing, opened, screenshots, token
+from .console import Console, account, browsing, follow_cues, opened, screenshots, token
 from .redis_release import STANDALONE
 from .redis_standby import Site, Writer
 from .second_cluster import SECOND_API, access, second_cluster, write_kubeconfig
@@ -168,11 +168,7 @@ def operate(laptop: Laptop, console: Console, east: BalancedSite, west: Balanced
     with browsing(trial, "console-fleet.mjs", f"http://{console.host}/", pictures) as (browser, tell):
         for text in tokens:
             tell(text)
-        for line in browser.stdout or ():
-            trial.note(line.strip())
-            if cue := cues.get(line.strip()):
-                cue()
-                tell("done")
+        follow_cues(trial, browser, tell, cues)
     trial.note(f"screenshots: {pictures}")
 
     # Each cluster signs with its own key, so a token that crossed over would be logged as rejected.
