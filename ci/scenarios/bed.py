@@ -15,6 +15,7 @@ import tempfile
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
 
 from .kubernetes import Kubernetes, Refusal
 from .trial import Failed, until
@@ -115,6 +116,14 @@ class Bed:
     def testbed(self, *arguments: object) -> str:
         """Runs a command of the test bed and returns its output."""
         return output([TESTBED, *arguments])
+
+    def audit_events(self) -> list[dict[str, Any]]:
+        """The events of the API server's audit log."""
+        return [json.loads(line) for line in self.testbed("audit").splitlines()]
+
+    def cluster_entry(self) -> dict[str, str]:
+        """The kubeconfig's entry for the cluster, with the API server's URL and the path of its CA."""
+        return dict(json.loads(output([*self.kubectl, "config", "view", "--minify", "--output", "json"]))["clusters"][0]["cluster"])
 
     @functools.cached_property
     def plain(self) -> list[str]:

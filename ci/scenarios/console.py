@@ -117,8 +117,7 @@ def endpoints(names: dict[str, str]) -> list[dict]:
 
 def signed(trial: Trial, good: str, left: int) -> str:
     """The same token with so many seconds to live, signed as the test bed signs tokens: none that it hands out ends soon."""
-    known = json.loads(output([*trial.bed.kubectl, "config", "view", "--output", "json"]))
-    key = Path(known["clusters"][0]["cluster"]["certificate-authority"]).with_name("service-accounts.key")
+    key = Path(trial.bed.cluster_entry()["certificate-authority"]).with_name("service-accounts.key")
     head, body, _ = good.split(".")
     claims = json.loads(base64.urlsafe_b64decode(body + "=" * (-len(body) % 4)))
     now = int(time.time())
@@ -416,7 +415,7 @@ def check_hostile(trial: Trial, console: Console, names: dict[str, str], good: s
 def check_itself(trial: Trial, console: Console, good: str) -> None:
     """The server has done nothing by itself, has not been started again, and has told nobody of tokens."""
     own = f"system:serviceaccount:{console.namespace}:{console.full_name}"
-    events = [json.loads(line) for line in trial.bed.testbed("audit").splitlines()]
+    events = trial.bed.audit_events()
     trial.equal([event["requestURI"] for event in events if event["user"].get("username") == own], [], "requests of the console's own account")
     for pod in console.pods():
         statuses = pod["status"]["containerStatuses"]

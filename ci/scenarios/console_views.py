@@ -10,7 +10,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from .alerting import alert_values
-from .bed import command_result, output, program
+from .bed import command_result, program
 from .chart_release import ChartRelease
 from .console import account, bearer, browsing, follow_cues, reached, screenshots, token
 from .object_store import ObjectStore, listed_backups
@@ -102,7 +102,7 @@ def backups(trial: Trial) -> None:
 @contextmanager
 def local_console(trial: Trial, configuration: dict) -> Iterator[str]:
     """Runs the console outside a pod, where it can reach the test bed's Prometheus on loopback, and yields its address."""
-    cluster = json.loads(output([*trial.bed.kubectl, "config", "view", "--output", "json"]))["clusters"][0]["cluster"]
+    cluster = trial.bed.cluster_entry()
     address = free_address()
     with TemporaryDirectory() as files:
         path = Path(files, "configuration.json")

@@ -12,7 +12,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from .bed import Bed, command_result, output, program
+from .bed import Bed, command_result, program
 from .console import Console, account, browsing, follow_cues, opened, screenshots, token
 from .redis_release import STANDALONE
 from .redis_standby import Site, Writer
@@ -176,7 +176,7 @@ def operate(laptop: Laptop, console: Console, east: BalancedSite, west: Balanced
     # The token of a deleted pod is rejected too, and the promotion deletes west's agent. The console never calls from west's own node.
     trial.note(f"requests that west rejected: {rejected(west.bed)}")
     trial.equal([uri for source, uri in rejected(west.bed) if source != node], [], "requests from outside that west rejected")
-    remote = [event for event in audit(west.bed) if event["user"].get("username", "").endswith(":user-west")]
+    remote = [event for event in west.bed.audit_events() if event["user"].get("username", "").endswith(":user-west")]
     trial.check(all(event["sourceIPs"][-1] != node for event in remote), "the console's requests cannot be told from those of west's pods")
     used = {event.get("objectRef", {}).get("subresource") for event in remote}
     trial.check({"portforward", "exec", "log"} <= used, f"the console did not go through the remote API server: {used}")
@@ -186,18 +186,13 @@ def operate(laptop: Laptop, console: Console, east: BalancedSite, west: Balanced
 
 def direct(bed: Bed, bearer: str) -> list[str]:
     """The flags with which kubectl sends only a token."""
-    cluster = json.loads(output([*bed.kubectl, "config", "view", "--output", "json"]))["clusters"][0]["cluster"]
+    cluster = bed.cluster_entry()
     return ["--server", cluster["server"], "--certificate-authority", cluster["certificate-authority"], "--token", bearer]
-
-
-def audit(bed: Bed) -> list[dict[str, Any]]:
-    """The events of a cluster's audit log."""
-    return [json.loads(line) for line in bed.testbed("audit").splitlines()]
 
 
 def rejected(bed: Bed) -> list[tuple[str, str]]:
     """The source and URI of each request that a cluster has rejected for its credentials."""
-    events = (event for event in audit(bed) if event.get("responseStatus", {}).get("code") == 401)
+    events = (event for event in bed.audit_events() if event.get("responseStatus", {}).get("code") == 401)
     return [(event["sourceIPs"][-1], event["requestURI"]) for event in events]
 
 

@@ -82,7 +82,7 @@ class Workstation:
 @contextmanager
 def workstation(bed: Bed) -> Iterator[Workstation]:
     """A workstation in the network outside the test bed."""
-    server = urlsplit(output([*bed.kubectl, "config", "view", "--minify", "--output", "jsonpath={.clusters[0].cluster.server}"]))
+    server = urlsplit(bed.cluster_entry()["server"])
     with TemporaryDirectory() as home, in_network(lambda: socket.create_server(("127.0.0.1", 0), backlog=128), OUTSIDE) as listener:
         threading.Thread(target=relay, args=(listener, (server.hostname, server.port)), daemon=True).start()
         try:
