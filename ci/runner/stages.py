@@ -3,9 +3,11 @@
 import re
 import shutil
 import subprocess
+import tempfile
 import time
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import IO
 
 ROOT = Path(__file__).resolve().parents[2]
 TESTS = re.compile(r"^(?:test result: \w+\. )?(\d+) passed[;,] (\d+) failed")
@@ -15,6 +17,11 @@ def missing(*programs: str) -> str:
     """A reason to skip a stage if any of the programs is not installed, or an empty string."""
     absent = [program for program in programs if not shutil.which(program)]
     return f"not installed: {', '.join(absent)}" if absent else ""
+
+
+def spawn(command: tuple[object, ...], output: int | IO[str]) -> subprocess.Popen[str]:
+    """Starts a command in the repository, with both of its streams in one."""
+    return subprocess.Popen([str(word) for word in command], cwd=ROOT, stdout=output, stderr=subprocess.STDOUT, errors="replace")
 
 
 @dataclass
@@ -27,14 +34,37 @@ class Stages:
     failures: list[str] = field(default_factory=list)
     skipped: dict[str, str] = field(default_factory=dict)
     seconds: dict[str, float] = field(default_factory=dict)
+    background: dict[str, tuple[subprocess.Popen[str], IO[str]]] = field(default_factory=dict)
 
     def run(self, title: str, *command: object, skip: str = "") -> bool:
         """Runs a stage unless there is a reason to skip it. Counts its tests, or else the stage itself."""
-        if skip:
-            self.skipped[title] = skip
-            print(f"== {title}: skipped ({skip})\n", flush=True)
-            return False
-        good, lines = self._execute(title, command)
+        return not self._skips(title, skip) and self._count(title, *self._follow(title, spawn(command, subprocess.PIPE)))
+
+    def start(self, title: str, *command: object, skip: str = "") -> None:
+        """Starts a stage on the CPU time that other stages leave idle. `finish` counts it."""
+        if not self._skips(title, skip):
+            log = tempfile.TemporaryFile("w+", errors="replace")  # noqa: SIM115 (`finish` closes it)
+            self.background[title] = (spawn(("nice", "-n", "19", *command), log), log)
+
+    def finish(self) -> None:
+        """Waits for the stages that `start` began, and prints their output."""
+        while self.background:
+            title, (process, log) = self.background.popitem()
+            with log:
+                self._count(title, *self._follow(f"{title}, after the other stages", process, log))
+
+    def prepare(self, title: str, *command: object) -> str:
+        """Runs a set-up command. If it fails, returns the reason to skip the stages that depend on it."""
+        good, lines = self._follow(title, spawn(command, subprocess.PIPE))
+        return "" if good else f"could not {title}: {lines[-1].strip() if lines else 'no output'}"
+
+    def _skips(self, title: str, reason: str) -> bool:
+        if reason:
+            self.skipped[title] = reason
+            print(f"== {title}: skipped ({reason})\n", flush=True)
+        return bool(reason)
+
+    def _count(self, title: str, good: bool, lines: list[str]) -> bool:
         counts = [match for line in lines if (match := TESTS.match(line))]
         self.passed += sum(int(match[1]) for match in counts) if counts else good
         self.failed += max(sum(int(match[2]) for match in counts), not good)
@@ -42,17 +72,14 @@ class Stages:
             self.failures.append(title)
         return good
 
-    def prepare(self, title: str, *command: object) -> str:
-        """Runs a set-up command. If it fails, returns the reason to skip the stages that depend on it."""
-        good, lines = self._execute(title, command)
-        return "" if good else f"could not {title}: {lines[-1].strip() if lines else 'no output'}"
-
-    def _execute(self, title: str, command: tuple[object, ...]) -> tuple[bool, list[str]]:
+    def _follow(self, title: str, process: subprocess.Popen[str], log: IO[str] | None = None) -> tuple[bool, list[str]]:
         print(f"== {title}", flush=True)
         begun, lines = time.monotonic(), []
-        words = [str(word) for word in command]
-        with subprocess.Popen(words, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace") as process:
-            for line in process.stdout or ():
+        with process:
+            if log:
+                process.wait()
+                log.seek(0)
+            for line in log or process.stdout or ():
                 print(line, end="", flush=True)
                 lines.append(line)
         good = process.returncode == 0
@@ -62,6 +89,7 @@ class Stages:
 
     def report(self) -> int:
         """Prints the summary and returns the exit code."""
+        self.finish()
         for title, seconds in self.seconds.items():
             print(f"{seconds:6.0f} s  {title}")
         print(f"{sum(self.seconds.values()):6.0f} s  total")

@@ -28,6 +28,14 @@ class Accounting(unittest.TestCase):
         stages.run("tests", "sh", "-c", "echo 'test result: ok. 4 passed; 0 failed'; exit 1")
         self.assertEqual((stages.passed, stages.failed, stages.report()), (4, 1, 1))
 
+    def test_a_background_stage_overlaps_the_next_and_is_counted(self):
+        cue = Path(self.enterContext(tempfile.TemporaryDirectory()), "cue")
+        stages = Stages(strict=False)
+        script = f"until [ -e {cue} ]; do sleep 0.05; done; echo '2 passed, 1 failed'; exit 1"
+        stages.start("slow", "timeout", "60", "sh", "-c", script)
+        stages.run("next", "touch", cue)
+        self.assertEqual((stages.report(), stages.passed, stages.failed, stages.failures), (1, 3, 1, ["slow"]))
+
 
 class Sources(unittest.TestCase):
     def test_new_files_are_found_by_suffix_or_shebang(self):
