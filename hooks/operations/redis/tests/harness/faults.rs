@@ -195,7 +195,7 @@ const TABLE: &[Row] = &[
     Row {
         request: "meet",
         to: To::Servers,
-        sent_by: &["nodes_met"],
+        sent_by: &["nodes_met", "replicas_attached"],
         refused: &["LOADING", "MASTERDOWN"],
         why: WITHOUT_KEYS,
     },
