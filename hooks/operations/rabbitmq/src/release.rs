@@ -29,6 +29,8 @@ const BEFORE: &[(&str, Planner)] = &[
     ("rotate_cookie", rollout::rotate_cookie),
     ("grant_access", definitions::grant_access),
     ("replace_nodes", recovery::replace_nodes),
+    // A replaced node may be the only one that stays, and would let the removed nodes join again.
+    ("limit_joins", membership::limit_joins),
     ("remove_nodes", membership::remove_nodes),
     ("enable_feature_flags", version::enable_flags),
     // These delete the StatefulSet, which the others read.

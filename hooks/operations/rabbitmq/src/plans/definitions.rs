@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use midships_client_rabbitmq::definitions::{Definitions, Id};
 
+use super::recovery::may_replace_nodes;
 use super::{Context, NOTHING, Plan, Run};
 use crate::cluster::refuse;
 use crate::steps::credentials::AccessGranted;
@@ -15,10 +16,14 @@ const STEP_SIZE: usize = 100;
 
 pub(crate) fn grant_access(context: &Context<'_>) -> Plan {
     let cluster = &context.cluster;
-    // Repairs grant the permissions that they need, so a new virtual host alone is nothing to heal.
-    let is_optional = context.run == Run::Scheduled || cluster.entry().is_err();
-    if is_optional && cluster.matching(|report| report.is_locked_out).is_empty() {
-        return NOTHING;
+    if cluster.matching(|report| report.is_locked_out).is_empty() {
+        match (context.run, cluster.entry()) {
+            // A lock-out shows only once the servers have started, and `replace_nodes` cannot end it.
+            (Run::After, Err(starting)) if may_replace_nodes(cluster) => return Err(starting),
+            // Repairs grant the permissions that they need, so a new virtual host alone is nothing to heal.
+            (Run::Scheduled, _) | (_, Err(_)) => return NOTHING,
+            _ => {}
+        }
     }
     context.ensure(AccessGranted {})
 }

@@ -4,7 +4,7 @@ use midships_engine::journal::hash;
 
 use super::{Context, NOTHING, Plan, Run};
 use crate::agent::{Mode, Role};
-use crate::cluster::{Result, refuse};
+use crate::cluster::{Cluster, Result, refuse};
 use crate::names::listed;
 use crate::steps::classic::QueuesRestored;
 use crate::steps::credentials::AccessGranted;
@@ -89,16 +89,20 @@ pub(crate) fn force_recovery(context: &Context<'_>) -> Plan {
     steps(survivors[confirmed(context, &pods(&survivors), why)?])
 }
 
+/// Whether an existing cluster has a blank pod. Only a running server can tell whether that is a new node or a lost one.
+pub(super) fn may_replace_nodes(cluster: &Cluster<'_>) -> bool {
+    let mut reports = cluster.reports.values();
+    reports.clone().any(|report| !report.has_data())
+        && reports.any(|report| report.record.role == Role::Member)
+}
+
 pub(crate) fn replace_nodes(context: &Context<'_>) -> Plan {
     let cluster = &context.cluster;
-    let mut lost = cluster.matching(|report| !report.has_data());
-    let has_members = !cluster
-        .matching(|report| report.record.role == Role::Member)
-        .is_empty();
-    if lost.is_empty() || !has_members || (context.run == Run::Before && cluster.entry().is_err()) {
+    if !may_replace_nodes(cluster) || (context.run == Run::Before && cluster.entry().is_err()) {
         return NOTHING;
     }
     let entry = cluster.entry()?;
+    let mut lost = cluster.matching(|report| !report.has_data());
     lost.retain(|ordinal| entry.server.lists(&cluster.names.node(*ordinal)));
     if lost.is_empty() {
         return NOTHING;

@@ -1,5 +1,6 @@
 //! The hook's own access, and the Erlang cookie.
 
+use midships_client_kubernetes::Pod;
 use midships_client_rabbitmq::INTERNAL_USER;
 use midships_client_rabbitmq::definitions::Id;
 use midships_engine::step::Verdict;
@@ -60,8 +61,10 @@ impl Condition for AccessGranted {
         // Waiting would hold back the values or the forced recovery that the cluster needs.
         let is_blocked =
             |report: &Report| report.is_locked_out || cluster.lost_majority(&report.record.members);
+        let is_failing = |pod: &Pod| cluster.inventory.is_failing(&pod.name);
         match cluster.entry() {
             Err(_) if !cluster.matching(is_blocked).is_empty() => Ok(Verdict::Done),
+            Err(_) if cluster.pods().iter().any(is_failing) => Ok(Verdict::Done),
             entry => grant_permissions(entry?),
         }
     }

@@ -6,7 +6,7 @@ use midships_model::rabbitmq::version::Version::{V3_13, V4_2, V4_3};
 use serde_json::{from_value, json};
 
 use crate::helm::Release;
-use crate::simulator::LOCKING;
+use crate::simulator::{CRASHING, LOCKING, Process};
 
 fn classic() -> Id {
     Id::Queue("/".to_owned(), "classic".to_owned())
@@ -42,6 +42,52 @@ fn good_values_end_a_lock_out_during_an_alarm() {
         release.upgrade().unwrap();
         release.assert_healthy();
     }
+}
+
+#[test]
+fn a_lock_out_that_shows_only_after_a_slow_start_is_repaired() {
+    for (replicas, lost) in [(3, None), (3, Some(2)), (5, None)] {
+        let mut release = Release::running(3, V4_3);
+        release.values.replicas = replicas;
+        release.apply();
+        release.edit_for(0, |cluster| {
+            cluster.pods.clear();
+            cluster.disks.retain(|ordinal, _| Some(*ordinal) != lost);
+            cluster.is_locked_out = true;
+        });
+        release.wait(1);
+        release.edit_for(0, |cluster| {
+            for (_, pod) in cluster.pods.range_mut(..lost.unwrap_or(3)) {
+                pod.process = Process::Booting(cluster.second + 15);
+            }
+        });
+        release.job(Phase::After).unwrap();
+        release.assert_healthy();
+    }
+}
+
+#[test]
+fn a_lock_out_does_not_hold_back_the_values_that_restore_the_majority() {
+    let mut release = Release::running(3, V4_3);
+    release.values.server.image.tag.push_str(CRASHING);
+    release.upgrade().unwrap_err();
+    release.edit(|cluster| cluster.lose_disk(0));
+    release.edit(|cluster| cluster.is_locked_out = true);
+    release.values.server.image.tag.clear();
+    release.upgrade().unwrap();
+    release.assert_healthy();
+}
+
+#[test]
+fn removed_nodes_do_not_join_through_a_node_that_the_scale_in_replaced() {
+    let mut release = Release::running(5, V4_3);
+    release.edit(|cluster| cluster.lose_disk(0));
+    release.values.replicas = 1;
+    release.job(Phase::Before).unwrap();
+    release.wait(30);
+    assert_eq!(release.cluster().members, [0].into());
+    release.upgrade().unwrap();
+    release.assert_healthy();
 }
 
 #[test]
