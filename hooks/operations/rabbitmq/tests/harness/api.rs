@@ -161,7 +161,10 @@ impl Simulator {
                 .get(member)
                 .is_none_or(|disk| disk.data.is_none() || disk.record.role == Role::Joining)
         };
-        let blocks_repair = self.rejects_hook(ordinal) && self.members.iter().any(is_waiting);
+        // A blank pod needs a confirmation from both of two members to join, and a locked-out member gives none.
+        let blocks_join = self.members.len() == 2 && self.pods.keys().any(is_waiting);
+        let blocks_repair =
+            self.rejects_hook(ordinal) && (blocks_join || self.members.iter().any(is_waiting));
         self.is_running(ordinal) && !self.critical(ordinal).is_empty() && !blocks_repair
     }
 
