@@ -27,7 +27,7 @@ use serde_json::Value;
 
 fn fixtures(directory: &str) -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
-    let entries = ["", "2b5d7e4", "27d6c48"]
+    let entries = ["", "2b5d7e4", "27d6c48", "0820afa"]
         .iter()
         .flat_map(|release| fs::read_dir(root.join(release).join(directory)))
         .flatten();
@@ -186,18 +186,22 @@ fn released_hook_inputs_open() {
     for keys in inputs {
         let rendering = Rendering::read(|key| keys.get(key).cloned()).unwrap();
         assert_eq!(rendering.has_guards, keys.contains_key("rendering.json"));
+        let parsed = |key: &str| {
+            keys.get(key)
+                .map_or(Value::Null, |text| serde_json::from_str(text).unwrap())
+        };
+        // From 0.3.0, these two are fields of rendering.json instead of keys of their own.
+        let stored = |key: &str, field: &str| match parsed(key) {
+            Value::Null => parsed("rendering.json")[field].take(),
+            own => own,
+        };
         assert_eq!(
-            rendering.creates_secrets.to_string(),
-            keys["creates-secrets"]
+            rendering.creates_secrets,
+            stored("creates-secrets", "createsSecrets") == true
         );
-        let stored = keys
-            .get("connection.json")
-            .map(|text| serde_json::from_str::<Value>(text).unwrap()["data"].take());
         assert_eq!(
-            rendering
-                .connection
-                .map(|connection| serde_json::json!(connection.data)),
-            stored
+            serde_json::json!(rendering.connection.map(|connection| connection.data)),
+            stored("connection.json", "connection")["data"]
         );
     }
 }
