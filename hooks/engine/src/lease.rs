@@ -117,8 +117,9 @@ pub(crate) fn take<W: World>(world: &mut W, identity: &str) -> Result<Taking, St
         if priority == Priority::Yield {
             return Err(Stop::Yielded);
         }
+        let is_kept = world.keeps_lease() && record.holder.as_deref() == Some(identity);
         let holder = record.holder.clone().filter(|holder| !holder.is_empty());
-        if let Some(holder) = holder {
+        if let Some(holder) = holder.filter(|_| !is_kept) {
             let mark: Mark = (record.holder.clone(), record.epoch, record.renewal.clone());
             let seen = match &last {
                 Some((known, seen)) if *known == mark => *seen,
@@ -294,8 +295,11 @@ impl Lease {
         }
     }
 
-    /// Gives it back, so that the next run need not wait.
+    /// Gives it back, so that the next run need not wait, unless this run has further stages.
     pub(crate) fn release<W: World>(self, world: &mut W) {
+        if world.keeps_lease() {
+            return;
+        }
         let record = LeaseRecord {
             holder: None,
             ..self.record

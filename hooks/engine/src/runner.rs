@@ -8,7 +8,7 @@ mod plans;
 mod steps;
 mod survey;
 
-use self::context::Runner;
+use self::context::{Runner, taken_over};
 use self::survey::survey;
 use crate::journal::{self, Journal};
 use crate::lease::{self, Lease, Stop, Taking};
@@ -89,6 +89,32 @@ fn interruption(stop: Stop) -> Interrupted {
         Stop::Superseded | Stop::Yielded => Interrupted {
             why: "lost a lease that was never taken; this is a bug".to_owned(),
         },
+    }
+}
+
+/// Takes the lease before the first stage of a run whose world [keeps it](World::keeps_lease). The outcome is Done if it is held.
+///
+/// # Errors
+/// When the runner was killed or lost its right to act.
+pub fn acquire<W: World>(world: &mut W, identity: &str) -> Result<Outcome, Interrupted> {
+    let acquired = lease::take(world, identity).and_then(|taking| match taking {
+        Taking::Missing(problem) | Taking::Refused(problem) => Ok(Outcome::Refused(problem)),
+        Taking::Held(mut lease) => {
+            // The later stages find the lease in their own name, so only this one knows that a late write is possible.
+            if lease.is_inherited()
+                && let Ok(stored) = read_journal(world, &mut lease)?
+                && let Ok(journal) = Journal::verify(&stored)
+            {
+                let next = taken_over(&journal, world.now(), &lease);
+                write_journal(world, &mut lease, next.stored())?;
+            }
+            Ok(Outcome::Done { changed: false })
+        }
+    });
+    match acquired {
+        Ok(outcome) => Ok(outcome),
+        Err(Stop::Superseded | Stop::Yielded) => Ok(Outcome::Superseded),
+        Err(Stop::Interrupted(interrupted)) => Err(interrupted),
     }
 }
 

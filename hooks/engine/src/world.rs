@@ -174,6 +174,12 @@ pub trait World {
         false
     }
 
+    /// Whether the run has further stages. The engine then leaves the lease held when an operation ends, and takes it again without
+    /// waiting. The caller must renew and release it.
+    fn keeps_lease(&self) -> bool {
+        false
+    }
+
     /// Tells people what happens. Never fails and never decides anything.
     fn report(&mut self, report: &crate::report::Report);
 }

@@ -33,14 +33,7 @@ where
 {
     /// Gives the journal another version, so that a late write of the runner before is refused even if there is nothing to do.
     pub(super) fn fence(&mut self) -> Result<(), Stop> {
-        let next = self.journal.with_note(&Note {
-            step: String::new(),
-            undoing: false,
-            why: "another run has taken over".to_owned(),
-            progress: None,
-            moment: self.world.now(),
-            epoch: self.lease.epoch(),
-        });
+        let next = taken_over(&self.journal, self.world.now(), self.lease);
         self.commit(next)
     }
 
@@ -79,6 +72,18 @@ where
         self.journal = next.under(version);
         Ok(())
     }
+}
+
+/// The next version of a journal whose lease has a new holder.
+pub(super) fn taken_over(journal: &Journal, moment: Moment, lease: &Lease) -> Journal {
+    journal.with_note(&Note {
+        step: String::new(),
+        undoing: false,
+        why: "another run has taken over".to_owned(),
+        progress: None,
+        moment,
+        epoch: lease.epoch(),
+    })
 }
 
 /// Writes the journal on condition that nobody else has. A write whose answer was lost is read
