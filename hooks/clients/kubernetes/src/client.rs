@@ -302,7 +302,7 @@ impl Client {
         let (object, performed) = match command {
             Command::EvictPod { name, uid } => (
                 format!("pod {name}"),
-                tokio::time::timeout(TIMEOUT, self.evict(name, uid)).await,
+                tokio::time::timeout(TIMEOUT, self.evict(name, uid, false)).await,
             ),
             Command::SetConfigMapKey {
                 name,
@@ -338,7 +338,15 @@ impl Client {
         })
     }
 
-    async fn evict(&self, name: &str, uid: &str) -> Result<(), CommandFault> {
+    /// Checks with a dry run that a pod could be evicted now.
+    ///
+    /// # Errors
+    /// As [`Client::perform`].
+    pub async fn check_eviction(&self, name: &str, uid: &str) -> Result<(), CommandFault> {
+        self.evict(name, uid, true).await
+    }
+
+    async fn evict(&self, name: &str, uid: &str, dry_run: bool) -> Result<(), CommandFault> {
         let api: Api<core::Pod> = Api::namespaced(self.api.clone(), &self.namespace);
         // Spelt out here: the library's own call names the options `delete_options`, which the
         // API server ignores, and with them the precondition.
@@ -356,7 +364,10 @@ impl Client {
             }),
         };
         let object = format!("pod {name}");
-        let parameters = writing();
+        let parameters = PostParams {
+            dry_run,
+            ..writing()
+        };
         let request = api.create_subresource::<_, Status>("eviction", name, &parameters, &eviction);
         let result = self.bounded(object.clone(), request).await;
         match result {

@@ -43,6 +43,18 @@ impl Finding {
         }
     }
 
+    /// Whether the scheduler rejects the nodes for lacking the pod's volume, and none for lacking resources.
+    #[must_use]
+    pub fn is_about_volume_node(&self) -> bool {
+        let says = |phrases: &[&str]| phrases.iter().any(|phrase| self.message.contains(phrase));
+        says(&[
+            "volume node affinity",
+            "PersistentVolume's node affinity",
+            "[VolumeBinding]",
+            "nodeinfo not found",
+        ]) && !says(&["Insufficient", "Too many pods"])
+    }
+
     /// The usual fix for this reason.
     #[must_use]
     pub fn remedy(&self) -> &'static str {
@@ -57,6 +69,9 @@ impl Finding {
                 "create the ServiceAccount, correct serviceAccount.name, or set serviceAccount.create to true"
             }
             "FailedCreate" => "change the values or the admission policy that rejects the pod",
+            "Unschedulable" if self.is_about_volume_node() => {
+                "its volume is on a node that it cannot use; restore that node, or run `doctor` if the node is gone"
+            }
             "Unschedulable" => {
                 "lower the resource requests, relax the node selector or affinity, or add nodes"
             }
@@ -191,12 +206,12 @@ impl Workloads {
     }
 }
 
-fn condition<'a>(pod: &'a core::Pod, kind: &str) -> Option<&'a core::PodCondition> {
+pub(crate) fn condition<'a>(pod: &'a core::Pod, kind: &str) -> Option<&'a core::PodCondition> {
     let conditions = pod.status.as_ref()?.conditions.as_ref()?;
     conditions.iter().find(|condition| condition.type_ == kind)
 }
 
-fn is_true(pod: &core::Pod, kind: &str) -> bool {
+pub(crate) fn is_true(pod: &core::Pod, kind: &str) -> bool {
     condition(pod, kind).is_some_and(|condition| condition.status == "True")
 }
 

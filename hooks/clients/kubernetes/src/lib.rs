@@ -17,6 +17,7 @@ pub mod inventory;
 pub mod job;
 mod kubeconfig;
 pub mod logs;
+pub mod nodes;
 pub mod objects;
 pub mod pinning;
 pub mod release;

@@ -1,0 +1,213 @@
+//! Recognizes pods whose node is lost, and volumes that are stranded on such a node.
+//!
+//! Only Kubernetes fences a node: it counts as gone once it is deleted or has the `out-of-service` taint.
+
+use k8s_openapi::api::core::v1::{Node, PersistentVolume, PersistentVolumeClaim, Pod};
+use kube::ResourceExt;
+use kube::api::{Api, ListParams};
+
+use crate::client::Client;
+use crate::diagnosis::{condition, is_true};
+use crate::error::Result;
+
+/// The taint with which an administrator declares that a node is powered off.
+pub const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
+
+/// An unscheduled pod whose local volume is on a node that is not ready or does not exist.
+#[derive(Clone, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct Stranded {
+    /// The name of the pod.
+    pub pod: String,
+    /// The UID of its PVC.
+    pub claim: String,
+    /// The node that holds the volume.
+    pub node: String,
+    /// Whether that node is deleted or out of service.
+    pub is_fenced: bool,
+}
+
+impl Stranded {
+    /// A pod whose PVC has the UID `claim`.
+    #[must_use]
+    pub fn new(pod: &str, claim: &str, node: &str, is_fenced: bool) -> Self {
+        Self {
+            pod: pod.to_owned(),
+            claim: claim.to_owned(),
+            node: node.to_owned(),
+            is_fenced,
+        }
+    }
+}
+
+/// Whether a pod's node has stopped reporting. The node controller clears only `Ready`, while a kubelet also clears `ContainersReady`.
+#[must_use]
+pub fn is_cut_off(pod: &Pod) -> bool {
+    let has_gates = pod
+        .spec
+        .as_ref()
+        .is_some_and(|spec| spec.readiness_gates.is_some());
+    is_true(pod, "ContainersReady") && !is_true(pod, "Ready") && !has_gates
+}
+
+/// Whether the scheduler has found no node for a pod.
+#[must_use]
+pub fn is_unschedulable(pod: &Pod) -> bool {
+    condition(pod, "PodScheduled").is_some_and(|condition| condition.status == "False")
+}
+
+/// Whether a node reports that it is ready.
+#[must_use]
+pub fn is_ready(node: &Node) -> bool {
+    let mut conditions = node
+        .status
+        .iter()
+        .flat_map(|status| status.conditions.iter().flatten());
+    conditions.any(|condition| condition.type_ == "Ready" && condition.status == "True")
+}
+
+/// Whether a node is down and has the taint [`OUT_OF_SERVICE`].
+#[must_use]
+pub fn is_fenced(node: &Node) -> bool {
+    let mut taints = node
+        .spec
+        .iter()
+        .flat_map(|spec| spec.taints.iter().flatten());
+    !is_ready(node) && taints.any(|taint| taint.key == OUT_OF_SERVICE)
+}
+
+/// The data PVC of a pod.
+#[must_use]
+pub fn data_claim<'a>(
+    pod: &str,
+    claims: &'a [PersistentVolumeClaim],
+) -> Option<&'a PersistentVolumeClaim> {
+    claims.iter().find(|claim| {
+        claim
+            .metadata
+            .name
+            .as_deref()
+            .and_then(|name| name.strip_prefix("data-"))
+            == Some(pod)
+    })
+}
+
+/// The node label and value to which a volume is bound, if that is one node. The disks of a zone return with the zone.
+fn node_label(volume: &PersistentVolume) -> Option<(&str, &str)> {
+    let terms = &volume
+        .spec
+        .as_ref()?
+        .node_affinity
+        .as_ref()?
+        .required
+        .as_ref()?
+        .node_selector_terms;
+    let [term] = &terms[..] else { return None };
+    term.match_expressions
+        .iter()
+        .flatten()
+        .find_map(|expression| {
+            let name = expression.key.rsplit('/').next()?.to_lowercase();
+            let names_node =
+                ["hostname", "node", "nodename", "node-name", "nodeid"].contains(&name.as_str());
+            match expression.values.as_deref()? {
+                [value] if names_node && expression.operator == "In" => {
+                    Some((expression.key.as_str(), value.as_str()))
+                }
+                _ => None,
+            }
+        })
+}
+
+impl Client {
+    /// The stranded pods among `pods`. It reads PVs and Nodes only for pods that are unschedulable.
+    ///
+    /// # Errors
+    /// When a request fails, for example without cluster-wide permissions.
+    pub async fn stranded(
+        &self,
+        pods: &[Pod],
+        claims: &[PersistentVolumeClaim],
+    ) -> Result<Vec<Stranded>> {
+        let (volumes, nodes) = (
+            Api::<PersistentVolume>::all(self.api.clone()),
+            Api::<Node>::all(self.api.clone()),
+        );
+        let mut found = Vec::new();
+        for pod in pods
+            .iter()
+            .filter(|pod| is_unschedulable(pod))
+            .map(ResourceExt::name_any)
+        {
+            let Some((claim, name)) = data_claim(&pod, claims)
+                .and_then(|claim| Some((claim, claim.spec.as_ref()?.volume_name.as_ref()?)))
+            else {
+                continue;
+            };
+            let volume = self
+                .bounded(format!("PV {name}"), volumes.get_opt(name))
+                .await?;
+            let Some((key, value)) = volume.as_ref().and_then(node_label) else {
+                continue;
+            };
+            let selector = ListParams::default().labels(&format!("{key}={value}"));
+            let holders = self
+                .bounded("Nodes".to_owned(), nodes.list(&selector))
+                .await?
+                .items;
+            if !holders.iter().any(is_ready) {
+                let node = holders
+                    .first()
+                    .map_or_else(|| value.to_owned(), ResourceExt::name_any);
+                found.push(Stranded::new(
+                    &pod,
+                    &claim.uid().unwrap_or_default(),
+                    &node,
+                    holders.iter().all(is_fenced),
+                ));
+            }
+        }
+        Ok(found)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    #[test]
+    fn only_a_volume_that_is_bound_to_one_node_can_be_stranded() {
+        for (key, values, is_local) in [
+            ("kubernetes.io/hostname", json!(["a"]), true),
+            ("topology.topolvm.io/node", json!(["a"]), true),
+            ("openebs.io/nodename", json!(["a"]), true),
+            ("kubernetes.io/hostname", json!(["a", "b"]), false),
+            ("topology.kubernetes.io/zone", json!(["a"]), false),
+            ("node.kubernetes.io/instance-type", json!(["a"]), false),
+        ] {
+            let term =
+                json!({"matchExpressions": [{"key": key, "operator": "In", "values": values}]});
+            let volume = from_value(
+                json!({"spec": {"nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}}}),
+            )
+            .unwrap();
+            assert_eq!(node_label(&volume), is_local.then_some((key, "a")), "{key}");
+        }
+    }
+
+    #[test]
+    fn a_tainted_node_that_still_reports_is_not_fenced() {
+        let node = |ready: &str, taint: &str| {
+            let status = json!({"conditions": [{"type": "Ready", "status": ready}]});
+            from_value(json!({"spec": {"taints": [{"key": taint, "effect": "NoExecute"}]}, "status": status})).unwrap()
+        };
+        assert!(is_fenced(&node("Unknown", OUT_OF_SERVICE)));
+        assert!(!is_fenced(&node("True", OUT_OF_SERVICE)));
+        assert!(!is_fenced(&node(
+            "Unknown",
+            "node.kubernetes.io/unreachable"
+        )));
+    }
+}
