@@ -102,6 +102,12 @@ impl Rendering {
         self.is_set("selfHealing.restarts")
     }
 
+    /// Whether self-healing rebuilds the members of a fenced node.
+    #[must_use]
+    pub fn rebuilds_after_node_loss(&self) -> bool {
+        self.is_set("selfHealing.rebuildAfterNodeLoss")
+    }
+
     /// The strings in a list that only the templates declare, such as `nameServers.extraAddresses`.
     #[must_use]
     pub fn list(&self, field: &str) -> Vec<String> {

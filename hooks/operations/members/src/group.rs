@@ -2,6 +2,7 @@
 
 use midships_client_kubernetes::Claim;
 use midships_engine::step::Moment;
+use midships_operations_workloads::discard::{Extent, Lineage};
 
 /// How the members of a group depend on each other.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -71,6 +72,28 @@ pub struct Member {
     pub is_favorite: bool,
     /// The queues that would lose their data or their quorum with it.
     pub sole_copies: Vec<String>,
+    /// Whether it responds and has no data, whatever its offset.
+    pub is_empty: bool,
+    /// Where its log starts, or 0 if it has everything that is still retained.
+    pub log_start: u64,
+    /// How its log relates to that of the master, or without one, to that of the most advanced other member.
+    pub lineage: Lineage,
+    /// Whether it is a master that acknowledges a write only after a replica has it.
+    pub is_mirrored: bool,
+    /// Whether it is a replica that no failover would choose, as after an [`Order::Fence`].
+    pub is_excluded: bool,
+    /// When its server was started, if the pod is ready.
+    pub ready_since: Option<Moment>,
+    /// Since when the pod has not been ready.
+    pub down_since: Option<Moment>,
+    /// When its PVC was created.
+    pub volume_created: Moment,
+    /// Whether the pod is Pending because no node fits.
+    pub is_unschedulable: bool,
+    /// The pod's node, if that has stopped reporting and Kubernetes has not fenced it.
+    pub unreachable_node: Option<String>,
+    /// Why a dry run of its eviction was refused. Only the pods of a rebuild are tried.
+    pub eviction_refusal: Option<String>,
 }
 
 /// The servers that hold the same data.
@@ -112,6 +135,11 @@ impl Group {
         self.members.iter().find(|member| member.pod == pod)
     }
 
+    /// The members besides this one.
+    pub(crate) fn others<'a>(&'a self, member: &'a Member) -> impl Iterator<Item = &'a Member> {
+        self.members.iter().filter(|other| other.pod != member.pod)
+    }
+
     /// The only master.
     pub(crate) fn master(&self) -> Result<&Member, String> {
         let mut masters = self
@@ -135,9 +163,20 @@ impl Group {
 }
 
 impl Member {
-    /// Whether it is a ready replica in sync.
+    /// Whether it is ready, on a volume that is not being deleted.
+    pub(crate) fn is_durable(&self) -> bool {
+        self.is_ready && !self.is_claim_deleted
+    }
+
+    /// Whether it is a replica in sync that may become the master.
     pub(crate) fn follows(&self) -> bool {
-        self.is_ready && self.role == Role::Replica { is_in_sync: true }
+        self.is_durable() && self.role == Role::Replica { is_in_sync: true }
+    }
+
+    /// The part of the log that it holds.
+    pub(crate) fn extent(&self) -> Extent {
+        let end = self.offset.filter(|_| !self.is_empty);
+        Extent::new(self.log_start, end.unwrap_or(0))
     }
 }
 
@@ -146,7 +185,8 @@ impl Member {
 pub enum Order {
     /// Become the monitors' first choice.
     Prefer,
-    /// Reject writes. The time bounds how long sends are blocked if no release follows.
+    /// Reject writes. The time bounds how long sends are blocked if no release follows. A replica withdraws from failovers instead, until
+    /// it restarts.
     Fence(Moment),
     /// Undo [`Order::Prefer`] or [`Order::Fence`].
     Release,

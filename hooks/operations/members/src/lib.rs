@@ -5,9 +5,11 @@
 mod group;
 mod operation;
 mod rebuild;
+mod redundancy;
 mod step;
 mod switchover;
 
 pub use group::{Command, Group, Kind, Member, Order, Role};
+pub use midships_operations_workloads::discard::Lineage;
 pub use operation::{MemberOperation, Request};
 pub use step::MemberStep;

@@ -1,11 +1,13 @@
 //! Plans a request, or refuses it before anything changes.
 
+use std::collections::BTreeMap;
+
 use midships_engine::step::{Limits, Moment, Operation, Planning, Problem};
 
 use crate::group::{Group, Kind, Member, Role};
 use crate::rebuild;
 use crate::step::{Goal, MemberStep, Observation, observed};
-use crate::switchover::{Next, releases, stop_writes};
+use crate::switchover::{Next, releases, reopenings, stop_writes};
 
 /// What a user asks for.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -19,6 +21,36 @@ pub enum Request {
     Refill(String),
     /// Closes each elected master and lets its replicas catch up, because any of them may be elected after the next start.
     Stop,
+    /// Like [`Request::Discard`], for several pods that are down, such as those of a lost node.
+    DiscardAll {
+        /// The UID of each pod's PVC.
+        claims: BTreeMap<String, String>,
+        /// Whether data that only these pods may hold is given up.
+        accepts_loss: bool,
+    },
+    /// Undoes the fences and preferences that a failed or abandoned request has left, in every group.
+    Reopen,
+}
+
+impl Request {
+    /// The pods whose PVCs it discards, each with the UID of that PVC.
+    #[must_use]
+    pub fn claims(&self) -> Vec<(&String, &String)> {
+        match self {
+            Self::Discard(pod, claim) => vec![(pod, claim)],
+            Self::DiscardAll { claims, .. } => claims.iter().collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// The pods that it names.
+    fn pods(&self) -> Vec<&String> {
+        match self {
+            Self::Switchover(pod) => pod.iter().collect(),
+            Self::Refill(pod) => vec![pod],
+            _ => self.claims().into_iter().map(|(pod, _)| pod).collect(),
+        }
+    }
 }
 
 /// A request for one release.
@@ -27,96 +59,184 @@ pub struct MemberOperation {
     request: Request,
     groups: Vec<Group>,
     job: String,
+    open_plan: Option<Problem>,
+}
+
+/// Why nothing is planned.
+enum Hindrance {
+    Lasting(Problem),
+    /// It may end within the operation's time limit.
+    Passing(Problem),
 }
 
 impl MemberOperation {
     /// `groups` are all groups of the release. `job` identifies the request, so that only a retry resumes its plan.
     #[must_use]
     pub fn new(request: Request, mut groups: Vec<Group>, job: &str) -> Self {
-        groups.retain(|group| match &request {
-            Request::Switchover(None) => group.kind.has_switchover(),
-            Request::Switchover(Some(pod)) => {
-                group.kind.has_switchover() && group.member(pod).is_some()
+        let pods = request.pods();
+        groups.retain(|group| {
+            let is_named = pods.iter().any(|pod| group.member(pod).is_some());
+            match &request {
+                Request::Switchover(pod) => {
+                    group.kind.has_switchover() && (is_named || pod.is_none())
+                }
+                Request::Stop => group.kind == Kind::Elected,
+                Request::Reopen => !matches!(group.kind, Kind::Voters | Kind::Peers),
+                _ => is_named,
             }
-            Request::Discard(pod, _) | Request::Refill(pod) => group.member(pod).is_some(),
-            Request::Stop => group.kind == Kind::Elected,
         });
         Self {
             request,
             groups,
             job: job.to_owned(),
+            open_plan: None,
         }
     }
 
-    fn goals(&self, group: &Group, now: Moment) -> Result<Vec<Goal>, String> {
-        let switch = |from: &str, to: &str| Goal::MasterSwitched {
-            from: from.to_owned(),
-            to: to.to_owned(),
+    /// Refuses with `refusal` to rebuild a member that serves, because another operation is unfinished and may depend on it. A member that
+    /// is down can still be rebuilt, since that operation may be waiting for it.
+    #[must_use]
+    pub fn during(mut self, refusal: Option<Problem>) -> Self {
+        self.open_plan = refusal;
+        self
+    }
+
+    fn switchover(group: &Group, to: Option<&String>) -> Result<Vec<Goal>, String> {
+        let master = group.master()?;
+        let Some(to) = to else {
+            return Ok(vec![Goal::switch(&master.pod, &group.successor()?.pod)]);
         };
-        match &self.request {
-            Request::Switchover(None) => {
-                Ok(vec![switch(&group.master()?.pod, &group.successor()?.pod)])
-            }
-            Request::Switchover(Some(to)) => {
-                let master = group.master()?;
-                if master.pod != *to {
-                    let follows = group.member(to).is_some_and(Member::follows);
-                    return if follows {
-                        Ok(vec![switch(&master.pod, to)])
-                    } else {
-                        Err(format!("pod {to} is not a ready replica in sync"))
-                    };
+        if master.pod != *to {
+            return match group.member(to) {
+                Some(target) if target.follows() => Ok(vec![Goal::switch(&master.pod, to)]),
+                Some(target) if target.is_claim_deleted => {
+                    Err(format!("the PVC of pod {to} is being deleted"))
                 }
-                // An abandoned switchover may have left settings behind.
-                let other = group
-                    .members
-                    .iter()
-                    .find(|member| matches!(member.role, Role::Replica { .. }));
-                Ok(other
-                    .filter(|_| !releases(group).is_empty())
-                    .map(|other| switch(&other.pod, to))
-                    .into_iter()
-                    .collect())
+                _ => Err(format!("pod {to} is not a ready replica in sync")),
+            };
+        }
+        // An abandoned switchover may have left settings behind.
+        let other = group
+            .members
+            .iter()
+            .find(|member| matches!(member.role, Role::Replica { .. }));
+        Ok(Vec::from_iter(
+            other
+                .filter(|_| !releases(group).is_empty())
+                .map(|other| Goal::switch(&other.pod, to)),
+        ))
+    }
+
+    fn discard(
+        &self,
+        group: &Group,
+        member: &Member,
+        claim: &str,
+        now: Moment,
+    ) -> Result<Vec<Goal>, Hindrance> {
+        let problem =
+            |why: &str, remedy: &str| Problem::new(format!("pod {}", member.pod), why, remedy);
+        let accepts_loss = matches!(
+            self.request,
+            Request::DiscardAll {
+                accepts_loss: true,
+                ..
             }
-            Request::Discard(pod, claim) => {
-                let Some(member) = group
-                    .member(pod)
-                    .filter(|member| member.claim.as_ref().is_some_and(|old| old.uid == *claim))
-                else {
-                    return Ok(Vec::new());
-                };
-                rebuild::check(group, member)?;
-                let mut goals = vec![Goal::VolumeDiscarded {
-                    pod: pod.clone(),
-                    claim: claim.clone(),
-                }];
-                if member.role == Role::Master && group.kind.has_switchover() {
-                    goals.insert(0, switch(pod, &group.successor()?.pod));
+        );
+        if member.is_durable() {
+            if let Some(refusal) = &self.open_plan {
+                return Err(Hindrance::Lasting(refusal.clone()));
+            }
+            if self.request.claims().len() > 1 {
+                return Err(Hindrance::Lasting(problem(
+                    "it is ready, and only pods that are down can be rebuilt together",
+                    "rebuild the pods that are down first, then each ready pod by itself",
+                )));
+            }
+        }
+        rebuild::check(group, member, accepts_loss, now).map_err(|mut objection| {
+            if objection.is_acceptable {
+                objection.remedy +=
+                    ". To give up that data, run the rebuild with --accept-data-loss";
+            }
+            Hindrance::Lasting(problem(&objection.why, &objection.remedy))
+        })?;
+        if let Some(why) = &member.eviction_refusal {
+            return Err(Hindrance::Passing(problem(
+                why,
+                "if its PodDisruptionBudget refuses, get the other pods ready first, or rebuild those that are down; `doctor` shows them",
+            )));
+        }
+        let mut goals = Vec::new();
+        if let Ok(successor) = group.successor()
+            && member.role == Role::Master
+            && group.kind.has_switchover()
+        {
+            goals.push(Goal::switch(&member.pod, &successor.pod));
+        }
+        goals.push(Goal::VolumeDiscarded {
+            pod: member.pod.clone(),
+            claim: claim.to_owned(),
+            accepts_loss,
+        });
+        Ok(goals)
+    }
+
+    fn goals(&self, group: &Group, now: Moment) -> Result<Vec<Goal>, Hindrance> {
+        let when = |is_due: bool, goal| Ok(Vec::from_iter(is_due.then_some(goal)));
+        match &self.request {
+            Request::Switchover(to) => Self::switchover(group, to.as_ref()).map_err(|why| {
+                Hindrance::Lasting(Problem::new(
+                    "switchover",
+                    why,
+                    "choose a replica that `topology` shows in sync, or repair one first",
+                ))
+            }),
+            Request::Discard(..) | Request::DiscardAll { .. } => {
+                let mut goals = Vec::new();
+                for (pod, claim) in self.request.claims() {
+                    let has_claim = |member: &&Member| {
+                        member.claim.as_ref().is_some_and(|old| old.uid == *claim)
+                    };
+                    if let Some(member) = group.member(pod).filter(has_claim) {
+                        goals.extend(self.discard(group, member, claim, now)?);
+                    }
                 }
                 Ok(goals)
             }
-            Request::Refill(pod) => Ok(vec![Goal::MemberRefilled { pod: pod.clone() }]),
+            Request::Refill(pod) => when(
+                !group
+                    .member(pod)
+                    .is_some_and(|member| rebuild::is_refilled(group, member)),
+                Goal::MemberRefilled { pod: pod.clone() },
+            ),
             // A broken release can be stopped too.
-            Request::Stop => Ok(match stop_writes(group, now) {
-                Ok(Next::Done) | Err(_) => Vec::new(),
-                Ok(_) => vec![Goal::WritesStopped],
-            }),
+            Request::Stop => when(
+                !matches!(stop_writes(group, now), Ok(Next::Done) | Err(_)),
+                Goal::WritesStopped,
+            ),
+            Request::Reopen => when(!reopenings(group).is_empty(), Goal::MastersReopened),
         }
     }
 
-    fn refusal(&self, why: &str) -> Problem {
+    /// The refusal of a request that names no suitable member.
+    fn misfit(&self) -> Option<Problem> {
+        let is_member = |pod: &&String| self.groups.iter().any(|group| group.member(pod).is_some());
         match &self.request {
-            Request::Switchover(_) => Problem::new(
-                "switchover",
-                why,
-                "choose a replica that `topology` shows in sync, or repair one first",
-            ),
-            Request::Stop => Problem::new("stopped", why, "try again when Kubernetes responds"),
-            Request::Discard(pod, _) | Request::Refill(pod) => Problem::new(
-                format!("pod {pod}"),
-                why,
-                "repair or add the other copies first; `doctor` shows what they lack",
-            ),
+            Request::Switchover(pod) if self.groups.is_empty() => Some(Problem::new(
+                pod.as_ref()
+                    .map_or_else(|| "switchover".to_owned(), |pod| format!("pod {pod}")),
+                "only the data servers of Redis Sentinel 6.2 or later, Redis Cluster and RocketMQ with controllers can switch over",
+                "name such a pod; use `restart` for others, `rebalance` for RabbitMQ, and `replication.role` for a standby",
+            )),
+            request => {
+                let pod = request.pods().into_iter().find(|pod| !is_member(pod))?;
+                Some(Problem::new(
+                    format!("pod {pod}"),
+                    "it is not a member",
+                    "name a pod with a volume",
+                ))
+            }
         }
     }
 }
@@ -127,9 +247,10 @@ impl Operation for MemberOperation {
     fn name(&self) -> &'static str {
         match self.request {
             Request::Switchover(_) => "switch_over",
-            Request::Discard(..) => "discard_volume",
+            Request::Discard(..) | Request::DiscardAll { .. } => "discard_volume",
             Request::Refill(_) => "refill_member",
             Request::Stop => "stop_writes",
+            Request::Reopen => "reopen_masters",
         }
     }
 
@@ -157,48 +278,45 @@ impl Operation for MemberOperation {
     }
 
     fn plan(&self, seen: &Observation) -> Planning<MemberStep> {
-        if self.groups.is_empty() {
-            return Planning::Refused(match &self.request {
-                Request::Stop => {
-                    return Planning::Nothing {
-                        why: "the masters keep their roles across a stop".to_owned(),
-                    };
-                }
-                Request::Switchover(pod) => Problem::new(
-                    pod.as_ref()
-                        .map_or_else(|| "switchover".to_owned(), |pod| format!("pod {pod}")),
-                    "only the data servers of Redis Sentinel 6.2 or later, Redis Cluster and RocketMQ with controllers can switch over",
-                    "name such a pod; use `restart` for others, `rebalance` for RabbitMQ, and `replication.role` for a standby",
-                ),
-                Request::Discard(pod, _) | Request::Refill(pod) => Problem::new(
-                    format!("pod {pod}"),
-                    "it is not a member",
-                    "name a pod with a volume",
-                ),
-            });
+        if let Some(problem) = self.misfit() {
+            return Planning::Refused(problem);
         }
         let mut steps = Vec::new();
         for name in self.groups.iter().map(|group| &group.name) {
-            match observed(seen, name).map(|group| self.goals(group, seen.now)) {
-                Ok(Ok(goals)) => steps.extend(goals.into_iter().map(|goal| MemberStep {
+            let goals = match observed(seen, name) {
+                Ok(group) => self.goals(group, seen.now),
+                // The other groups are reopened all the same.
+                Err(_) if self.request == Request::Reopen => continue,
+                Err(why) => Err(Hindrance::Passing(Problem::new(
+                    name,
+                    why,
+                    "run `doctor`, and try again when the servers respond",
+                ))),
+            };
+            match goals {
+                Ok(goals) => steps.extend(goals.into_iter().map(|goal| MemberStep {
                     group: name.clone(),
                     goal,
                 })),
-                Ok(Err(why)) => return Planning::Refused(self.refusal(&why)),
-                Err(why) => {
+                Err(Hindrance::Lasting(problem)) => return Planning::Refused(problem),
+                Err(Hindrance::Passing(otherwise)) => {
                     return Planning::Wait {
-                        otherwise: self.refusal(&why),
-                        why,
+                        why: format!("{}: {}", otherwise.object, otherwise.why),
+                        otherwise,
                     };
                 }
             }
         }
-        if steps.is_empty() {
-            Planning::Nothing {
-                why: "the request has been carried out already".to_owned(),
-            }
-        } else {
-            Planning::Steps(steps)
+        if !steps.is_empty() {
+            return Planning::Steps(steps);
+        }
+        let why = match self.request {
+            Request::Stop if self.groups.is_empty() => "the masters keep their roles across a stop",
+            Request::Reopen => "no master is fenced",
+            _ => "the request has been carried out already",
+        };
+        Planning::Nothing {
+            why: why.to_owned(),
         }
     }
 }

@@ -1,48 +1,31 @@
-//! Discards a member's volume, once its peers are known to hold the data.
+//! Replaces a member's volume. Every check is repeated on the observation that precedes each command.
 
+use midships_client_kubernetes::nodes::OUT_OF_SERVICE;
 use midships_engine::step::Moment;
 
-use crate::group::{Command, Group, Kind, Member, Role};
-use crate::switchover::{Next, hand_over};
+use crate::group::{Command, Group, Kind, Member, Order, Role};
+use crate::redundancy::{self, Objection};
+use crate::switchover::{Next, hand_over, reopenings};
 
-/// Why a member's data cannot be discarded. A master passes if a replica could take its place or refill it.
-pub(crate) fn check(group: &Group, member: &Member) -> Result<(), String> {
-    let (name, size) = (&group.name, group.members.len());
-    let others = group
-        .members
-        .iter()
-        .filter(|other| other.pod != member.pod && other.is_ready)
-        .count();
-    if size == 1 {
-        return Err("it holds the only copy of its data".to_owned());
-    }
-    if let [first, ..] = &member.sole_copies[..] {
-        return Err(format!(
-            "{} queues would lose their only copy or their quorum, such as {first}",
-            member.sole_copies.len()
+/// Why a member's volume cannot be discarded, apart from its eviction.
+pub(crate) fn check(
+    group: &Group,
+    member: &Member,
+    accepts_loss: bool,
+    now: Moment,
+) -> Result<(), Objection> {
+    if let Some(node) = &member.unreachable_node {
+        return Err(Objection::new(
+            format!("its node {node} is unreachable, so the server may still be running there"),
+            format!(
+                "restore the node. If it is powered off for good, run `kubectl taint node {node} {OUT_OF_SERVICE}=nodeshutdown:NoExecute`, \
+                 and wait until the pod is Pending"
+            ),
         ));
     }
-    match group.kind {
-        Kind::Voters if others * 2 <= size => Err(format!(
-            "{name} would lose their quorum: {others} of {size} would remain"
-        )),
-        Kind::Peers if others == 0 => Err(format!("no other of {name} is ready")),
-        Kind::Voters | Kind::Peers => Ok(()),
-        _ => {
-            let master = group
-                .master()
-                .map_err(|why| format!("{why}, so this pod may hold the newest data"))?;
-            if master.pod == member.pod {
-                group.successor().map(drop)
-            } else if !master.is_ready || (master.offset == Some(0) && member.offset > Some(0)) {
-                Err(format!(
-                    "the master {} is empty or not ready, so this pod may hold the only copy",
-                    master.pod
-                ))
-            } else {
-                Ok(())
-            }
-        }
+    match redundancy::check(group, member, now) {
+        Err(objection) if objection.is_acceptable && accepts_loss => Ok(()),
+        checked => checked,
     }
 }
 
@@ -50,21 +33,45 @@ pub(crate) fn check(group: &Group, member: &Member) -> Result<(), String> {
 pub(crate) fn next(
     group: &Group,
     member: &Member,
-    claim: &str,
+    (claim, accepts_loss): (&str, bool),
     now: Moment,
 ) -> Result<Next, String> {
     let pod = &member.pod;
-    let old = member
-        .claim
-        .as_ref()
-        .ok_or_else(|| format!("pod {pod} is getting a new PVC"))?;
+    let eviction = member
+        .uid
+        .clone()
+        .map(|uid| Command::Evict(pod.clone(), uid));
+    let Some(old) = &member.claim else {
+        // A Pending pod does not hold its PVC back, and may outlive it.
+        return match eviction.filter(|_| member.is_unschedulable) {
+            Some(eviction) => Ok(Next::Act(
+                vec![eviction],
+                format!("recreating pod {pod} with a new PVC"),
+            )),
+            None => Err(format!("pod {pod} is getting a new PVC")),
+        };
+    };
     if old.uid != claim {
         return Ok(Next::Done);
     }
     if member.is_claim_deleted && member.uid.is_none() {
         return Err(format!("pod {pod} is stopping"));
     }
-    check(group, member)?;
+    let obstacle = check(group, member, accepts_loss, now)
+        .err()
+        .map(|objection| objection.why);
+    if let Some(why) = obstacle.or_else(|| member.eviction_refusal.clone()) {
+        // The obstacle may last, so the group serves while the step waits.
+        let commands: Vec<_> = reopenings(group)
+            .into_iter()
+            .chain(exclusion(group, member))
+            .collect();
+        return Ok(if commands.is_empty() {
+            Next::Wait(why)
+        } else {
+            Next::Act(commands, why)
+        });
+    }
     if member.role == Role::Master {
         if group.kind != Kind::Fixed {
             return Err(format!("pod {pod} has become the master again"));
@@ -76,14 +83,17 @@ pub(crate) fn next(
     }
     // Kubernetes keeps a deleted PVC until its pod is gone.
     let deletion = (!member.is_claim_deleted).then(|| Command::DeleteClaim(old.clone()));
-    let eviction = member
-        .uid
-        .clone()
-        .map(|uid| Command::Evict(pod.clone(), uid));
     Ok(Next::Act(
         deletion.into_iter().chain(eviction).collect(),
         format!("replacing pod {pod} and PVC {}", old.name),
     ))
+}
+
+/// Keeps a failover from choosing a replica that still runs on a PVC which is being deleted.
+pub(crate) fn exclusion(group: &Group, member: &Member) -> Option<Command> {
+    let is_candidate = group.kind.has_switchover() && matches!(member.role, Role::Replica { .. });
+    (is_candidate && member.is_claim_deleted && member.uid.is_some() && !member.is_excluded)
+        .then(|| Command::Server(member.pod.clone(), Order::Fence(Moment::MAX)))
 }
 
 /// Whether a rebuilt member has its data again.

@@ -25,11 +25,23 @@ pub(crate) enum Goal {
     VolumeDiscarded {
         pod: String,
         claim: String,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        accepts_loss: bool,
     },
     MemberRefilled {
         pod: String,
     },
     WritesStopped,
+    MastersReopened,
+}
+
+impl Goal {
+    pub(crate) fn switch(from: &str, to: &str) -> Self {
+        Self::MasterSwitched {
+            from: from.to_owned(),
+            to: to.to_owned(),
+        }
+    }
 }
 
 /// A step of a switchover or a rebuild.
@@ -58,14 +70,20 @@ impl MemberStep {
         };
         match &self.goal {
             Goal::MasterSwitched { from, to } => switchover::next(group, from, to, seen.now),
-            Goal::VolumeDiscarded { pod, claim } => {
-                rebuild::next(group, member(pod)?, claim, seen.now)
-            }
+            Goal::VolumeDiscarded {
+                pod,
+                claim,
+                accepts_loss,
+            } => rebuild::next(group, member(pod)?, (claim, *accepts_loss), seen.now),
             Goal::MemberRefilled { pod } if rebuild::is_refilled(group, member(pod)?) => {
                 Ok(Next::Done)
             }
             Goal::MemberRefilled { pod } => Err(format!("pod {pod} is copying its data")),
             Goal::WritesStopped => switchover::stop_writes(group, seen.now),
+            Goal::MastersReopened => Ok(match switchover::reopenings(group) {
+                commands if commands.is_empty() => Next::Done,
+                commands => Next::Act(commands, "restoring the servers' settings".to_owned()),
+            }),
         }
     }
 }
@@ -81,12 +99,14 @@ impl Step for MemberStep {
             Goal::VolumeDiscarded { pod, .. } => format!("volume_discarded/{pod}"),
             Goal::MemberRefilled { pod } => format!("member_refilled/{pod}"),
             Goal::WritesStopped => format!("writes_stopped/{}", self.group),
+            Goal::MastersReopened => format!("masters_reopened/{}", self.group),
         }
     }
 
     fn limits(&self) -> Limits {
         let seconds = match self.goal {
             Goal::MasterSwitched { .. } | Goal::WritesStopped => 180,
+            Goal::MastersReopened => 10,
             Goal::VolumeDiscarded { .. } => 900,
             Goal::MemberRefilled { .. } => 3600,
         };
@@ -120,16 +140,14 @@ impl Step for MemberStep {
         let Ok(group) = observed(seen, &self.group) else {
             return Vec::new();
         };
-        // A master whose PVC is being deleted must not take writes that would go with it.
-        let is_doomed = group
+        let exclusions = group
             .members
             .iter()
-            .any(|member| member.is_claim_deleted && member.fenced_until.is_some());
-        if is_doomed || group.master().is_err() {
-            Vec::new()
-        } else {
-            switchover::releases(group)
-        }
+            .filter_map(|member| rebuild::exclusion(group, member));
+        switchover::reopenings(group)
+            .into_iter()
+            .chain(exclusions)
+            .collect()
     }
 
     // Every intermediate state serves, so another request plans from what it finds.

@@ -4,7 +4,7 @@ use midships_engine::step::Moment;
 
 use crate::group::{Command, Group, Kind, Member, Order, Role};
 
-/// How long a fence blocks sends if the Job dies.
+/// How long a fence blocks sends if nothing releases it.
 const FENCE: Moment = 120_000;
 /// A fence with less time left is renewed, so that it cannot end during an election.
 const FENCE_LEFT: Moment = 60_000;
@@ -31,6 +31,17 @@ pub(crate) fn releases(group: &Group) -> Vec<Command> {
     changed
         .map(|member| Command::Server(member.pod.clone(), Order::Release))
         .collect()
+}
+
+/// The same, where that is safe although the request is unfinished.
+pub(crate) fn reopenings(group: &Group) -> Vec<Command> {
+    // A master whose PVC is being deleted must not take writes that would go with it.
+    let is_doomed = |member: &Member| member.is_claim_deleted && member.fenced_until.is_some();
+    if group.members.iter().any(is_doomed) || group.master().is_err() {
+        Vec::new()
+    } else {
+        releases(group)
+    }
 }
 
 /// Closes a master, and is done when the replica has all its data.

@@ -15,6 +15,7 @@ mod takeover;
 use midships_engine::step::Verdict;
 
 pub use self::site::Site;
+pub use self::status::lineage;
 pub use self::takeover::Takeover;
 use crate::query::Observation;
 use crate::vocabulary::Command;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use midships_client_rocketmq::Request;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::{Problem, Unanswered};
+use midships_operations_workloads::discard::{self, Extent, Lineage};
 use serde::{Deserialize, Serialize};
 
 use crate::desired::Broker;
@@ -107,17 +108,16 @@ pub(crate) fn replica_ahead(
     let Ok(end @ 1..) = view.log_end(&replica.address) else {
         return Ok(None);
     };
-    let there = view.log_end(&master.address)?;
-    Ok((there < end).then(|| {
-        only_copy(
-            replica,
-            format!(
-                "it has messages that its master {} lacks: its commit log ends at {end}, the \
-                 master's at {there}",
-                master.pod
-            ),
-        )
-    }))
+    let extent = |end: i64| Extent::new(0, end.unsigned_abs());
+    // The Job has compared the contents of the logs before it runs the operations.
+    let checked = discard::check(
+        extent(end),
+        extent(view.log_end(&master.address)?),
+        Lineage::Shared,
+    );
+    Ok(checked
+        .err()
+        .map(|risk| only_copy(replica, risk.against(&master.pod))))
 }
 
 /// The refusal to remove a replica that may hold the only copy of some messages.

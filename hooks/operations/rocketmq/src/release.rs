@@ -38,10 +38,27 @@ where
 /// clients turn to them then; brokers are restarted last, as the product's own advice on upgrades has it.
 #[must_use]
 pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
-    let removal = operation(desired, phase, RemoveBrokers::new);
+    ordered(desired, desired, phase)
+}
+
+/// The same, where `brokers.discardUnreadMessages` covers only a scale-in, and not the data of the brokers that remain.
+#[must_use]
+pub fn operations_keeping_data(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
+    ordered(&keeping_data(desired), desired, phase)
+}
+
+fn keeping_data(desired: &Desired) -> Desired {
+    let mut desired = desired.clone();
+    desired.drain.discard_unread = false;
+    desired
+}
+
+/// `scaling` is the desired state for the operations that remove brokers.
+fn ordered(desired: &Desired, scaling: &Desired, phase: Phase) -> Vec<OnRelease> {
+    let removal = operation(scaling, phase, RemoveBrokers::new);
     let mut operations = renewal(desired, phase);
     if phase == Phase::After {
-        operations.push(recovery(Task::DeleteLeftovers, desired, phase));
+        operations.push(recovery(Task::DeleteLeftovers, scaling, phase));
     } else {
         operations.push(recovery(Task::CheckBrokerNames, desired, phase));
     }
@@ -83,10 +100,7 @@ pub fn operations(desired: &Desired, phase: Phase) -> Vec<OnRelease> {
 #[must_use]
 pub fn repairs(desired: &Desired) -> Vec<OnRelease> {
     let phase = Phase::After;
-    // A discard field that was left set applies to Helm runs only.
-    let mut desired = desired.clone();
-    desired.drain.discard_unread = false;
-    let desired = &desired;
+    let desired = &keeping_data(desired);
     let mut repairs = renewal(desired, phase);
     repairs.push(recovery(Task::RestoreKeyValues, desired, phase));
     repairs.push(operation(desired, phase, AddBrokers::repairing));

@@ -14,7 +14,7 @@ fn operation(request: &Request, start: &Servers) -> MemberOperation {
     MemberOperation::new(request.clone(), vec![start.group.clone()], "job")
 }
 
-fn once(request: &Request, start: Servers) -> (Outcome, Servers) {
+pub fn once(request: &Request, start: Servers) -> (Outcome, Servers) {
     let (operation, ground) = (
         operation(request, &start),
         Arc::new(Mutex::new(Ground::new(start))),
@@ -31,6 +31,7 @@ fn exercise(request: &Request, start: Servers) -> Servers {
     );
     let steps: &[&str] = match (request, start.group.kind) {
         (Request::Stop, _) => &["writes_stopped"],
+        (Request::Reopen, _) => &["masters_reopened"],
         (Request::Switchover(_), _) => &["master_switched"],
         (_, Kind::Coordinated | Kind::Elected) => &["master_switched", "volume_discarded"],
         _ => &["volume_discarded"],
@@ -52,7 +53,7 @@ fn exercise(request: &Request, start: Servers) -> Servers {
     end
 }
 
-fn discard(pod: &str) -> Request {
+pub fn discard(pod: &str) -> Request {
     Request::Discard(pod.to_owned(), "old".to_owned())
 }
 
@@ -93,6 +94,12 @@ fn before_a_stop_every_electable_replica_has_all_writes() {
     assert_eq!(
         once(&Request::Stop, Servers::new(Kind::Monitored, 3)).0,
         Outcome::Done { changed: false }
+    );
+    assert!(
+        exercise(&Request::Reopen, end)
+            .member("a")
+            .fenced_until
+            .is_none()
     );
 }
 

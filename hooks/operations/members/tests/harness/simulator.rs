@@ -12,6 +12,10 @@ const TICK: Moment = 700;
 #[derive(Clone, Debug)]
 pub struct Servers {
     pub group: Group,
+    /// A second failure, right after a PVC is deleted.
+    pub after_deletion: Option<fn(&mut Self)>,
+    /// A second failure, at the first tick.
+    pub after_planning: Option<fn(&mut Self)>,
     /// The offset of the last acknowledged write.
     acknowledged: u64,
     ticked: Option<Moment>,
@@ -47,6 +51,8 @@ impl Servers {
         group.announced = Some("a".to_owned());
         Self {
             group,
+            after_deletion: None,
+            after_planning: None,
             acknowledged: 1,
             ticked: None,
             violation: None,
@@ -82,6 +88,9 @@ impl Servers {
     }
 
     fn tick(&mut self) {
+        if let Some(change) = self.after_planning.take() {
+            change(self);
+        }
         let (kind, copied) = (self.group.kind, self.acknowledged);
         for member in &mut self.group.members {
             member.is_favorite = member.is_preferred;
@@ -104,7 +113,7 @@ impl Servers {
                     self.acknowledged += 1;
                     member.offset = Some(self.acknowledged);
                 }
-                Role::Replica { .. } => member.offset = Some(copied),
+                REPLICA => member.offset = Some(copied),
                 _ => {}
             }
         }
@@ -123,6 +132,9 @@ impl Simulation for Servers {
     fn perform(&mut self, _: Moment, command: &Command) -> Result<(), CommandFault> {
         match command {
             Command::Server(pod, Order::Prefer) => self.member(pod).is_preferred = true,
+            Command::Server(pod, Order::Fence(_)) if self.member(pod).role != Role::Master => {
+                self.member(pod).is_excluded = true;
+            }
             Command::Server(pod, Order::Fence(until)) => {
                 self.member(pod).fenced_until = Some(*until);
             }
@@ -143,6 +155,13 @@ impl Simulation for Servers {
                     .claim
                     .as_ref()
                     .is_some_and(|own| own.uid == claim.uid);
+                if let Some(change) = self.after_deletion {
+                    change(self);
+                }
+            }
+            Command::Evict(pod, _) if self.member(pod).eviction_refusal.is_some() => {
+                let (object, why) = (pod.clone(), "the budget allows no eviction".to_owned());
+                return Err(CommandFault::Declined(Unanswered { object, why }));
             }
             Command::Evict(pod, uid) if self.member(pod).uid.as_ref() == Some(uid) => {
                 let member = self.member(pod);

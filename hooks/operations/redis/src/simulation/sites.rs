@@ -45,6 +45,7 @@ struct Sites {
     monitoring: BTreeSet<String>,
     /// Whether standbys receive nothing.
     is_stalled: bool,
+    agent: crate::standby::agent::State,
     breach: Option<String>,
 }
 
@@ -91,6 +92,7 @@ impl Sites {
             members,
             monitoring: BTreeSet::new(),
             is_stalled: false,
+            agent: crate::standby::agent::State::default(),
             breach: None,
         }
     }
@@ -161,11 +163,15 @@ impl Simulation for Sites {
                 .map(|text| Answer::Redis(redis::Answer::Information(Information::of(&text)))),
             Query::Kubernetes(kubernetes::Query::ConfigMap { name }) => {
                 let file = serde_json::json!({"values": {"replication": {"role": self.applied}}});
-                let data = [
-                    ("desired.json".to_owned(), file.to_string()),
-                    ("revision".to_owned(), "5".to_owned()),
-                ]
-                .into();
+                let file = file.to_string();
+                let applied = [
+                    ("desired.json", Some(file.as_str())),
+                    ("revision", Some("5")),
+                ];
+                let entries = applied.into_iter().chain(self.agent.entries());
+                let data = entries
+                    .filter_map(|(key, text)| Some((key.to_owned(), text?.to_owned())))
+                    .collect();
                 let map = ConfigMap {
                     name: name.clone(),
                     version: "1".to_owned(),
@@ -357,6 +363,14 @@ fn diverged_data_is_replaced_only_when_confirmed() {
         sites.run(wanted(Standby, true), Run::After).1.writable(),
         [REMOTE]
     );
+}
+
+#[test]
+fn a_confirmation_that_was_used_does_not_cover_another_primary() {
+    let mut sites =
+        Sites::new(Primary).with(REMOTE, |one| (one.master, one.history) = (None, "second"));
+    sites.agent.is_confirmation_used = true;
+    sites.assert_refuses(&wanted(Standby, true), "in a second upgrade");
 }
 
 #[test]

@@ -50,7 +50,7 @@ pub(super) fn assess(site: &Site, seen: &Observation) -> Result<Verdict<Command>
     check_peer(site, peer, &members)?;
     let is_switchover = last.is_master() && !peer.is_master() && peer.has_same_history(last);
     if !is_switchover {
-        check_overwrite(site, peer, &changing)?;
+        check_overwrite(site, peer, &changing, seen)?;
     }
     let target = seen
         .memory
@@ -237,7 +237,12 @@ fn check_capacity(site: &Site, peer: Status<'_>, master: Status<'_>) -> Result<(
 }
 
 /// Refuses to replace data that the new primary does not have.
-fn check_overwrite(site: &Site, peer: Status<'_>, changing: &[Member<'_>]) -> Result<(), Problem> {
+fn check_overwrite(
+    site: &Site,
+    peer: Status<'_>,
+    changing: &[Member<'_>],
+    seen: &Observation,
+) -> Result<(), Problem> {
     let primary = site.primary();
     if peer.is_standby() && changing.iter().any(|(_, one)| one.is_master()) {
         let why = format!("{primary} is a standby that has not synced with this release");
@@ -250,8 +255,16 @@ fn check_overwrite(site: &Site, peer: Status<'_>, changing: &[Member<'_>]) -> Re
     let losing = changing
         .iter()
         .rfind(|(_, one)| one.keys() > 0 && !peer.includes(*one));
+    // The field confirms one sync. Left on, it does not cover another primary.
+    let is_set = site.replication.discard_local_data;
+    let is_confirmed = is_set && !site.agent(View::new(seen)).is_confirmation_used;
+    let again = if is_set {
+        "false, and in a second upgrade to "
+    } else {
+        ""
+    };
     match losing {
-        Some((server, one)) if !site.replication.discard_local_data => Err(problem(
+        Some((server, one)) if !is_confirmed => Err(problem(
             "replication.discardLocalData",
             format!(
                 "pod {} may have writes that {primary} lacks; its {} keys would be replaced by \
@@ -260,7 +273,9 @@ fn check_overwrite(site: &Site, peer: Status<'_>, changing: &[Member<'_>]) -> Re
                 one.keys(),
                 peer.keys()
             ),
-            "check the address, save what you need, then set replication.discardLocalData to true",
+            &format!(
+                "check the address, save what you need, then set replication.discardLocalData to {again}true"
+            ),
         )),
         _ => Ok(()),
     }

@@ -2,6 +2,7 @@
 
 use midships_client_redis::role::{ANNOUNCED_IP, MIN_REPLICAS};
 use midships_client_redis::{self as redis, Information, Request};
+use midships_operations_workloads::discard::{self, Extent, Lineage};
 
 use crate::query::Observation;
 use crate::vocabulary::{Answer, Query};
@@ -102,12 +103,27 @@ impl<'a> Status<'a> {
 
     /// Whether it has every write that the other server has.
     pub fn includes(self, other: Self) -> bool {
-        if self.has_same_history(other) {
-            return self.offset() >= other.offset();
-        }
-        // A promoted server remembers its previous history and where that ended.
-        self.0.text("master_replid2") == other.0.text("master_replid")
-            && self.0.value("second_repl_offset") > Some(other.offset())
+        // A server that has loaded its data from disk may have keys at offset 0.
+        let extent =
+            |status: Self| Extent::new(0, status.offset().unsigned_abs().saturating_add(1));
+        discard::check(extent(other), extent(self), lineage(other.0, self.0)).is_ok()
+    }
+}
+
+/// How the data of a server relates to that of `holder`, according to the `INFO replication` of both.
+#[must_use]
+pub fn lineage(server: &Information, holder: &Information) -> Lineage {
+    let (server, holder) = (Status(server), Status(holder));
+    if holder.has_same_history(server) {
+        return Lineage::Shared;
+    }
+    // A promoted server remembers its previous history and where that ended.
+    if holder.0.text("master_replid2") != server.0.text("master_replid") {
+        Lineage::Unknown
+    } else if holder.0.value("second_repl_offset") > Some(server.offset()) {
+        Lineage::Shared
+    } else {
+        Lineage::Diverged
     }
 }
 

@@ -6,6 +6,7 @@ use midships_client_kubernetes::StatefulSet;
 use midships_client_rocketmq::Request;
 
 use crate::desired::{Broker, Desired};
+use crate::losses::{replica_ahead, replica_queries};
 use crate::metadata::DRAINED_MARK;
 use crate::steps::{Cleanup, RocketmqStep};
 use crate::survey::{Planned, steps_or};
@@ -21,13 +22,21 @@ fn leftovers<'a>(desired: &Desired, sets: &'a [StatefulSet]) -> Vec<(&'a Statefu
         .collect()
 }
 
+/// The master of a removed replica's group, where roles are fixed.
+fn remaining_master<'a>(desired: &'a Desired, replica: &Broker) -> Option<&'a Broker> {
+    desired.masters().find(|master| master.name == replica.name)
+}
+
 pub(super) fn queries(desired: &Desired, view: View<'_>) -> Vec<Query> {
     let mut wanted = vec![ask_stateful_sets(&desired.full_name)];
     for (_, broker) in leftovers(
         desired,
         view.stateful_sets(&desired.full_name).unwrap_or_default(),
     ) {
-        wanted.extend(ask_log_end(&broker, view));
+        wanted.extend(match remaining_master(desired, &broker) {
+            Some(master) => replica_queries(&broker, master, view),
+            None => ask_log_end(&broker, view),
+        });
         wanted.push(Query::rocketmq(
             &broker.address,
             Request::SubscriptionGroups,
@@ -42,6 +51,10 @@ pub(super) fn plan(desired: &Desired, view: View<'_>) -> Planned {
         view.settings(&broker.address)
             .is_ok_and(|settings| settings.id() == Some(0))
     };
+    let is_ahead = |broker: &Broker| {
+        remaining_master(desired, broker)
+            .is_some_and(|master| matches!(replica_ahead(broker, master, view), Ok(Some(_))))
+    };
     let is_cleared = |broker: &Broker| match found
         .iter()
         .find(|(_, other)| other.name == broker.name && is_master(other))
@@ -54,7 +67,7 @@ pub(super) fn plan(desired: &Desired, view: View<'_>) -> Planned {
                     .is_ok_and(|groups| groups.contains_key(DRAINED_MARK))
         }
         None => {
-            desired.brokers.iter().any(|kept| kept.name == broker.name)
+            (desired.brokers.iter().any(|kept| kept.name == broker.name) && !is_ahead(broker))
                 || desired.drain.discard_unread
                 || view.log_end(&broker.address) == Ok(0)
         }

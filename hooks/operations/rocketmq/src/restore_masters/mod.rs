@@ -9,7 +9,8 @@ pub mod vocabulary;
 
 use midships_client_kubernetes::inventory::Inventory;
 use midships_engine::remedy::Remedy::Reapply;
-use midships_engine::step::{Limits, Operation, Planning, Problem};
+use midships_engine::step::{Limits, Operation, Planning, Problem, Unanswered};
+use midships_operations_workloads::discard::{self, Extent, Lineage};
 
 use self::steps::RestoreStep;
 use self::vocabulary::{Facts, Observation, Query, Source, Unready};
@@ -146,40 +147,10 @@ impl RestoreMasters {
                 ])
                 .collect());
         }
-        let mut sources = Vec::new();
-        for replica in replicas() {
-            let unavailable = |why: String| {
-                Problem::new(
-                    format!("broker {}", master.pod),
-                    format!(
-                        "it lost its volume, and replica {}, which may have the most messages, does not respond: {why}",
-                        replica.pod
-                    ),
-                    format!(
-                        "fix that replica, or delete its PVC and pod if its volume is lost too, then {Reapply}. To give up the \
-                         group's messages, upgrade with `brokers.discardUnreadMessages: true`"
-                    ),
-                )
-            };
-            let log_end = facts
-                .log_end(replica)
-                .map_err(|unanswered| unavailable(unanswered.why))?;
-            let parts = facts
-                .parts(replica)
-                .map_err(|unanswered| unavailable(unanswered.why))?;
-            // A replica that joined later lacks the older commit log files.
-            sources.push((log_end, parts.len(), replica));
-        }
-        let Some((log_end, _, replica)) = sources
-            .into_iter()
-            .max_by_key(|(log_end, parts, _)| (*log_end, *parts))
-        else {
+        let Some(source) = self.source(master, facts)? else {
             return Ok(Vec::new());
         };
-        let source = Source {
-            replica: replica.clone(),
-            log_end,
-        };
+        let log_end = source.log_end;
         Ok(vec![
             RestoreStep::StoreCopied {
                 master: master.clone(),
@@ -187,6 +158,72 @@ impl RestoreMasters {
             },
             started(log_end),
         ])
+    }
+
+    /// The replica that holds everything that any replica can serve.
+    fn source(&self, master: &Broker, facts: Facts<'_>) -> Result<Option<Source>, Problem> {
+        let refusal = |why: String, remedy: String| {
+            Problem::new(
+                format!("broker {}", master.pod),
+                format!("it lost its volume, and {why}"),
+                format!(
+                    "{remedy}, then {Reapply}. To give up the group's messages, upgrade with `brokers.discardUnreadMessages: true`"
+                ),
+            )
+        };
+        let mut candidates = Vec::new();
+        for replica in replicas(master, &self.desired) {
+            let unavailable = |unanswered: Unanswered| {
+                refusal(
+                    format!(
+                        "replica {}, which may have the most messages, does not respond: {}",
+                        replica.pod, unanswered.why
+                    ),
+                    "fix that replica, or delete its PVC and pod if its volume is lost too"
+                        .to_owned(),
+                )
+            };
+            let log_end = facts.log_end(replica).map_err(unavailable)?;
+            // A replica that joined later lacks the older commit log files.
+            candidates.push((
+                log_end,
+                facts.parts(replica).map_err(unavailable)?.len(),
+                replica,
+            ));
+        }
+        let intact = candidates
+            .iter()
+            .filter(|(_, _, replica)| facts.unreadable(replica).is_none());
+        let best = intact.max_by_key(|(log_end, parts, _)| (*log_end, *parts));
+        let held = Extent::new(0, best.map_or(0, |(log_end, ..)| log_end.unsigned_abs()));
+        for (log_end, _, replica) in &candidates {
+            let bytes = facts.unreadable(replica).unwrap_or(0);
+            // Even a replica that can serve nothing shows that the group had messages.
+            let served = Extent::new(
+                0,
+                log_end
+                    .unsigned_abs()
+                    .saturating_sub(bytes)
+                    .max(bytes.min(1)),
+            );
+            if discard::check(served, held, Lineage::Shared).is_err() {
+                return Err(refusal(
+                    format!(
+                        "replica {} cannot read the last {bytes} bytes of its commit log: it has diverged from the master, or holds a \
+                         partial message",
+                        replica.pod
+                    ),
+                    format!(
+                        "to restore the messages before those bytes and lose the rest, run `kubectl delete pod {}`",
+                        replica.pod
+                    ),
+                ));
+            }
+        }
+        Ok(best.map(|(log_end, _, replica)| Source {
+            replica: (*replica).clone(),
+            log_end: *log_end,
+        }))
     }
 }
 

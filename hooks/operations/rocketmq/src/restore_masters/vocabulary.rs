@@ -48,6 +48,14 @@ pub enum Answer {
     Parts(BTreeSet<String>),
     /// To [`Query::UnsyncedTopics`], each with its number of queues.
     Topics(BTreeMap<String, u32>),
+    /// To [`Query::LogEnd`], from a broker that cannot read the end of its own log: it has diverged from its master, or the transfer
+    /// broke off within a message.
+    Unreadable {
+        /// Where its commit log ends.
+        log_end: i64,
+        /// How many bytes before that it cannot serve.
+        bytes: u64,
+    },
 }
 
 /// A master that is not ready.
@@ -126,12 +134,20 @@ impl<'a> Facts<'a> {
 
     pub fn log_end(self, broker: &Broker) -> Result<i64, Unanswered> {
         self.read(&Query::LogEnd(broker.clone()), |answer| {
-            if let Answer::LogEnd(end) = answer {
+            if let Answer::LogEnd(end) | Answer::Unreadable { log_end: end, .. } = answer {
                 Some(*end)
             } else {
                 None
             }
         })
+    }
+
+    /// How many bytes at the end of its log a broker cannot serve, if any.
+    pub fn unreadable(self, broker: &Broker) -> Option<u64> {
+        match self.0.answer(&Query::LogEnd(broker.clone()))? {
+            Ok(Answer::Unreadable { bytes, .. }) => Some(*bytes),
+            _ => None,
+        }
     }
 
     pub fn is_empty(self, broker: &Broker) -> Result<bool, Unanswered> {

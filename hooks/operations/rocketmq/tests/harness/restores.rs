@@ -43,6 +43,8 @@ struct Group {
     stores: BTreeMap<String, Store>,
     staged: Option<(Source, BTreeSet<String>)>,
     down: Option<&'static str>,
+    /// A replica that cannot serve this many bytes at the end of its log.
+    diverged: Option<(&'static str, u64)>,
     /// What the master must start with, and the replicas must keep. Absent if the messages are given up.
     precious: Option<(Store, Store)>,
 }
@@ -114,7 +116,12 @@ impl Simulation for Group {
                 pod: MASTER.to_owned(),
                 has_new_volume: true,
             }))),
-            Query::LogEnd(broker) => Answer::LogEnd(self.store(broker)?.log_end),
+            Query::LogEnd(broker) => match (self.store(broker)?.log_end, self.diverged) {
+                (log_end, Some((pod, bytes))) if pod == broker.pod => {
+                    Answer::Unreadable { log_end, bytes }
+                }
+                (log_end, _) => Answer::LogEnd(log_end),
+            },
             Query::IsEmpty(_) => Answer::IsEmpty(is_empty),
             Query::Parts(broker) => Answer::Parts(self.store(broker)?.parts.clone()),
             Query::Staged(_, source) => Answer::Parts(self.staged(source)),
@@ -263,6 +270,30 @@ fn nothing_is_restored_while_a_replica_that_may_be_ahead_is_down() {
         Outcome::Done { changed: false },
         "an upgrade may be what the replica needs"
     );
+}
+
+#[test]
+fn a_diverged_replica_is_never_the_source_and_is_passed_over_only_if_another_has_all_that_it_serves()
+ {
+    let restore = |bytes| {
+        let start = Group {
+            diverged: Some((AHEAD, bytes)),
+            precious: None,
+            ..Group::lost()
+        };
+        run(start, &RestoreMasters::patiently(desired(false)))
+    };
+    let (outcome, end) = restore(199);
+    assert!(
+        outcome.problem().is_some_and(
+            |problem| problem.why.contains("diverged") && problem.remedy.contains(AHEAD)
+        ),
+        "{outcome}"
+    );
+    assert!(!end.stores.contains_key(MASTER));
+    let (_, end) = restore(200);
+    assert_eq!(end.stores[MASTER], end.stores[BEHIND]);
+    assert_eq!(end.stores[AHEAD], Group::lost().stores[AHEAD]);
 }
 
 #[test]

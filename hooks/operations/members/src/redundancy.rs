@@ -1,0 +1,219 @@
+//! Decides whether the rest of a group holds everything that is on one member's volume.
+
+use midships_client_kubernetes::inventory::CREATED_TOGETHER;
+use midships_engine::step::Moment;
+use midships_operations_workloads::discard::{self, Extent, Lineage, Risk};
+
+use crate::group::{Group, Kind, Member, Role};
+
+/// How long a new replica may need for its initial copy.
+const INITIAL_COPY: Moment = 3_600_000;
+
+/// Why a volume must not be discarded.
+#[derive(Clone, Debug)]
+pub(crate) struct Objection {
+    pub why: String,
+    /// The way out that loses nothing.
+    pub remedy: String,
+    /// Whether the user may accept the loss instead.
+    pub is_acceptable: bool,
+}
+
+impl Objection {
+    pub fn new(why: impl Into<String>, remedy: impl Into<String>) -> Self {
+        Self {
+            why: why.into(),
+            remedy: remedy.into(),
+            is_acceptable: false,
+        }
+    }
+
+    fn acceptable_if(mut self, is_acceptable: bool) -> Self {
+        self.is_acceptable = is_acceptable;
+        self
+    }
+}
+
+const START_OTHERS: &str = "get the other pods ready first; `doctor` shows why they are not";
+
+/// Checks that a member's data and vote are dispensable. A master passes if a replica could take its place or refill it.
+pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), Objection> {
+    let (name, size) = (&group.name, group.members.len());
+    let serving = || group.others(member).filter(|other| other.is_durable());
+    if size == 1 {
+        return Err(Objection::new(
+            "it holds the only copy of its data",
+            "add a replica first, or keep this volume",
+        )
+        .acceptable_if(!member.is_ready));
+    }
+    let ready = serving().count();
+    match group.kind {
+        // Pods that are only down may return with the majority.
+        Kind::Voters if ready * 2 <= size => Err(Objection::new(
+            format!("{name} would lose their quorum: {ready} of {size} would remain"),
+            if size == 2 {
+                "scale out to three first"
+            } else {
+                START_OTHERS
+            },
+        )
+        .acceptable_if(member.is_unschedulable)),
+        Kind::Voters => check_queues(member),
+        Kind::Peers => match serving().max_by_key(|other| other.extent().end) {
+            None => Err(Objection::new(
+                format!("none of the other pods of {name} is ready, so no other copy is known"),
+                START_OTHERS,
+            )
+            .acceptable_if(member.is_unschedulable)),
+            // A standby server without a link cannot get its data back from the primary.
+            Some(peer) if member.role == (Role::Replica { is_in_sync: false }) => {
+                compare(member, peer, "restore its replication first")
+            }
+            Some(_) => Ok(()),
+        },
+        _ => match group.master() {
+            Ok(master) if master.pod == member.pod => check_master(group, member),
+            Ok(master) => check_replica(group, member, master),
+            Err(why) => check_without_master(group, member, &why, now),
+        },
+    }
+}
+
+fn check_queues(member: &Member) -> Result<(), Objection> {
+    let [first, ..] = &member.sole_copies[..] else {
+        return Ok(());
+    };
+    Err(Objection::new(
+        format!(
+            "{} queues would lose their only copy or their quorum, such as {first}",
+            member.sole_copies.len()
+        ),
+        "consume and delete its classic queues, and start or add replicas of the others",
+    )
+    .acceptable_if(!member.is_ready))
+}
+
+fn compare(member: &Member, holder: &Member, remedy: &str) -> Result<(), Objection> {
+    discard::check(member.extent(), holder.extent(), member.lineage)
+        .map_err(|risk| Objection::new(risk.against(&holder.pod), remedy).acceptable_if(true))
+}
+
+fn check_master(group: &Group, master: &Member) -> Result<(), Objection> {
+    let successor = group
+        .successor()
+        .map_err(|why| Objection::new(why, START_OTHERS))?;
+    // The restore needs a response from every replica, and copies the most advanced one.
+    for replica in group.others(master).filter(|_| group.kind == Kind::Fixed) {
+        if replica.offset.is_none() {
+            return Err(Objection::new(
+                format!("replica {} does not respond", replica.pod),
+                START_OTHERS,
+            ));
+        }
+        if replica.lineage == Lineage::Diverged {
+            return Err(Objection::new(
+                format!(
+                    "replica {} has diverged from it, so it cannot refill it",
+                    replica.pod
+                ),
+                "rebuild that replica first",
+            ));
+        }
+    }
+    // Writes stop until the successor has caught up, so its present end does not matter.
+    let caught_up = Extent::new(successor.log_start, u64::MAX);
+    discard::check(master.extent(), caught_up, successor.lineage).map_err(|risk| {
+        let remedy = match risk {
+            Risk::Older => "wait until the older data has expired",
+            _ => "run the rebuild again when no pod is restarting",
+        };
+        Objection::new(risk.against(&successor.pod), remedy).acceptable_if(risk == Risk::Older)
+    })
+}
+
+fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), Objection> {
+    if !master.is_durable() {
+        return Err(Objection::new(
+            format!(
+                "the master {} is not ready or is losing its PVC, so this pod may hold the only copy",
+                master.pod
+            ),
+            "repair or rebuild the master first",
+        ));
+    }
+    if member.offset.is_some() {
+        let is_prefix = group.kind == Kind::Fixed && member.lineage == Lineage::Shared;
+        let remedy = if is_prefix {
+            "to keep that data, rebuild the master instead, before it accepts more writes"
+        } else {
+            "copy what you need from this pod first"
+        };
+        return compare(member, master, remedy);
+    }
+    // Only a restart takes data from a master. An elected one defines the group's data, and a returning member is reset to it.
+    let has_restarted = master.ready_since > member.down_since && member.down_since.is_some();
+    if has_restarted && (group.kind == Kind::Fixed || master.extent().end == 0) {
+        return Err(Objection::new(
+            format!(
+                "it does not respond, and the master {} has restarted since it went down, so it may have data that the master has lost",
+                master.pod
+            ),
+            "get this pod running, so that the two can be compared",
+        )
+        .acceptable_if(true));
+    }
+    Ok(())
+}
+
+fn check_without_master(
+    group: &Group,
+    member: &Member,
+    why: &str,
+    now: Moment,
+) -> Result<(), Objection> {
+    let responding = || {
+        group
+            .others(member)
+            .filter(|other| other.offset.is_some() && !other.is_claim_deleted)
+    };
+    let is_usable = |other: &Member| other.lineage != Lineage::Diverged;
+    if let Some(replica) = responding()
+        .next()
+        .filter(|_| group.kind == Kind::Fixed && !responding().any(is_usable))
+    {
+        return Err(Objection::new(
+            format!(
+                "{why}, and replica {} cannot read the end of its own log, so it cannot refill this pod",
+                replica.pod
+            ),
+            format!(
+                "repair the master, or restart the replica with `kubectl delete pod {}`, which drops that end",
+                replica.pod
+            ),
+        ));
+    }
+    let is_complete = |other: &Member| {
+        let created = other.volume_created;
+        is_usable(other)
+            && other.log_start == 0
+            && (created <= member.volume_created + CREATED_TOGETHER || created + INITIAL_COPY < now)
+    };
+    if member.is_mirrored
+        && responding().count() == group.members.len() - 1
+        && responding().any(is_complete)
+    {
+        return Ok(());
+    }
+    let has_survivor = responding().next().is_some();
+    let remedy = match (has_survivor, member.is_ready) {
+        (_, true) => "repair or rebuild the master first",
+        (true, false) => "get this pod running again, or wait for a failover if the group has one",
+        (false, false) => START_OTHERS,
+    };
+    Err(Objection::new(
+        format!("{why}, so this pod may hold the newest data, which no replica received"),
+        remedy,
+    )
+    .acceptable_if(!member.is_ready && (has_survivor || member.is_unschedulable)))
+}

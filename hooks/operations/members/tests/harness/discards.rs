@@ -1,0 +1,252 @@
+//! When a rebuild may discard a volume, and what it leaves when it cannot finish.
+
+use std::sync::{Arc, Mutex};
+
+use midships_engine::report::Outcome;
+use midships_engine::runner;
+use midships_engine::simulation::{Ground, SimulatedWorld};
+use midships_engine::step::{Planning, Problem};
+use midships_operations_members::{Kind, Lineage, Member, MemberOperation, Request, Role};
+
+use crate::cases::{discard, once};
+use crate::simulator::Servers;
+
+type Change = fn(&mut Servers);
+
+fn down(member: &mut Member) {
+    (
+        member.is_ready,
+        member.role,
+        member.offset,
+        member.down_since,
+    ) = (false, Role::Unknown, None, Some(5));
+}
+
+fn ahead(member: &mut Member) {
+    (member.role, member.offset) = (Role::Replica { is_in_sync: false }, Some(1000));
+}
+
+fn request(pods: &[&str], accepts_loss: bool) -> Request {
+    let claims = pods
+        .iter()
+        .map(|pod| ((*pod).to_owned(), "old".to_owned()))
+        .collect();
+    Request::DiscardAll {
+        claims,
+        accepts_loss,
+    }
+}
+
+/// The refusal of a request, from one observation.
+fn refusal(request: Request, start: Servers, open_plan: Option<Problem>) -> Option<Problem> {
+    let operation =
+        MemberOperation::new(request, vec![start.group.clone()], "job").during(open_plan);
+    let ground = Arc::new(Mutex::new(Ground::new(start)));
+    match runner::plan_once(&mut SimulatedWorld::new(&ground, "run"), &operation).unwrap() {
+        Planning::Steps(_) => None,
+        Planning::Refused(problem)
+        | Planning::Wait {
+            otherwise: problem, ..
+        } => Some(problem),
+        other => panic!("{other:?}"),
+    }
+}
+
+fn servers(kind: Kind, size: usize, change: Change) -> Servers {
+    let mut servers = Servers::new(kind, size);
+    change(&mut servers);
+    servers
+}
+
+#[test]
+fn data_that_no_other_member_provably_holds_is_discarded_only_with_consent() {
+    let cases: [(Kind, &str, Change, &str); 10] = [
+        (Kind::Fixed, "b", |it| ahead(it.member("b")), "bytes ahead"),
+        (
+            Kind::Monitored,
+            "b",
+            |it| ahead(it.member("b")),
+            "bytes ahead",
+        ),
+        (Kind::Peers, "b", |it| ahead(it.member("b")), "bytes ahead"),
+        (
+            Kind::Fixed,
+            "b",
+            |it| it.member("b").lineage = Lineage::Diverged,
+            "diverged",
+        ),
+        (
+            Kind::Coordinated,
+            "b",
+            |it| it.member("b").lineage = Lineage::Unknown,
+            "nothing proves",
+        ),
+        (
+            Kind::Fixed,
+            "a",
+            |it| it.member("b").log_start = 1,
+            "older data",
+        ),
+        (Kind::Fixed, "a", |it| down(it.member("a")), "newest data"),
+        (
+            Kind::Coordinated,
+            "a",
+            |it| down(it.member("a")),
+            "newest data",
+        ),
+        (
+            Kind::Fixed,
+            "b",
+            |it| {
+                down(it.member("b"));
+                it.member("a").ready_since = Some(6);
+            },
+            "has restarted",
+        ),
+        (
+            Kind::Fixed,
+            "a",
+            |it| {
+                down(it.member("a"));
+                (it.member("a").is_mirrored, it.member("b").log_start) = (true, 1);
+            },
+            "newest data",
+        ),
+    ];
+    for (kind, pod, change, expected) in cases {
+        let problem = refusal(discard(pod), servers(kind, 2, change), None).expect(expected);
+        assert!(
+            problem.why.contains(expected) && problem.remedy.contains("--accept-data-loss"),
+            "{problem:?}"
+        );
+        assert_eq!(
+            refusal(request(&[pod], true), servers(kind, 2, change), None),
+            None,
+            "{expected}"
+        );
+    }
+}
+
+#[test]
+fn consent_does_not_override_what_waiting_or_another_rebuild_would_solve() {
+    let cases: [(Kind, usize, &str, Change, &str); 8] = [
+        (Kind::Fixed, 1, "a", |_| {}, "only copy"),
+        (
+            Kind::Fixed,
+            2,
+            "a",
+            |it| it.member("b").lineage = Lineage::Diverged,
+            "diverged",
+        ),
+        (
+            Kind::Fixed,
+            3,
+            "a",
+            |it| down(it.member("c")),
+            "does not respond",
+        ),
+        (
+            Kind::Fixed,
+            2,
+            "a",
+            |it| it.group.members.iter_mut().for_each(down),
+            "newest data",
+        ),
+        (
+            Kind::Elected,
+            2,
+            "a",
+            |it| it.member("b").is_claim_deleted = true,
+            "no ready replica",
+        ),
+        (
+            Kind::Monitored,
+            2,
+            "b",
+            |it| it.member("a").is_claim_deleted = true,
+            "only copy",
+        ),
+        (
+            Kind::Monitored,
+            2,
+            "b",
+            |it| it.member("b").unreachable_node = Some("node".to_owned()),
+            "unreachable",
+        ),
+        (
+            Kind::Monitored,
+            3,
+            "a",
+            |it| it.member("a").eviction_refusal = Some("budget".to_owned()),
+            "budget",
+        ),
+    ];
+    for (kind, size, pod, change, expected) in cases {
+        let problem =
+            refusal(request(&[pod], true), servers(kind, size, change), None).expect(expected);
+        assert!(
+            problem.why.contains(expected) && !problem.remedy.contains("--accept-data-loss"),
+            "{problem:?}"
+        );
+    }
+}
+
+#[test]
+fn members_that_are_down_are_rebuilt_together_and_also_under_an_open_plan() {
+    let plan = || Some(Problem::new("operation", "it is unfinished", "wait"));
+    let lost = || {
+        servers(Kind::Fixed, 3, |it| {
+            it.group.members[1..].iter_mut().for_each(down);
+        })
+    };
+    assert_eq!(refusal(request(&["b", "c"], false), lost(), plan()), None);
+    assert_eq!(
+        refusal(discard("b"), Servers::new(Kind::Fixed, 3), plan()),
+        plan()
+    );
+    assert!(
+        refusal(
+            request(&["b", "c"], false),
+            Servers::new(Kind::Fixed, 3),
+            None
+        )
+        .is_some()
+    );
+    let mirrored = servers(Kind::Fixed, 2, |it| {
+        down(it.member("a"));
+        it.member("a").is_mirrored = true;
+    });
+    assert_eq!(refusal(discard("a"), mirrored, None), None);
+}
+
+#[test]
+fn a_failure_after_planning_keeps_the_volume_and_reopens_the_master() {
+    let failures: [Change; 2] = [
+        |it| it.member("a").eviction_refusal = Some("budget".to_owned()),
+        |it| it.member("b").lineage = Lineage::Diverged,
+    ];
+    for failure in failures {
+        let mut start = Servers::new(Kind::Fixed, 2);
+        start.after_planning = Some(failure);
+        let (outcome, mut end) = once(&discard("a"), start);
+        assert!(!matches!(outcome, Outcome::Done { .. }), "{outcome}");
+        let master = end.member("a");
+        assert!(
+            !master.is_claim_deleted
+                && master.fenced_until.is_none()
+                && master.uid.as_deref() == Some("old"),
+            "{master:?}"
+        );
+    }
+}
+
+#[test]
+fn a_replica_that_outlives_the_deletion_of_its_pvc_is_never_promoted() {
+    let mut start = Servers::new(Kind::Monitored, 2);
+    start.after_deletion = Some(|it| it.member("b").eviction_refusal = Some("budget".to_owned()));
+    let (_, mut end) = once(&discard("b"), start);
+    assert!(end.member("b").is_claim_deleted && end.member("b").is_excluded);
+    for to in [None, Some("b".to_owned())] {
+        assert!(refusal(Request::Switchover(to), end.clone(), None).is_some());
+    }
+}
