@@ -1,12 +1,17 @@
 //! Starts the Jobs that a user asks for, with that user's permissions. Each is the release's post-upgrade Job with more arguments.
 
+use std::collections::BTreeSet;
+
 use jiff::Timestamp;
 use k8s_openapi::api::batch::v1::Job;
-use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
 use kube::{Resource, ResourceExt};
-use midships_client_kubernetes::Client;
 use midships_client_kubernetes::dynamic::Kind;
 use midships_client_kubernetes::objects::RESTART_ANNOTATION;
+use midships_client_kubernetes::{Client, Store};
+use midships_engine::journal::Journal;
+use midships_engine::step::Problem;
+use midships_engine::world::Stored;
 use midships_model::desired::Desired;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -14,12 +19,17 @@ use serde_json::{Value, json};
 
 use crate::api::{Api, Place, Refusal, Result};
 use crate::details::{
-    component_of, desired_of, has_current_hook, maps_of, pods_of, says_stopped, standing,
+    component_of, desired_of, has_current_hook, has_hook_since, maps_of, pods_of, says_stopped,
+    standing,
 };
 use crate::families;
 
 /// The prefix of the journal keys under which switchovers and rebuilds record their plans.
 pub const ACTION_JOURNAL: &str = "actions.";
+/// The prefix of the names of the operations that perform rolling restarts.
+pub const RESTARTS: &str = "restart_";
+/// The lease key with the creation time of the last pre-upgrade Job.
+pub const UPGRADE_STARTED: &str = "upgradeStartedMilliseconds";
 const FLAG: &str = "--action=";
 /// The annotation by which `kubectl rollout restart` restarts a Deployment.
 const RESTARTED: &str = "kubectl.kubernetes.io/restartedAt";
@@ -41,6 +51,32 @@ pub enum Action {
     Rebuild,
 }
 
+/// The refusal of an action while another operation is unfinished, since that may depend on where the masters are. Operations whose
+/// names start with `own` do not count.
+#[must_use]
+pub fn open_plan(journal: &Stored, own: Option<&str>) -> Option<Problem> {
+    let journal = match Journal::verify(journal) {
+        Ok(journal) => journal,
+        Err(error) => {
+            return Some(Problem::new(
+                "journal",
+                error,
+                "run `reconcile` first, which says how to repair it",
+            ));
+        }
+    };
+    let operation = &journal.open()?.plan.operation;
+    let is_harmless =
+        operation == "rebalance_leaders" || own.is_some_and(|own| operation.starts_with(own));
+    (!is_harmless).then(|| {
+        Problem::new(
+            format!("operation {operation}"),
+            "it is unfinished",
+            "wait for its Job, or run `reconcile` first",
+        )
+    })
+}
+
 /// Starts an action, and returns the name of its Job.
 ///
 /// # Errors
@@ -50,6 +86,29 @@ pub async fn start(
     place: &Place,
     action: Action,
     pod: Option<&str>,
+) -> Result<String> {
+    launch(api, place, action, pod.as_slice(), false).await
+}
+
+/// Starts one rebuild for several pods. With `accepts_loss`, it may discard data that only they hold.
+///
+/// # Errors
+/// As [`start`].
+pub async fn start_rebuild(
+    api: &impl Api,
+    place: &Place,
+    pods: &[&str],
+    accepts_loss: bool,
+) -> Result<String> {
+    launch(api, place, Action::Rebuild, pods, accepts_loss).await
+}
+
+async fn launch(
+    api: &impl Api,
+    place: &Place,
+    action: Action,
+    names: &[&str],
+    accepts_loss: bool,
 ) -> Result<String> {
     let client = api
         .client(&place.namespace)
@@ -67,13 +126,23 @@ pub async fn start(
             "this action needs the chart and the hook image of version 0.3.0 or later; upgrade the release first",
         ));
     }
+    let takes_turns = has_hook_since(&release, 4);
+    if (names.len() > 1 || accepts_loss) && !takes_turns {
+        return Err(Refusal::conflict(
+            "several pods and --accept-data-loss need the chart and the hook image of version 0.4.0 or later; upgrade the release first",
+        ));
+    }
     pods.retain(|pod| component_of(&pod.metadata).as_deref() != Some("hook"));
-    let target = pod.map(|name| find(&pods, place, name)).transpose()?;
-    let (mut arguments, mut rules) = (
-        Vec::from_iter(target.map(|pod| format!("--pod={}", pod.name_any()))),
+    let targets = names
+        .iter()
+        .map(|name| find(&pods, place, name).map(ResourceExt::name_any))
+        .collect::<Result<BTreeSet<_>>>()?;
+    require_no_upgrade(&client, place).await?;
+    let (mut arguments, mut rules): (Vec<_>, _) = (
+        targets.iter().map(|pod| format!("--pod={pod}")).collect(),
         None,
     );
-    match (action, target) {
+    match (action, targets.first()) {
         (Action::Reconcile | Action::Rebalance, Some(_)) => {
             return Err(Refusal::conflict(
                 "pod: this action applies to the whole release; omit it",
@@ -93,31 +162,30 @@ pub async fn start(
             arguments.extend(has_current_hook(&release).then(|| format!("{FLAG}reconcile")));
         }
         (Action::Restart, _) => {
-            request_restart(
-                &client,
-                &release,
-                target.map_or(&pods, std::slice::from_ref),
-            )
-            .await?;
-            arguments.clear();
+            require_no_plan(&client, place).await?;
+            pods.retain(|pod| targets.is_empty() || targets.contains(&pod.name_any()));
+            request_restart(&client, &release, &pods).await?;
+            arguments = Vec::from_iter(takes_turns.then(|| format!("{FLAG}restart")));
         }
         (Action::Switchover, _) => arguments.push(format!("{FLAG}switchover")),
         (Action::Rebalance, _) => arguments.push(format!("{FLAG}rebalance")),
-        (Action::Rebuild, Some(pod)) => {
-            let (name, pod) = (format!("data-{}", pod.name_any()), pod.name_any());
-            let claim = client.get::<PersistentVolumeClaim>(&name).await?;
-            let claim = claim.ok_or_else(|| {
-                Refusal::conflict(format!("pod {pod} has no PVC to replace; use `restart`"))
-            })?;
-            arguments.extend([
-                format!("{FLAG}rebuild"),
-                format!("--claim={}", claim.uid().unwrap_or_default()),
-            ]);
+        (Action::Rebuild, Some(_)) => {
+            arguments.extend(claim_arguments(&client, &targets).await?);
+            arguments.push(format!("{FLAG}rebuild"));
+            arguments.extend(accepts_loss.then(|| "--accept-data-loss".to_owned()));
+            let claims: Vec<_> = targets.iter().map(|pod| format!("data-{pod}")).collect();
             rules = Some(json!([
-                {"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": [name], "verbs": ["delete"]},
-                {"apiGroups": [""], "resources": ["pods/eviction"], "resourceNames": [pod], "verbs": ["create"]}
+                {"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": claims, "verbs": ["delete"]},
+                {"apiGroups": [""], "resources": ["pods/eviction"], "resourceNames": targets, "verbs": ["create"]}
             ]));
         }
+    }
+    if takes_turns {
+        arguments.extend(
+            failed_upgrade(&client, &release)
+                .await
+                .map(|started| format!("--failed-upgrade={started}")),
+        );
     }
     let cron_job = format!("{}-after", place.full_name);
     let job = client.start_resumable_job(&cron_job, arguments).await?;
@@ -138,6 +206,72 @@ pub async fn start(
         });
     }
     Ok(job.name_any())
+}
+
+/// The arguments that name each pod's PVC by UID.
+async fn claim_arguments(client: &Client, pods: &BTreeSet<String>) -> Result<Vec<String>> {
+    let mut arguments = Vec::new();
+    for pod in pods {
+        let claim = client
+            .get::<PersistentVolumeClaim>(&format!("data-{pod}"))
+            .await?;
+        let claim = claim.ok_or_else(|| {
+            Refusal::conflict(format!("pod {pod} has no PVC to replace; use `restart`"))
+        })?;
+        arguments.push(format!("--claim={}", claim.uid().unwrap_or_default()));
+    }
+    Ok(arguments)
+}
+
+fn refusal(problem: &Problem) -> Refusal {
+    Refusal::conflict(format!(
+        "{}: {}; {}",
+        problem.object, problem.why, problem.remedy
+    ))
+}
+
+/// The Job checks this too, but a refused restart must not leave pods marked.
+async fn require_no_plan(client: &Client, place: &Place) -> Result<()> {
+    let journal = Store::new(client.clone(), &place.full_name)
+        .read_journal()
+        .await
+        .unwrap_or_default();
+    open_plan(&journal, Some(RESTARTS)).map_or(Ok(()), |problem| Err(refusal(&problem)))
+}
+
+/// The Job checks this too. Here it comes before any pod is marked, and also protects releases with an older hook.
+async fn require_no_upgrade(client: &Client, place: &Place) -> Result<()> {
+    let name = format!("{}-before", place.full_name);
+    if client
+        .job(&name)
+        .await
+        .is_ok_and(|job| job.is_some_and(|job| job.is_unfinished))
+    {
+        return Err(refusal(&upgrade_in_progress(&place.full_name)));
+    }
+    Ok(())
+}
+
+/// The refusal of an action while the pre-upgrade Job runs.
+#[must_use]
+pub fn upgrade_in_progress(full_name: &str) -> Problem {
+    Problem::new(
+        format!("Job {full_name}-before"),
+        "an upgrade or a rollback is in progress, and actions yield to it",
+        "run this command again when it has finished. If it is stuck, delete that Job first",
+    )
+}
+
+/// The start of the last upgrade, if Helm has given up on it. The Job may not read Helm's records, and would wait for the apply.
+async fn failed_upgrade(client: &Client, release: &Desired<Value>) -> Option<u64> {
+    // The lease comes first, so that the status is that of the same upgrade or of a later one.
+    let lease = client
+        .get::<ConfigMap>(&format!("{}-operations", release.full_name))
+        .await
+        .ok()??;
+    let started = lease.data?.get(UPGRADE_STARTED)?.parse().ok()?;
+    let (_, status) = client.revisions(&release.release).await.ok()?.pop()?;
+    (status == "failed").then_some(started)
 }
 
 /// The pod with this name, which may omit the release's prefix.
@@ -163,7 +297,7 @@ async fn request_restart(client: &Client, release: &Desired<Value>, pods: &[Pod]
         return Err(Refusal::conflict(why));
     }
     let now = Timestamp::now().to_string();
-    let mut rolled = std::collections::BTreeSet::new();
+    let mut rolled = BTreeSet::new();
     for pod in pods {
         let name = pod.name_any();
         let set = name.rsplit_once('-').unwrap_or_default().0;

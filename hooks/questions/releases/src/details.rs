@@ -238,10 +238,17 @@ pub(crate) fn says_stopped(applied: &ConfigMap) -> bool {
 
 /// Whether the chart and its hook image are of version 0.3.0 or later. A tag that names no version counts as current.
 pub(crate) fn has_current_hook(desired: &Desired<Value>) -> bool {
+    has_hook_since(desired, 3)
+}
+
+/// Whether the chart and the hook image are of version 0.`minor` or later. A tag that is no version counts as current.
+pub(crate) fn has_hook_since(desired: &Desired<Value>, minor: u32) -> bool {
     let is_old = |version: &str| {
-        ["0.1.", "0.2."]
-            .iter()
-            .any(|old| version.trim_start_matches('v').starts_with(old))
+        (1..minor).any(|old| {
+            version
+                .trim_start_matches('v')
+                .starts_with(&format!("0.{old}."))
+        })
     };
     !is_old(&desired.chart_version)
         && !desired.values["hook"]["image"]["tag"]

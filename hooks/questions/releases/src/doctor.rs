@@ -5,7 +5,9 @@
 mod catalog;
 mod commands;
 mod disks;
+mod divergence;
 mod finding;
+mod nodes;
 mod observation;
 mod rabbitmq;
 mod redis;
@@ -21,11 +23,11 @@ use std::time::Duration;
 
 use self::catalog::Kind;
 pub use self::catalog::Severity;
-use self::finding::SERVERS;
 pub use self::finding::{Diagnosis, Finding};
+use self::finding::{Remedy, SERVERS};
 use self::observation::Observation;
 use crate::api::{Api, Place, Refusal, Result};
-use crate::families;
+use crate::{families, long_stop};
 
 /// How long the servers may take. A RabbitMQ node responds only after its calls to a dead peer have timed out.
 const SERVER_TIMEOUT: Duration = Duration::from_secs(16);
@@ -82,6 +84,19 @@ fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
             "the value stopped is true",
             seen.set_value("Start the release.", "stopped", "false"),
         );
+        for loss in long_stop::losses(
+            &seen.desired,
+            seen.lease(long_stop::STOPPED_AT).unwrap_or_default(),
+            seen.now,
+        ) {
+            let advice =
+                "Tell the producers, so that they can send these messages again after the start.";
+            found.add(
+                Kind::LongStop,
+                loss,
+                Remedy::inspect(advice, seen.cli("status", "")),
+            );
+        }
         return;
     }
     workloads::examine(seen, is_operating, found);
@@ -112,9 +127,20 @@ async fn examine_servers(
                     Ok(<_>::default())
                 }
             };
-            let (clusters, consumers) =
-                futures::join!(bounded(rocketmq::query(&access)), consumers);
-            rocketmq::examine(seen, &clusters?, found);
+            let brokers = async {
+                let clusters = bounded(rocketmq::query(&access)).await?;
+                let client = api
+                    .client(&place.namespace)
+                    .filter(|_| depth == Depth::Everything);
+                let pairs =
+                    bounded(divergence::query(seen, &access, &clusters, client.as_ref())).await;
+                Ok::<_, Refusal>((rocketmq::name_pods(clusters, &access), pairs))
+            };
+            let (brokers, consumers) = futures::join!(brokers, consumers);
+            let (clusters, pairs) = brokers?;
+            rocketmq::examine(seen, &clusters, found);
+            let pairs = found.known("commit logs", pairs).unwrap_or_default();
+            divergence::examine(seen, pairs, found);
             let (groups, stuck) = found.known("consumers", consumers).unwrap_or_default();
             rocketmq::examine_consumers(seen, &groups, &stuck, found);
         }

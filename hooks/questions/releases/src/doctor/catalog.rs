@@ -61,6 +61,7 @@ macro_rules! kinds {
 
 kinds! {
     NodeDown,            "node-down",            Warning,  Cause,   "A node is down",                       "节点宕机";
+    VolumeStranded,      "volume-stranded",      Warning,  Cause,   "A volume is on a lost node",           "存储卷位于已丢失的节点";
     WorkloadMissing,     "workload-missing",     Warning,  Cause,   "A StatefulSet is missing",             "缺少 StatefulSet";
     WorkloadScaled,      "workload-scaled",      Warning,  Cause,   "A StatefulSet was scaled by hand",     "StatefulSet 被手动缩容";
     CertificateInvalid,  "certificate-invalid",  Critical, Other,   "The TLS certificate is not valid",     "TLS 证书无效";
@@ -73,6 +74,8 @@ kinds! {
     PersistenceFailing,  "persistence-failing",  Critical, Other,   "Persistence is failing",               "持久化失败";
     BrokerReadOnly,      "broker-read-only",     Warning,  Cause,   "A master is read-only",                "主节点为只读";
     ReplicationBroken,   "replication-broken",   Warning,  Cause,   "A replica is not replicating",         "副本未在复制";
+    ReplicaDiverged,     "replica-diverged",     Warning,  Other,   "A replica differs from its master",    "副本与主节点不一致";
+    VolumeTerminating,   "volume-terminating",   Warning,  Other,   "A pod's PVC is being deleted",         "Pod 的 PVC 正在被删除";
     StandbyDisconnected, "standby-disconnected", Critical, Other,   "The standby is not replicating",       "备用站点未在复制";
     Partition,           "partition",            Critical, Other,   "The cluster is split",                 "集群已分裂";
     TwoPrimaries,        "two-primaries",        Critical, Other,   "Two sites are primaries",              "两个站点同为主站点";
@@ -106,6 +109,7 @@ kinds! {
     RecordingBehind,     "recording-behind",     Warning,  Other,   "The continuous backup is behind",      "持续备份滞后";
     RecordingGap,        "recording-gap",        Warning,  Other,   "The continuous backup has a gap",      "持续备份存在缺口";
     SingleNode,          "single-node",          Warning,  Other,   "All copies are on one node",           "所有副本位于同一节点";
+    LongStop,            "long-stop",            Warning,  Other,   "A start will drop messages",           "启动时将丢弃部分消息";
     Stopped,             "stopped",              Notice,   Other,   "The release is stopped",               "Release 已停止";
     OperationRunning,    "operation-running",    Notice,   Other,   "An operation is running",              "有操作正在运行";
     AgentOutdated,       "agent-outdated",       Notice,   Pending, "Pods run an older agent image",        "Pod 使用旧的 Agent 镜像";

@@ -6,8 +6,9 @@ use futures::future::join_all;
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::batch::v1::{CronJob, Job};
-use k8s_openapi::api::core::v1::{ConfigMap, Node, Pod, Secret};
+use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Secret};
 use kube::ResourceExt;
+use midships_client_kubernetes::nodes::{self, Stranded};
 use midships_client_kubernetes::{Client, diagnosis};
 use midships_engine::journal::hash;
 use midships_model::desired::Desired;
@@ -22,6 +23,8 @@ use crate::details::{
     running_containers, says_stopped, standing,
 };
 
+/// The annotation in which the scheduler names the node for a new volume.
+const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 /// How many unready pods are examined closely. The others usually have the same reason.
 const MAX_UNREADY: usize = 4;
 /// What a pod's probe or log says while it waits for a hook to replace its lost data.
@@ -68,6 +71,7 @@ pub(super) struct Observation {
     /// The pods, without those of Jobs and agents.
     pub pods: Vec<Pod>,
     pub sets: Option<Vec<StatefulSet>>,
+    pub claims: Vec<PersistentVolumeClaim>,
     pub deployments: Vec<Deployment>,
     pub jobs: Vec<Job>,
     pub cron_jobs: Vec<CronJob>,
@@ -75,6 +79,7 @@ pub(super) struct Observation {
     pub tls: Option<Secret>,
     /// Read only if a pod is not ready.
     pub nodes: Vec<Node>,
+    pub stranded: Vec<Stranded>,
     pub blockers: Vec<diagnosis::Finding>,
     pub unready: BTreeMap<String, Unready>,
 }
@@ -93,19 +98,26 @@ impl Observation {
             )
             .await
         };
-        let (maps, pods, sets, deployments, jobs, cron_jobs, journal, lease) = Box::pin(async {
-            futures::join!(
-                maps_of(api, place),
-                pods_of(api, place),
-                objects(api, (apps, "statefulsets"), namespace, &labels),
-                objects(api, (apps, "deployments"), namespace, &labels),
-                objects(api, (batch, "jobs"), namespace, &labels),
-                objects(api, (batch, "cronjobs"), namespace, &labels),
-                map("journal"),
-                map("operations"),
-            )
-        })
-        .await;
+        let (maps, pods, sets, claims, deployments, jobs, cron_jobs, journal, lease) =
+            Box::pin(async {
+                futures::join!(
+                    maps_of(api, place),
+                    pods_of(api, place),
+                    objects(api, (apps, "statefulsets"), namespace, &labels),
+                    objects(
+                        api,
+                        ("/api/v1", "persistentvolumeclaims"),
+                        namespace,
+                        &labels
+                    ),
+                    objects(api, (apps, "deployments"), namespace, &labels),
+                    objects(api, (batch, "jobs"), namespace, &labels),
+                    objects(api, (batch, "cronjobs"), namespace, &labels),
+                    map("journal"),
+                    map("operations"),
+                )
+            })
+            .await;
         let (mut maps, mut pods) = (maps?, pods?);
         pods.retain(|pod| component_of(&pod.metadata).as_deref() != Some("hook"));
         let applied = standing(&maps, place)?;
@@ -146,17 +158,22 @@ impl Observation {
             maps,
             pods,
             sets: found.known("StatefulSets", sets),
+            claims: found.known("PVCs", claims).unwrap_or_default(),
             deployments: found.known("Deployments", deployments).unwrap_or_default(),
             jobs: found.known("Jobs", jobs).unwrap_or_default(),
             cron_jobs: found.known("backups", cron_jobs).unwrap_or_default(),
             helm: found.known("Helm release", helm).unwrap_or_default(),
             tls: found.known("certificate", tls).flatten(),
             nodes: Vec::new(),
+            stranded: Vec::new(),
             blockers: Vec::new(),
             unready: BTreeMap::new(),
         };
         if let Some(client) = client.filter(|_| !seen.is_complete()) {
             Box::pin(seen.read_reasons(api, &client)).await;
+            seen.stranded = Box::pin(client.stranded(&seen.pods, &seen.claims))
+                .await
+                .unwrap_or_else(|_| seen.suspects());
         }
         Ok(seen)
     }
@@ -190,6 +207,29 @@ impl Observation {
             futures::join!(client.diagnose(&self.desired.full_name), unready, nodes);
         (self.blockers, self.unready) = (blockers, unready.into_iter().collect());
         self.nodes = nodes.ok().and_then(|nodes| nodes.items).unwrap_or_default();
+    }
+
+    /// The stranded pods according to the scheduler, for a caller who may not read PVs or Nodes.
+    pub fn suspects(&self) -> Vec<Stranded> {
+        let is_about_node = self.blockers.iter().any(|blocker| {
+            blocker.reason == "Unschedulable"
+                && blocker.is_about_volume_node()
+                && !blocker.message.contains("were unschedulable")
+        });
+        let pods = self
+            .pods
+            .iter()
+            .filter(|pod| is_about_node && nodes::is_unschedulable(pod));
+        pods.filter_map(|pod| {
+            let claim = nodes::data_claim(&pod.name_any(), &self.claims)?;
+            claim.spec.as_ref()?.volume_name.as_ref()?;
+            let node = claim
+                .annotations()
+                .get(SELECTED_NODE)
+                .map_or("(unknown)", String::as_str);
+            Some(Stranded::new(&pod.name_any(), &claim.uid()?, node, true))
+        })
+        .collect()
     }
 
     /// The text of the values at a JSON pointer, or an empty one.
@@ -252,20 +292,8 @@ impl Observation {
     pub fn dead_node<'a>(&self, pod: &'a Pod) -> Option<&'a str> {
         let name = pod.spec.as_ref()?.node_name.as_deref()?;
         let is_dead = match self.nodes.iter().find(|node| node.name_any() == name) {
-            Some(node) => {
-                let mut conditions = node
-                    .status
-                    .iter()
-                    .flat_map(|status| status.conditions.iter().flatten());
-                !conditions
-                    .any(|condition| condition.type_ == "Ready" && condition.status == "True")
-            }
-            // The node controller clears only this condition, while a kubelet clears both.
-            None => {
-                has_condition(pod, "ContainersReady")
-                    && !has_condition(pod, "Ready")
-                    && pod.spec.as_ref()?.readiness_gates.is_none()
-            }
+            Some(node) => !nodes::is_ready(node),
+            None => nodes::is_cut_off(pod),
         };
         is_dead.then_some(name)
     }

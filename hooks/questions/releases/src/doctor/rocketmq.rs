@@ -26,10 +26,15 @@ const LAG_BYTES: i64 = 64 << 20;
 /// Consumers commit their offsets every five seconds.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(6);
 
-/// Queries the release's brokers. Their addresses are replaced by pod names.
+/// Queries the release's brokers.
 pub(super) async fn query(access: &Access) -> Result<Clusters> {
-    let ((pods, scope), places) = (connect(access)?, access.places());
-    let mut clusters = Clusters::ask(&pods, &scope).await;
+    let (pods, scope) = connect(access)?;
+    Ok(Clusters::ask(&pods, &scope).await)
+}
+
+/// Replaces the brokers' addresses by pod names, and drops the brokers of other releases.
+pub(super) fn name_pods(mut clusters: Clusters, access: &Access) -> Clusters {
+    let places = access.places();
     let name = |address: &mut String| places.pod_of(address).map(|pod| *address = pod).is_some();
     clusters
         .brokers
@@ -37,7 +42,7 @@ pub(super) async fn query(access: &Access) -> Result<Clusters> {
     clusters
         .problems
         .retain_mut(|problem| name(&mut problem.object));
-    Ok(clusters)
+    clusters
 }
 
 pub(super) fn examine(seen: &Observation, clusters: &Clusters, found: &mut Diagnosis) {

@@ -55,6 +55,7 @@ fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) -> Observat
         )],
         pods,
         sets: Some(objects),
+        claims: Vec::new(),
         deployments: Vec::new(),
         jobs: Vec::new(),
         cron_jobs: Vec::new(),
@@ -65,6 +66,7 @@ fn healthy(chart: &str, values: Value, sets: &[(&str, &str, usize)]) -> Observat
         },
         tls: None,
         nodes: Vec::new(),
+        stranded: Vec::new(),
         blockers: Vec::new(),
         unready: BTreeMap::new(),
     }
@@ -157,7 +159,10 @@ fn a_dead_node_ranks_above_the_outage_that_it_causes() {
     assert_eq!(ids(&found), ["node-down", "writes-rejected"]);
     assert_eq!(
         (found.findings[0].severity, &*found.findings[0].command),
-        (Severity::Critical, "kubectl -n shop describe node node1")
+        (
+            Severity::Critical,
+            "kubectl -n shop taint node node1 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
+        )
     );
 }
 
@@ -481,4 +486,67 @@ fn the_manual_lists_every_finding() {
             "{kind:?}"
         );
     }
+}
+
+#[test]
+fn a_lost_node_leads_to_the_taint_and_then_to_one_rebuild_for_all_its_pods() {
+    let mut seen = sentinel();
+    set_conditions(&mut seen, 0, "True");
+    let found = judged(&seen, |_| {});
+    assert!(
+        found.findings[0]
+            .command
+            .contains("taint node node0 node.kubernetes.io/out-of-service"),
+        "{found:?}"
+    );
+
+    for pod in [0, 3] {
+        seen.pods[pod].spec = None;
+        seen.pods[pod].status =
+            typed(json!({"conditions": [{"type": "PodScheduled", "status": "False"}]}));
+        let name = format!("data-{}", seen.pods[pod].metadata.name.as_ref().unwrap());
+        let metadata = json!({"name": name, "uid": "old", "annotations": {"volume.kubernetes.io/selected-node": "node0"}});
+        seen.claims.push(typed(
+            json!({"metadata": metadata, "spec": {"volumeName": "local"}}),
+        ));
+    }
+    let mut judged_with = |message: &str| {
+        seen.blockers = vec![diagnosis::Finding {
+            object: "Pod r-redis-sentinel-server-0".to_owned(),
+            reason: "Unschedulable".to_owned(),
+            message: message.to_owned(),
+        }];
+        seen.stranded = seen.suspects();
+        judged(&seen, |_| {})
+    };
+    let found = judged_with(
+        "0/2 nodes are available: 2 node(s) didn't match PersistentVolume's node affinity",
+    );
+    assert_eq!(ids(&found), ["volume-stranded"]);
+    assert!(
+        found.findings[0]
+            .command
+            .contains("rebuild r r-redis-sentinel-server-0 r-redis-sentinel-sentinel-1 "),
+        "{found:?}"
+    );
+    for other_cause in ["1 Insufficient cpu", "1 node(s) were unschedulable"] {
+        let found = judged_with(&format!(
+            "{other_cause}, 2 node(s) had volume node affinity conflict"
+        ));
+        assert_eq!(ids(&found), ["pod-not-starting"]);
+    }
+}
+
+#[test]
+fn a_terminating_pvc_under_a_serving_pod_leads_to_its_rebuild() {
+    let mut seen = sentinel();
+    let metadata = json!({"name": "data-r-redis-sentinel-server-1", "deletionTimestamp": "2030-01-09T00:00:00Z"});
+    seen.claims.push(typed(json!({"metadata": metadata})));
+    let found = judged(&seen, |_| {});
+    assert_eq!(ids(&found), ["volume-terminating"]);
+    assert!(
+        found.findings[0]
+            .command
+            .contains("rebuild r r-redis-sentinel-server-1 ")
+    );
 }

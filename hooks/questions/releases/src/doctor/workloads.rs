@@ -9,29 +9,29 @@ use midships_client_kubernetes::diagnosis;
 
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy};
+use super::nodes;
 use super::observation::{Observation, set_of};
 use crate::api::labelled;
 use crate::details::{component_of, has_condition};
 
 /// Examines the pods. While an operation runs, it replaces pods and changes their number on purpose.
 pub(super) fn examine(seen: &Observation, is_operating: bool, found: &mut Diagnosis) {
+    let explained = nodes::examine(seen, is_operating, found);
+    let is_explained = |blocker: &&diagnosis::Finding| {
+        blocker.reason == "NodeNotReady"
+            || explained
+                .iter()
+                .any(|pod| blocker.object.strip_prefix("Pod ") == Some(pod))
+    };
     for blocker in seen
         .blockers
         .iter()
-        .filter(|blocker| blocker.reason != "NodeNotReady")
+        .filter(|blocker| !is_explained(blocker))
     {
         found.add(Kind::PodNotStarting, blocker, unblock(seen, blocker));
     }
     for pod in seen.pods.iter().filter(|pod| !has_condition(pod, "Ready")) {
-        if let Some(node) = seen.dead_node(pod) {
-            let advice = "Restore the node. If it is gone for good, and only then, delete it so that its pods can move.";
-            let remedy = Remedy::inspect(advice, seen.kubectl(&format!("describe node {node}")));
-            found.add(
-                Kind::NodeDown,
-                format!("node {node} is not ready; it has pod {}", pod.name_any()),
-                remedy,
-            );
-        } else if !is_operating {
+        if !is_operating && !explained.contains(&pod.name_any()) {
             unready(seen, pod, found);
         }
     }
@@ -73,7 +73,7 @@ fn unblock(seen: &Observation, blocker: &diagnosis::Finding) -> Remedy {
     } else if blocker.reason == "OOMKilled" && blocker.message.starts_with("container server ") {
         seen.double(&advice, "server.resources.limits.memory")
     } else if ["CrashLoopBackOff", "Error"].contains(&blocker.reason.as_str()) {
-        seen.read_log("Read the log, and correct the values.", name)
+        seen.read_log("Read the log, and correct the values. If its volume is damaged, `rebuild` replaces that from its peers.", name)
     } else {
         Remedy::inspect(
             advice,

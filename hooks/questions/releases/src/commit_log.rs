@@ -1,0 +1,210 @@
+//! Compares the commit logs of a RocketMQ master and its replica.
+//!
+//! Without controllers, a replica continues from its own offset whatever the master holds before it. After a master has lost the end of
+//! its log, both can therefore reach the same offset with different messages. Only their contents show that.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use midships_client_kubernetes::Client;
+
+use crate::api::{Refusal, Result};
+
+const MEBIBYTE: u64 = 1 << 20;
+/// The most bytes that one command reads.
+const PIECE: u64 = 256 * MEBIBYTE;
+const TIMEOUT: Duration = Duration::from_mins(2);
+const DIRECTORY: &str = "/data/store/commitlog";
+/// Prints the digest of `$3` bytes of the file `$1`, after `$2` MiB. It fails if the file has expired meanwhile.
+const DIGEST: &str =
+    r#"dd if="$1" bs=1048576 skip="$2" 2>/dev/null | head -c "$3" | md5sum && [ -r "$1" ]"#;
+
+/// What a broker reports about its commit log.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct CommitLog {
+    /// The offset of its first byte.
+    pub start: u64,
+    /// The offset after its last byte.
+    pub end: u64,
+    /// How many bytes before the end the broker has not indexed, and so cannot serve.
+    pub unindexed: u64,
+    /// When the broker started, in milliseconds since 1970.
+    pub boot: u64,
+    /// When its oldest message was stored.
+    pub earliest: u64,
+}
+
+impl CommitLog {
+    /// Reads a broker's runtime information.
+    #[must_use]
+    pub fn of(runtime: &BTreeMap<String, String>) -> Option<Self> {
+        // An empty store reports -1.
+        let number = |key: &str| Some(runtime.get(key)?.parse::<i64>().ok()?.max(0).unsigned_abs());
+        Some(Self {
+            start: number("commitLogMinOffset").unwrap_or(0),
+            end: number("commitLogMaxOffset")?,
+            unindexed: number("dispatchBehindBytes").unwrap_or(0),
+            boot: number("bootTimestamp").unwrap_or(0),
+            earliest: number("earliestMessageTimeStamp").unwrap_or(0),
+        })
+    }
+
+    /// Its start, or 0 if all that precedes it has expired. Brokers delete expired files independently of each other.
+    #[must_use]
+    pub fn retained_start(&self, retention: Duration, now_milliseconds: u64) -> u64 {
+        let age = Duration::from_millis(now_milliseconds.saturating_sub(self.earliest));
+        if self.earliest > 0 && age > retention {
+            0
+        } else {
+            self.start
+        }
+    }
+
+    /// Whether indexing has not advanced since an `earlier` report, although the next message has arrived completely.
+    #[must_use]
+    pub fn is_stuck_since(&self, earlier: &Self, master: &Self) -> bool {
+        let indexed = |log: &Self| log.end.saturating_sub(log.unindexed);
+        earlier.unindexed > 0
+            && indexed(self) == indexed(earlier)
+            && earlier.end <= master.end
+            && self.end >= master.end
+    }
+}
+
+/// A broker's pod with its report.
+pub type Broker<'a> = (&'a str, &'a CommitLog);
+
+/// The file, the offset in it and the length of each piece from `from` to `to`. `files` are the offsets at which the files start.
+fn pieces(files: &BTreeSet<u64>, from: u64, to: u64) -> Vec<(u64, u64, u64)> {
+    let ends = files.iter().skip(1).copied().chain([u64::MAX]);
+    let mut pieces = Vec::new();
+    for (&file, end) in files.iter().zip(ends).filter(|(_, end)| *end > from) {
+        let (mut position, length) = (
+            from.saturating_sub(file) / MEBIBYTE * MEBIBYTE,
+            end.min(to).saturating_sub(file),
+        );
+        while position < length {
+            pieces.push((file, position, PIECE.min(length - position)));
+            position += PIECE;
+        }
+    }
+    pieces
+}
+
+async fn run(client: &Client, pod: &str, words: &[&str]) -> Result<String> {
+    let command: Vec<_> = words.iter().map(|word| (*word).to_owned()).collect();
+    let output = client.exec(pod, "broker", &command, TIMEOUT).await?;
+    output.complaint().map_or(Ok(output.stdout), |why| {
+        Err(Refusal::unusable(format!("pod {pod}: {why}")))
+    })
+}
+
+/// Whether two brokers differ in the last `window` bytes that both hold. `progress` gets the bytes compared so far, and their total.
+///
+/// # Errors
+/// When a command cannot run in one of the pods.
+pub async fn differ(
+    client: &Client,
+    [one, other]: [Broker<'_>; 2],
+    window: u64,
+    progress: &dyn Fn(u64, u64),
+) -> Result<bool> {
+    let to = one.1.end.min(other.1.end);
+    let from = one
+        .1
+        .start
+        .max(other.1.start)
+        .max(to.saturating_sub(window));
+    if from >= to {
+        return Ok(false);
+    }
+    let files: BTreeSet<u64> = run(client, one.0, &["ls", DIRECTORY])
+        .await?
+        .lines()
+        .filter_map(|name| name.parse().ok())
+        .collect();
+    let pieces = pieces(&files, from, to);
+    if pieces.is_empty() {
+        return Err(Refusal::unusable(format!(
+            "pod {}: no commit log file is in {DIRECTORY}",
+            one.0
+        )));
+    }
+    for (file, position, length) in pieces {
+        let arguments = [
+            format!("{DIRECTORY}/{file:020}"),
+            (position / MEBIBYTE).to_string(),
+            length.to_string(),
+        ];
+        let words = [
+            "sh",
+            "-c",
+            DIGEST,
+            "digest",
+            &arguments[0],
+            &arguments[1],
+            &arguments[2],
+        ];
+        let (first, second) =
+            futures::try_join!(run(client, one.0, &words), run(client, other.0, &words))?;
+        if first != second {
+            return Ok(true);
+        }
+        progress((file + position + length).saturating_sub(from), to - from);
+    }
+    Ok(false)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_pieces_cover_the_range_without_a_gap_and_stay_within_their_files() {
+        for size in [16 * MEBIBYTE, 1024 * MEBIBYTE] {
+            let files = (2..6).map(|index| index * size).collect();
+            for (from, to) in [
+                (2 * size, 2 * size + 1),
+                (2 * size, 5 * size),
+                (3 * size - 1, 3 * size + 1),
+                (2 * size + 7, 5 * size + 9),
+            ] {
+                let mut next = from / MEBIBYTE * MEBIBYTE;
+                for (file, position, length) in pieces(&files, from, to) {
+                    assert_eq!((file + position, position % MEBIBYTE), (next, 0));
+                    assert!(length > 0 && position + length <= size);
+                    next += length;
+                }
+                assert_eq!(next, to);
+            }
+        }
+    }
+
+    #[test]
+    fn a_replica_is_stuck_only_if_it_has_received_what_it_cannot_index() {
+        let log = |end, unindexed| CommitLog {
+            end,
+            unindexed,
+            ..CommitLog::default()
+        };
+        assert!(log(900, 400).is_stuck_since(&log(900, 400), &log(900, 0)));
+        assert!(log(950, 450).is_stuck_since(&log(900, 400), &log(920, 0)));
+        assert!(!log(900, 0).is_stuck_since(&log(900, 400), &log(900, 0)));
+        assert!(
+            !log(900, 400).is_stuck_since(&log(900, 400), &log(2000, 0)),
+            "the rest of a large message is on its way"
+        );
+    }
+
+    #[test]
+    fn a_log_that_starts_before_the_retention_period_lacks_nothing() {
+        let log = CommitLog {
+            start: 64,
+            earliest: 1_000,
+            ..CommitLog::default()
+        };
+        assert_eq!(log.retained_start(Duration::from_secs(10), 10_000), 64);
+        assert_eq!(log.retained_start(Duration::from_secs(10), 12_000), 0);
+    }
+}

@@ -1,0 +1,158 @@
+//! Finds RocketMQ replicas whose commit log is not a copy of their master's.
+
+use std::time::Duration;
+
+use futures::{StreamExt, stream};
+use midships_client_kubernetes::Client;
+use midships_client_rocketmq::{Reply, Request};
+use midships_questions_rocketmq::clusters::BrokerState;
+use midships_questions_rocketmq::{Clusters, Servers};
+
+use super::catalog::Kind;
+use super::finding::{Diagnosis, Remedy};
+use super::observation::Observation;
+use crate::access::Access;
+use crate::api::Result;
+use crate::commit_log::{self, CommitLog};
+use crate::families::rocketmq::{RocketmqPods, connect};
+
+const AT_ONCE: usize = 8;
+/// How much of the newest data is compared. A rebuild and a scale-in compare everything.
+const WINDOW: u64 = 64 << 20;
+/// Indexing normally follows within milliseconds.
+const INDEXING: Duration = Duration::from_secs(1);
+
+/// How a replica differs from its master.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Difference {
+    /// The master's log is the same but ends this many bytes earlier.
+    Ahead(u64),
+    /// The replica cannot index this many bytes.
+    Unindexed(u64),
+    Content,
+}
+
+/// The pods of a replica and of its master, and the result of their comparison.
+pub(super) type Pair = (String, String, Result<Option<Difference>>);
+
+/// Compares each replica with its master. Without a `client`, only their reports are compared.
+pub(super) async fn query(
+    seen: &Observation,
+    access: &Access,
+    clusters: &Clusters,
+    client: Option<&Client>,
+) -> Result<Vec<Pair>> {
+    // Controllers make a replica drop what its master lacks.
+    if seen.desired.values["controllers"]["enabled"] == true {
+        return Ok(Vec::new());
+    }
+    let ((pods, _), places) = (connect(access)?, access.places());
+    let responding = || {
+        clusters
+            .brokers
+            .iter()
+            .filter(|broker| broker.version.is_some())
+    };
+    let pairs = responding()
+        .filter(|replica| replica.id > 0)
+        .filter_map(|replica| {
+            let master =
+                responding().find(|master| master.id == 0 && master.broker == replica.broker)?;
+            Some((
+                (places.pod_of(&replica.address)?, replica),
+                (places.pod_of(&master.address)?, master),
+            ))
+        });
+    let compared = pairs.map(async |(replica, master)| {
+        let difference = Box::pin(compare(
+            &pods,
+            client,
+            (&replica.0, replica.1),
+            (&master.0, master.1),
+        ))
+        .await;
+        (replica.0, master.0, difference)
+    });
+    Ok(stream::iter(compared).buffered(AT_ONCE).collect().await)
+}
+
+async fn compare(
+    pods: &RocketmqPods,
+    client: Option<&Client>,
+    replica: (&str, &BrokerState),
+    master: (&str, &BrokerState),
+) -> Result<Option<Difference>> {
+    let report = async |broker: &BrokerState| match pods
+        .call(&broker.address, &Request::RuntimeInformation)
+        .await
+        .ok()?
+        .reply
+    {
+        Reply::Runtime(table) => CommitLog::of(&table),
+        _ => None,
+    };
+    // Other findings cover a broker that does not respond.
+    let (Some(copy), Some(original)) = (report(replica.1).await, report(master.1).await) else {
+        return Ok(None);
+    };
+    if copy.unindexed > 0 {
+        tokio::time::sleep(INDEXING).await;
+        if let Some(later) = report(replica.1)
+            .await
+            .filter(|later| later.is_stuck_since(&copy, &original))
+        {
+            return Ok(Some(Difference::Unindexed(later.unindexed)));
+        }
+    }
+    let differs = match client {
+        Some(client) => {
+            commit_log::differ(
+                client,
+                [(master.0, &original), (replica.0, &copy)],
+                WINDOW,
+                &|_, _| {},
+            )
+            .await
+        }
+        None => Ok(false),
+    };
+    match differs {
+        Ok(true) => Ok(Some(Difference::Content)),
+        _ if copy.end > original.end => Ok(Some(Difference::Ahead(copy.end - original.end))),
+        differs => differs.map(|_| None),
+    }
+}
+
+pub(super) fn examine(seen: &Observation, pairs: Vec<Pair>, found: &mut Diagnosis) {
+    for (replica, master, difference) in pairs {
+        let Some(difference) = found.known("commit logs", difference).flatten() else {
+            continue;
+        };
+        let replace = Remedy::fix(
+            "It holds messages that the master lost, and lacks later ones. Copy what you need from it: this command discards them.",
+            seen.cli("rebuild", &format!("{replica} --accept-data-loss")),
+        );
+        let (evidence, remedy) = match difference {
+            Difference::Ahead(bytes) => (
+                format!(
+                    "pod {replica} has {bytes} bytes of messages that its master {master} has lost"
+                ),
+                Remedy::fix(
+                    "Restore the master from the replica, before it accepts more messages.",
+                    seen.cli("rebuild", &master),
+                ),
+            ),
+            Difference::Unindexed(bytes) => (
+                format!(
+                    "pod {replica} cannot serve the last {bytes} bytes from its master {master}"
+                ),
+                replace,
+            ),
+            Difference::Content => (
+                format!("the commit log of pod {replica} differs from that of its master {master}"),
+                replace,
+            ),
+        };
+        found.add(Kind::ReplicaDiverged, evidence, remedy);
+    }
+}
