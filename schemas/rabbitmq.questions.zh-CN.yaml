@@ -783,6 +783,12 @@ questions:
     group: "自愈 – 高级"
     type: "boolean"
     show_if: "selfHealing.enabled=true"
+  - variable: selfHealing.rebuildAfterNodeLoss
+    label: "节点丢失后重建"
+    description: "节点被删除或带有 out-of-service 污点后，如果其他 Pod 持有数据，则为该节点上的 Pod 更换存储卷。此项会添加一个用于读取 Node 和 PV 的 ClusterRole。更改随升级生效，不重启任何 Pod。"
+    group: "自愈 – 高级"
+    type: "boolean"
+    show_if: "selfHealing.enabled=true"
   - variable: backup.enabled
     label: "启用备份"
     description: "创建备份 CronJob。关闭此项或卸载 Release 不会删除任何备份。更改随升级生效，不重启任何 Pod。"

@@ -464,7 +464,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.discardUnreadMessages
     label: "丢弃未读消息"
-    description: "允许缩容时丢弃没有在线消费组读取的消息，并移除已宕机的 Broker。关闭时，这两种情况都会阻止缩容。更改随升级生效，不重启任何 Pod。"
+    description: "允许缩容时丢弃没有在线消费组读取的消息，并移除已宕机的 Broker。关闭时，这两种情况都会阻止缩容。如果某次升级开启此项且不缩容，则会清空主节点已丢失存储卷的组。更改随升级生效，不重启任何 Pod。"
     group: "Broker – 高级"
     type: "boolean"
     show_if: "brokers.enabled=true"
@@ -1544,6 +1544,12 @@ questions:
   - variable: selfHealing.restarts
     label: "执行待处理的重启"
     description: "同时执行 kubectl rollout restart 或 Reloader 请求的滚动重启，会丢失数据的除外。更改随升级生效，不重启任何 Pod。"
+    group: "自愈 – 高级"
+    type: "boolean"
+    show_if: "selfHealing.enabled=true"
+  - variable: selfHealing.rebuildAfterNodeLoss
+    label: "节点丢失后重建"
+    description: "节点被删除或带有 out-of-service 污点后，如果其他 Pod 持有数据，则为该节点上的 Pod 更换存储卷。此项会添加一个用于读取 Node 和 PV 的 ClusterRole。更改随升级生效，不重启任何 Pod。"
     group: "自愈 – 高级"
     type: "boolean"
     show_if: "selfHealing.enabled=true"

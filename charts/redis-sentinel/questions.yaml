@@ -1280,6 +1280,12 @@ questions:
     group: "Self-healing – Advanced"
     type: "boolean"
     show_if: "selfHealing.enabled=true"
+  - variable: selfHealing.rebuildAfterNodeLoss
+    label: "Rebuild after node loss"
+    description: "Also give new volumes to the pods of a node that is deleted or tainted out-of-service, if other pods hold their data. This adds a ClusterRole that reads Nodes and PVs. Changes apply without a restart."
+    group: "Self-healing – Advanced"
+    type: "boolean"
+    show_if: "selfHealing.enabled=true"
   - variable: backup.enabled
     label: "Enable backups"
     description: "Create the backup CronJob. Disabling it or uninstalling the release deletes no backup. Changes apply without a restart."

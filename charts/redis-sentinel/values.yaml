@@ -713,6 +713,9 @@ selfHealing:
   # Also perform the rolling restarts that `kubectl rollout restart` or Reloader request, unless they would
   # lose data. Allowed: true, false.
   restarts: false
+  # Also give new volumes to the pods of a node that is deleted or tainted out-of-service, if other pods hold
+  # their data. This adds a `ClusterRole` that reads Nodes and PVs. Allowed: true, false.
+  rebuildAfterNodeLoss: false
 
 # Backups to S3-compatible storage or a PVC.
 backup:

@@ -464,7 +464,7 @@ questions:
     show_if: "brokers.enabled=true"
   - variable: brokers.discardUnreadMessages
     label: "Discard unread messages"
-    description: "Allow scale-in to drop messages that no connected consumer group is reading, and to remove brokers that are down. When false, both block the scale-in. Changes apply without a restart."
+    description: "Allow scale-in to drop messages that no connected consumer group is reading, and to remove brokers that are down. When false, both block the scale-in. An upgrade that turns it on without a scale-in empties a group whose master has lost its volume. Changes apply without a restart."
     group: "Brokers – Advanced"
     type: "boolean"
     show_if: "brokers.enabled=true"
@@ -1544,6 +1544,12 @@ questions:
   - variable: selfHealing.restarts
     label: "Perform pending restarts"
     description: "Also perform the rolling restarts that kubectl rollout restart or Reloader request, unless they would lose data. Changes apply without a restart."
+    group: "Self-healing – Advanced"
+    type: "boolean"
+    show_if: "selfHealing.enabled=true"
+  - variable: selfHealing.rebuildAfterNodeLoss
+    label: "Rebuild after node loss"
+    description: "Also give new volumes to the pods of a node that is deleted or tainted out-of-service, if other pods hold their data. This adds a ClusterRole that reads Nodes and PVs. Changes apply without a restart."
     group: "Self-healing – Advanced"
     type: "boolean"
     show_if: "selfHealing.enabled=true"

@@ -210,7 +210,8 @@ brokers:
   # false.
   discardDeadLetters: false
   # Allow scale-in to drop messages that no connected consumer group is reading, and to remove brokers that
-  # are down. When false, both block the scale-in. Allowed: true, false.
+  # are down. When false, both block the scale-in. An upgrade that turns it on without a scale-in empties a
+  # group whose master has lost its volume. Allowed: true, false.
   discardUnreadMessages: false
   # How often your clients refresh topic routes (`pollNameServerInterval`). Drain waits are derived from it.
   # Unit: s. Allowed: 1 to 600.
@@ -862,6 +863,9 @@ selfHealing:
   # Also perform the rolling restarts that `kubectl rollout restart` or Reloader request, unless they would
   # lose data. Allowed: true, false.
   restarts: false
+  # Also give new volumes to the pods of a node that is deleted or tainted out-of-service, if other pods hold
+  # their data. This adds a `ClusterRole` that reads Nodes and PVs. Allowed: true, false.
+  rebuildAfterNodeLoss: false
 
 # Backups of topics, consumer groups, users and ACLs. Messages are not included.
 backup:

@@ -1165,6 +1165,9 @@ stopped|{{ $.Values.stopped }}
 {{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "selfHealing.restarts" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "selfHealing.rebuildAfterNodeLoss" }}
+{{- end }}
 {{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "backup.schedule" }}
 {{- end }}

@@ -710,12 +710,10 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
     verbs: [get, update]
-  {{- if $.midships.createsSecrets }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-after"]
     verbs: [get]
-  {{- end }}
   {{- if $.Values.connectionSecret.enabled }}
   - apiGroups: [""]
     resources: [secrets]
@@ -767,6 +765,16 @@ rules:
       - {{ $name }}-server-{{ . }}
       {{- end }}
     verbs: [create]
+  {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
+  # To replace the volumes on a node that is gone.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      {{- range until 7 }}
+      - data-{{ $name }}-server-{{ . }}
+      {{- end }}
+    verbs: [delete]
+  {{- end }}
   {{- if and true (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -925,6 +933,50 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 {{ include "rabbitmq.afterJob" . }}
+{{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
+{{- if regexMatch `^v?0\.[123]\.` (toString $.Values.hook.image.tag) }}
+{{- fail "selfHealing.rebuildAfterNodeLoss: the hook image is too old for it. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+{{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+rules:
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [persistentvolumes]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+  labels:
+    {{- include "rabbitmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}-after
+    namespace: {{ $.Release.Namespace | quote }}
+{{- end }}
 ---
 apiVersion: batch/v1
 kind: CronJob

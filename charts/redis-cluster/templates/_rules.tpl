@@ -711,6 +711,9 @@ look anything up, so the pre-upgrade Job refuses them there. With a cluster, a l
 {{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "selfHealing.restarts" }}
 {{- end }}
+{{- if not (and true (has (toString (.Values.selfHealing).enabled) (list "true"))) }}
+{{- $hidden = append $hidden "selfHealing.rebuildAfterNodeLoss" }}
+{{- end }}
 {{- if not (and true (has (toString (.Values.backup).enabled) (list "true"))) }}
 {{- $hidden = append $hidden "backup.schedule" }}
 {{- end }}

@@ -850,6 +850,18 @@ rules:
       {{- end }}
     verbs: [patch]
   {{- end }}
+  {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
+  # To replace the volumes on a node that is gone.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      {{- range $shard := until (int $.Values.shards.count) }}
+      {{- range $server := until 5 }}
+      - data-{{ $name }}-shard-{{ $shard }}-{{ $server }}
+      {{- end }}
+      {{- end }}
+    verbs: [delete]
+  {{- end }}
   {{- if and true (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -1035,6 +1047,50 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 {{ include "redis-cluster.afterJob" . }}
+{{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
+{{- if regexMatch `^v?0\.[123]\.` (toString $.Values.hook.image.tag) }}
+{{- fail "selfHealing.rebuildAfterNodeLoss: the hook image is too old for it. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+{{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+rules:
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [persistentvolumes]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+  labels:
+    {{- include "redis-cluster.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}-after
+    namespace: {{ $.Release.Namespace | quote }}
+{{- end }}
 ---
 apiVersion: batch/v1
 kind: CronJob

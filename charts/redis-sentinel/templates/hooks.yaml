@@ -776,12 +776,10 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
     verbs: [get, update]
-  {{- if $.midships.createsSecrets }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-after"]
     verbs: [get]
-  {{- end }}
   {{- if $.Values.connectionSecret.enabled }}
   - apiGroups: [""]
     resources: [secrets]
@@ -863,6 +861,19 @@ rules:
       - {{ $name }}-sentinel-{{ $sentinel }}
       {{- end }}
     verbs: [patch]
+  {{- end }}
+  {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
+  # To replace the volumes on a node that is gone.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      {{- range $server := until 9 }}
+      - data-{{ $name }}-server-{{ $server }}
+      {{- end }}
+      {{- range $sentinel := until 9 }}
+      - data-{{ $name }}-sentinel-{{ $sentinel }}
+      {{- end }}
+    verbs: [delete]
   {{- end }}
   {{- if and true (eq $.Values.persistence.storage.mode "StorageClass") (eq $.Values.persistence.storage.onScaleIn "Delete") }}
   - apiGroups: [""]
@@ -1046,6 +1057,50 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 {{ include "redis-sentinel.afterJob" . }}
+{{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
+{{- if regexMatch `^v?0\.[123]\.` (toString $.Values.hook.image.tag) }}
+{{- fail "selfHealing.rebuildAfterNodeLoss: the hook image is too old for it. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+{{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+  labels:
+    {{- include "redis-sentinel.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+rules:
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [persistentvolumes]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+  labels:
+    {{- include "redis-sentinel.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}-after
+    namespace: {{ $.Release.Namespace | quote }}
+{{- end }}
 ---
 apiVersion: batch/v1
 kind: CronJob

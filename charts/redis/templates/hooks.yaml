@@ -741,12 +741,10 @@ rules:
     resources: [configmaps]
     resourceNames: ["{{ $name }}-journal", "{{ $name }}-operations", "{{ $name }}-logs"]
     verbs: [get, update]
-  {{- if $.midships.createsSecrets }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: ["{{ $name }}-after"]
     verbs: [get]
-  {{- end }}
   {{- if $.Values.connectionSecret.enabled }}
   - apiGroups: [""]
     resources: [secrets]
@@ -806,6 +804,14 @@ rules:
     resourceNames:
       - {{ $name }}-server-0
     verbs: [patch]
+  {{- end }}
+  {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
+  # To replace the volumes on a node that is gone.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      - data-{{ $name }}-server-0
+    verbs: [delete]
   {{- end }}
   {{- $isOffline := not $.midships.isLive }}
   {{- $rendering := dict "legacy" $.midships.legacy "keepsPods" (or $isOffline (eq $.Values.persistence.storage.mode "EmptyDir") (eq $.Values.persistence.mode "None") false | empty | not) }}
@@ -955,6 +961,50 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 {{ include "redis.afterJob" . }}
+{{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
+{{- if regexMatch `^v?0\.[123]\.` (toString $.Values.hook.image.tag) }}
+{{- fail "selfHealing.rebuildAfterNodeLoss: the hook image is too old for it. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+{{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+  labels:
+    {{- include "redis.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+rules:
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [persistentvolumes]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+  labels:
+    {{- include "redis.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}-after
+    namespace: {{ $.Release.Namespace | quote }}
+{{- end }}
 ---
 apiVersion: batch/v1
 kind: CronJob

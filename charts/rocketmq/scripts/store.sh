@@ -78,9 +78,10 @@ file_size_settings() {
 }
 
 # Commit log files expire by their modification time. After a long stop, they would be deleted before consumers could read them, so
-# the time without a broker is added. A running broker writes its consumer offsets every few seconds.
+# the time without a broker is added. Every few seconds, a running broker rewrites a file in config; which ones depends on its settings.
 pause_retention() {
-  heartbeat=/data/store/config/consumerOffset.json
+  # shellcheck disable=SC2012
+  heartbeat="$(ls -dt /data/store/config/* /data/store/checkpoint 2>/dev/null | head -n 1)"
   now="$(date +%s)"
   downtime=$((now - $(date -r "$heartbeat" +%s 2>/dev/null || echo "$now")))
   [ "$downtime" -ge 3600 ] || return 0
@@ -91,6 +92,8 @@ pause_retention() {
   done
   touch "$heartbeat"
   echo "the broker was down for $((downtime / 3600)) h; message retention is extended by that time"
+  [ "$downtime" -lt 259200 ] ||
+    echo 'WARNING: RocketMQ drops undecided transactions older than fileReservedTime, and timer messages that were due over 7 days ago'
 }
 
 version_record=/data/store/midships-version

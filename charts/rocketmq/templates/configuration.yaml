@@ -119,9 +119,9 @@ data:
     {{- if $.Values.outside.nodePorts }}:{{ include "rocketmq.brokerPort" (dict "root" $ "group" $group "number" $number) }}{{ end }}
     {{- end }}
     {{- end }}
-  # The replicas that an empty master asks before it starts. A restart with EmptyDir is allowed to lose messages only by the explicit field.
+  # The replicas that an empty master asks before it starts.
   replicas: |
-    {{- if not (or .Values.controllers.enabled (and (eq .Values.brokers.storage.mode "EmptyDir") .Values.brokers.discardUnreadMessages)) }}
+    {{- if not .Values.controllers.enabled }}
     {{- range $group := until (int .Values.brokers.groups) }}
     {{- range $number := untilStep 1 (add (int $.Values.brokers.replicasPerGroup) 1 | int) 1 }}
     {{- $role := include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}

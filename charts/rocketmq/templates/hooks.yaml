@@ -389,14 +389,22 @@ rules:
       {{- end }}
     verbs: [get]
   {{- end }}
-  {{- if and $.Values.brokers.enabled (int $.Values.brokers.replicasPerGroup) (not $.Values.controllers.enabled) }}
-  # A master that has lost its volume is restored by copying a replica's files. WebSocket requests need both verbs.
+  {{- if and $.Values.brokers.enabled (not $.Values.controllers.enabled) (or (int $.Values.brokers.replicasPerGroup) (not $.midships.isLive) (lookup "apps/v1" "StatefulSet" $.Release.Namespace (print $name "-broker-0-replica-1"))) }}
+  # To copy a replica's files to a master that has lost its volume, and to compare them before either is deleted. WebSocket requests
+  # need both verbs.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
-      {{- range $group := until (int $.Values.brokers.groups) }}
-      {{- range $number := until (add (int $.Values.brokers.replicasPerGroup) 1 | int) }}
-      - {{ $name }}-broker-{{ $group }}-{{ include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}-0
+      {{- range $group := until 32 }}
+      {{- if $.Values.controllers.enabled }}
+      {{- range $number := until 5 }}
+      - {{ $name }}-broker-{{ $group }}-{{ $number }}-0
+      {{- end }}
+      {{- else }}
+      - {{ $name }}-broker-{{ $group }}-master-0
+      {{- range $number := untilStep 1 5 1 }}
+      - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
+      {{- end }}
       {{- end }}
       {{- end }}
     verbs: [get, create]
@@ -1079,8 +1087,9 @@ rules:
       {{- end }}
     verbs: [get]
   {{- end }}
-  {{- if and $.Values.brokers.enabled (int $.Values.brokers.replicasPerGroup) (not $.Values.controllers.enabled) }}
-  # A master that has lost its volume is restored by copying a replica's files. WebSocket requests need both verbs.
+  {{- if and $.Values.brokers.enabled (not $.Values.controllers.enabled) (or (int $.Values.brokers.replicasPerGroup) false) }}
+  # To copy a replica's files to a master that has lost its volume, and to compare them before either is deleted. WebSocket requests
+  # need both verbs.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
@@ -1139,6 +1148,31 @@ rules:
       - {{ $name }}-broker-{{ $group }}-replica-{{ $number }}
       {{- end }}
       {{- end }}
+      {{- end }}
+    verbs: [delete]
+  {{- end }}
+  {{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
+  # To replace the volumes on a node that is gone.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      {{- range $group := until 32 }}
+      {{- if $.Values.controllers.enabled }}
+      {{- range $number := until 5 }}
+      - data-{{ $name }}-broker-{{ $group }}-{{ $number }}-0
+      {{- end }}
+      {{- else }}
+      - data-{{ $name }}-broker-{{ $group }}-master-0
+      {{- range $number := untilStep 1 5 1 }}
+      - data-{{ $name }}-broker-{{ $group }}-replica-{{ $number }}-0
+      {{- end }}
+      {{- end }}
+      {{- end }}
+      {{- range $number := until 9 }}
+      - data-{{ $name }}-name-server-{{ $number }}
+      {{- end }}
+      {{- range $number := until 7 }}
+      - data-{{ $name }}-controller-{{ $number }}
       {{- end }}
     verbs: [delete]
   {{- end }}
@@ -1445,6 +1479,50 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 {{ include "rocketmq.afterJob" . }}
+{{- if and ($.Values.selfHealing).enabled ($.Values.selfHealing).rebuildAfterNodeLoss }}
+{{- if regexMatch `^v?0\.[123]\.` (toString $.Values.hook.image.tag) }}
+{{- fail "selfHealing.rebuildAfterNodeLoss: the hook image is too old for it. Upgrade with --reset-then-reuse-values instead of --reuse-values, and remove hook.image.tag if you set it." }}
+{{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+  labels:
+    {{- include "rocketmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+rules:
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [persistentvolumes]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+  labels:
+    {{- include "rocketmq.labels" $ | nindent 4 }}
+    midships/component: hook
+  {{- with $.Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ $name }}-nodes.{{ $.Release.Namespace }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}-after
+    namespace: {{ $.Release.Namespace | quote }}
+{{- end }}
 ---
 apiVersion: batch/v1
 kind: CronJob

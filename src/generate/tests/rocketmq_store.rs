@@ -121,7 +121,7 @@ fn a_long_stop_does_not_count_toward_retention() {
         let log = "commitlog/00000000000000000000";
         let commands = format!(
             "ago() {{ touch -d \"@$(($(date +%s) - $1 * 3600))\" \"$2\"; }}; mkdir config
-             ago {file_hours} {log}; ago {stop_hours} config/consumerOffset.json
+             ago {file_hours} {log}; ago {stop_hours} config/consumerFilter.json; ago 500 config/consumerOffset.json
              pause_retention >&2; pause_retention >&2; echo $((($(date +%s) - $(date -r {log} +%s) + 60) / 3600))"
         );
         String::from_utf8(run(&[("commitlog", SMALL)], &commands).stdout).unwrap()

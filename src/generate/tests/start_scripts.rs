@@ -245,6 +245,33 @@ fn a_restore_activates_only_a_complete_copy() {
 }
 
 #[test]
+fn a_restore_copies_a_rocksdb_store_whole_and_only_if_it_did_not_change() {
+    let pod = Pod::new(&[
+        ("replica/store/commitlog/1", "messages"),
+        ("replica/store/consumequeue/CURRENT", "MANIFEST-1"),
+        ("replica/store/consumequeue/MANIFEST-1", "1.sst"),
+        ("replica/store/consumequeue/1.sst", "queues"),
+        ("replica/store/lock", ""),
+        ("compacting/tar", "#!/bin/sh\nrm -f consumequeue/1.sst"),
+    ]);
+    assert_eq!(
+        printed(&restore(&pod, "replica parts store")),
+        "commitlog/1\n"
+    );
+    let activate = "replica send-metadata | master receive one restore/source; master activate one restore/source ''";
+    assert!(restore(&pod, activate).status.success());
+    assert_eq!(pod.read("master/store/consumequeue/1.sst"), "queues");
+    let compacted = restore(
+        &pod,
+        "chmod +x compacting/tar; PATH=$PWD/compacting:$PATH; replica send-metadata",
+    );
+    assert!(
+        String::from_utf8_lossy(&compacted.stderr).contains("changed while it was being copied")
+    );
+    assert!(!compacted.status.success());
+}
+
+#[test]
 fn a_restore_stages_no_truncated_archive_and_replaces_no_store() {
     let pod = group();
     let truncated = "replica send commitlog/1 | head -c 1024 | master receive one restore/source || true; master stage one restore/source";

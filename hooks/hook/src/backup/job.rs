@@ -1,7 +1,6 @@
 //! A backup or restore Job's view of a release: its values, its journal and its lease.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::path::Path;
 use std::time::Duration;
 
@@ -10,16 +9,16 @@ use midships_backup::store::Store;
 use midships_client_kubernetes::{self as kubernetes, Answer, Claim, Client, Query};
 use midships_engine::journal::{Ending, FORMAT, Journal, Plan, PlannedStep};
 use midships_engine::report::Outcome;
-use midships_engine::step::{Limits, Moment, Problem, Unanswered};
+use midships_engine::step::{Limits, Moment, Problem};
 use midships_engine::task::{Task, Work};
-use midships_engine::world::{CommandFault, Interrupted, Stored, World};
+use midships_engine::world::{Interrupted, Stored, World};
 use midships_model::redis::backup::ClusterBackup;
 use midships_model::{backup as values, redis, redis_cluster, redis_sentinel};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::storage;
-use crate::engine::adapter::Adapter;
+use crate::engine::adapter::NoSteps;
 use crate::engine::succession::{Succession, Trigger};
 use crate::engine::world::RealWorld;
 use crate::input::desired::File;
@@ -302,22 +301,5 @@ impl Release {
         };
         world.leave();
         Err(Failure::Crash(format!("interrupted: {why}")))
-    }
-}
-
-/// Tasks use the world only for its lease, its journal and its Events.
-struct NoSteps;
-
-impl Adapter for NoSteps {
-    type Query = Infallible;
-    type Answer = Infallible;
-    type Command = Infallible;
-
-    async fn ask(&self, _: &Client, query: &Infallible) -> Result<Infallible, Unanswered> {
-        match *query {}
-    }
-
-    async fn perform(&self, _: &Client, command: &Infallible) -> Result<(), CommandFault> {
-        match *command {}
     }
 }

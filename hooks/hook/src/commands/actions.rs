@@ -1,7 +1,7 @@
 //! The commands that start one of a release's own Jobs and print its log.
 
 use clap::Subcommand;
-use midships_questions_releases::actions::{Action, start};
+use midships_questions_releases::actions::{Action, start, start_rebuild};
 
 use crate::input::arguments::Named;
 use crate::kubernetes::job_log;
@@ -35,8 +35,12 @@ pub enum Request {
     Rebuild {
         #[command(flatten)]
         named: Named,
-        /// The pod whose volume is replaced
-        pod: String,
+        /// The pod whose volume is replaced. Pods that are down, such as those of a lost node, can be named together
+        #[arg(required = true)]
+        pod: Vec<String>,
+        /// Continue although the pods may hold data that no other pod has. Without it, the refusal names that data
+        #[arg(long)]
+        accept_data_loss: bool,
     },
 }
 
@@ -47,12 +51,23 @@ pub fn run(request: &Request) -> Exit {
         Request::Restart { named, pod } => (named, Action::Restart, pod.as_deref()),
         Request::Switchover { named, to } => (named, Action::Switchover, to.as_deref()),
         Request::Rebalance(named) => (named, Action::Rebalance, None),
-        Request::Rebuild { named, pod } => (named, Action::Rebuild, Some(pod.as_str())),
+        Request::Rebuild { named, .. } => (named, Action::Rebuild, None),
+    };
+    let start = async |person: &_, place: &_| match request {
+        Request::Rebuild {
+            pod,
+            accept_data_loss,
+            ..
+        } => {
+            let pods: Vec<_> = pod.iter().map(String::as_str).collect();
+            Box::pin(start_rebuild(person, place, &pods, *accept_data_loss)).await
+        }
+        _ => Box::pin(start(person, place, action, pod)).await,
     };
     with_release(
         named.namespace.as_deref(),
         &named.release,
-        async |person, place| match Box::pin(start(person, place, action, pod)).await {
+        async |person, place| match start(person, place).await {
             Ok(job) => Ok(job_log::follow(&person.0, &job)
                 .await
                 .unwrap_or_else(|failure| failure.conclude(Clock::start(), None))),

@@ -28,6 +28,8 @@ fn preview(
         phase,
         is_run: false,
         scope: Scope::Usual,
+        skips_restarts: false,
+        consents_to_loss: true,
     })?;
     Ok(session.plan(
         phase

@@ -1,5 +1,6 @@
 //! What a family gives to the engine: an adapter for its queries and commands, and its operations.
 
+use std::convert::Infallible;
 use std::future::Future;
 
 use midships_client_kubernetes::{self as kubernetes, Client};
@@ -103,4 +104,21 @@ pub async fn evict(client: &Client, name: &str, uid: &str) -> Result<(), Command
         uid: uid.to_owned(),
     };
     client.perform(&evict).await
+}
+
+/// For a world that is used only for its lease, its journal and its Events.
+pub struct NoSteps;
+
+impl Adapter for NoSteps {
+    type Query = Infallible;
+    type Answer = Infallible;
+    type Command = Infallible;
+
+    async fn ask(&self, _: &Client, query: &Infallible) -> Result<Infallible, Unanswered> {
+        match *query {}
+    }
+
+    async fn perform(&self, _: &Client, command: &Infallible) -> Result<(), CommandFault> {
+        match *command {}
+    }
 }

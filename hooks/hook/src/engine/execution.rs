@@ -10,6 +10,7 @@ use midships_engine::world::{Interrupted, Priority, World};
 use super::adapter::{Adapter, Operations, Work};
 use super::log_filter;
 use super::succession::Succession;
+use super::tenure::Tenure;
 use super::world::RealWorld;
 use crate::input::arguments::Phase;
 use crate::output::clock::Clock;
@@ -26,7 +27,9 @@ pub struct Execution<'a> {
     pub cluster: Option<&'a str>,
     /// This Job's place among the release's Jobs.
     pub succession: Option<&'a Succession>,
-    /// Whether the self-healing schedule started the Job.
+    /// The run's hold on the lease. Without one, each operation takes and releases the lease.
+    pub tenure: Option<&'a Tenure>,
+    /// Whether only the repairs run, as on the self-healing schedule.
     pub is_scheduled: bool,
     /// Whether the journal or the lease is missing before an upgrade.
     pub lacks_store: bool,
@@ -56,14 +59,19 @@ impl Execution<'_> {
         mut world: RealWorld<F>,
         operations: impl FnOnce(&mut RealWorld<F>, &str) -> Result<Outcome, Interrupted>,
     ) -> Result<(), Failure> {
+        if let Some(tenure) = self.tenure {
+            world.continue_tenure(tenure);
+        }
         if let Some(cluster) = self.cluster {
             world.join(cluster, self.succession.cloned(), self.ends_on_stall);
         }
         let identity = world.identity().to_owned();
-        match operations(&mut world, &identity) {
+        let ended = operations(&mut world, &identity);
+        if let Some(tenure) = self.tenure {
+            tenure.take_back(ended.is_err());
+        }
+        match ended {
             Ok(Outcome::Done { .. }) => Ok(()),
-            // A failed Job would raise alerts, and yielding to Helm is routine for the schedule.
-            Ok(Outcome::Superseded) if self.is_scheduled => Ok(()),
             Ok(outcome) if self.phase == Phase::Delete && is_past_return(&mut world) => {
                 self.log(&format!(
                     "WARNING: the operation is past the point of no return and could not be finished. \
@@ -123,7 +131,9 @@ impl Execution<'_> {
     {
         let lease = world.read_lease();
         if lease.is_ok_and(|lease| world.priority(&lease) == Priority::Yield) {
-            self.log("self-healing skipped: an install, upgrade or rollback is in progress");
+            self.log(
+                "self-healing skipped: an install, upgrade, rollback or action is in progress",
+            );
             return Ok(Outcome::Superseded);
         }
         let repairs: Vec<_> = repairs.iter().map(AsRef::as_ref).collect();

@@ -3,12 +3,15 @@
 use std::rc::Rc;
 
 use futures::future::LocalBoxFuture;
-use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use midships_client_kubernetes::inventory::Change;
-use midships_client_kubernetes::{Answer, Client, Query};
-use midships_engine::step::Unanswered;
+use midships_client_kubernetes::objects::CLUSTER_LABEL;
+use midships_client_kubernetes::{Client, Error, nodes};
+use midships_engine::step::{Moment, Unanswered};
 use midships_engine::world::CommandFault;
-use midships_operations_members::{Command, Group, Order};
+use midships_operations_guards::objects::Object;
+use midships_operations_members::{Command, Group, Member, Order};
 
 use super::adapter::{Adapter, evict};
 
@@ -19,6 +22,11 @@ pub trait Servers {
 
     /// Adds what the servers of a group report. A server that does not respond stays unknown.
     fn observe<'a>(&'a self, group: &'a mut Group) -> LocalBoxFuture<'a, Result<(), Unanswered>>;
+
+    /// Compares the data of a pod's group, where [`Self::observe`] cannot tell its lineage by itself. This may take minutes.
+    fn compare<'a>(&'a self, _client: &'a Client, _pod: &'a str) -> LocalBoxFuture<'a, ()> {
+        Box::pin(async {})
+    }
 
     /// Carries out an order for the server of a pod.
     fn order<'a>(
@@ -42,6 +50,80 @@ pub struct Members {
     pub cluster: String,
     /// Its servers.
     pub servers: Rc<dyn Servers>,
+    /// The pods that the operation may evict.
+    pub evicted: Vec<String>,
+}
+
+fn moment(time: Option<&Time>) -> Option<Moment> {
+    time?.0.as_millisecond().try_into().ok()
+}
+
+fn describe_pod(member: &mut Member, pod: &Pod) {
+    let status = pod.status.clone().unwrap_or_default();
+    let ready = status
+        .conditions
+        .iter()
+        .flatten()
+        .find(|condition| condition.type_ == "Ready");
+    member.uid = (!pod.is_terminating()).then(|| pod.uid().to_owned());
+    member.is_ready = member.uid.is_some() && ready.is_some_and(|ready| ready.status == "True");
+    if member.is_ready {
+        let containers = status.container_statuses.iter().flatten();
+        let server = pod.spec.as_ref().and_then(|spec| {
+            containers
+                .into_iter()
+                .find(|it| Some(&it.name) == spec.containers.first().map(|it| &it.name))
+        });
+        member.ready_since = server.and_then(|server| {
+            moment(server.state.as_ref()?.running.as_ref()?.started_at.as_ref())
+        });
+    } else {
+        member.down_since = moment(
+            ready
+                .and_then(|ready| ready.last_transition_time.as_ref())
+                .or(pod.metadata.creation_timestamp.as_ref()),
+        );
+    }
+    member.is_unschedulable = nodes::is_unschedulable(pod);
+    member.unreachable_node = pod
+        .spec
+        .as_ref()
+        .filter(|_| nodes::is_cut_off(pod))
+        .and_then(|spec| spec.node_name.clone());
+}
+
+impl Members {
+    /// Adds what Kubernetes knows about the members of these groups.
+    pub async fn read_objects(
+        client: &Client,
+        cluster: &str,
+        groups: &mut [Group],
+    ) -> Result<(), Error> {
+        let selector = format!("{CLUSTER_LABEL}={cluster}");
+        let names: Vec<_> = groups
+            .iter()
+            .flat_map(|group| &group.members)
+            .map(|member| member.pod.clone())
+            .collect();
+        let pods = client
+            .list_with(&selector, |pod: Pod| {
+                names.iter().any(|name| name == pod.name()).then_some(pod)
+            })
+            .await?;
+        let claims = client.list::<PersistentVolumeClaim>(&selector).await?;
+        for member in groups.iter_mut().flat_map(|group| &mut group.members) {
+            if let Some(pod) = pods.iter().find(|pod| pod.name() == member.pod) {
+                describe_pod(member, pod);
+            }
+            if let Some(claim) = nodes::data_claim(&member.pod, &claims) {
+                member.is_claim_deleted = claim.is_terminating();
+                member.volume_created =
+                    moment(claim.metadata.creation_timestamp.as_ref()).unwrap_or(0);
+                member.claim = Some(claim.clone().into());
+            }
+        }
+        Ok(())
+    }
 }
 
 impl Adapter for Members {
@@ -59,37 +141,23 @@ impl Adapter for Members {
             object: name.clone(),
             why: "is not in the values".to_owned(),
         })?;
-        let pods = match client
-            .ask(&Query::Pods {
-                cluster: self.cluster.clone(),
-            })
-            .await
-            .map_err(|error| error.unanswered())?
-        {
-            Answer::Pods(pods) => pods,
-            _ => Vec::new(),
-        };
-        let selector = format!("midships/cluster={}", self.cluster);
-        let claims = client
-            .list::<PersistentVolumeClaim>(&selector)
+        Self::read_objects(client, &self.cluster, std::slice::from_mut(&mut group))
             .await
             .map_err(|error| error.unanswered())?;
-        for member in &mut group.members {
-            let pod = pods
-                .iter()
-                .find(|pod| pod.name == member.pod && !pod.terminating);
-            let claim = claims
-                .iter()
-                .find(|claim| claim.metadata.name == Some(format!("data-{}", member.pod)));
-            (member.uid, member.is_ready) = (
-                pod.map(|pod| pod.uid.clone()),
-                pod.is_some_and(|pod| pod.ready),
-            );
-            member.is_claim_deleted =
-                claim.is_some_and(|claim| claim.metadata.deletion_timestamp.is_some());
-            member.claim = claim.cloned().map(Into::into);
-        }
         self.servers.observe(&mut group).await?;
+        // This comes last, to be as close as possible to the deletion of the PVC.
+        for member in group
+            .members
+            .iter_mut()
+            .filter(|member| self.evicted.contains(&member.pod))
+        {
+            if let Some(uid) = &member.uid
+                && let Err(CommandFault::Declined(fault) | CommandFault::Unanswered(fault)) =
+                    client.check_eviction(&member.pod, uid).await
+            {
+                member.eviction_refusal = Some(format!("it cannot be evicted: {}", fault.why));
+            }
+        }
         Ok(group)
     }
 

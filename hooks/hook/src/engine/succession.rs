@@ -5,17 +5,17 @@
 //! created before it. Its creation time stays in the lease, which keeps retried pods of those Jobs
 //! out after Helm has deleted it.
 
-use jiff::Timestamp;
 use midships_client_kubernetes::{Client, Error, Store};
 use midships_engine::step::Moment;
 use midships_engine::world::{LeaseRecord, Priority};
+use midships_questions_releases::actions::UPGRADE_STARTED;
 
 use crate::input::arguments::job_name;
 
-/// Lease key: the creation time of the last pre-upgrade Job.
-const UPGRADE_STARTED: &str = "upgradeStartedMilliseconds";
 /// Lease key: whether Helm is between its two hooks.
 const UPGRADE_PENDING: &str = "upgradePending";
+/// Lease key: when the pre-upgrade Job succeeded.
+const UPGRADE_PREPARED: &str = "upgradePreparedMilliseconds";
 /// Lease key: the last epoch whose holder yields without being forced.
 const YIELDING_EPOCH: &str = "yieldingEpoch";
 
@@ -27,6 +27,8 @@ const MINUTE: u64 = 60_000;
 const SAME_REVISION: u64 = 2_000;
 /// How long self-healing stays paused when the post-upgrade hook never follows the pre-upgrade hook.
 const LONGEST_APPLY: u64 = 60 * MINUTE;
+/// How long an action waits for that hook.
+const USUAL_APPLY: u64 = 5 * MINUTE;
 /// How far the time in a scheduled Job's name can be from the time it runs.
 const LONGEST_DELAY: u64 = 366 * 24 * 60 * MINUTE;
 
@@ -68,18 +70,28 @@ impl Trigger {
 
 /// What earlier Jobs recorded in the lease.
 #[derive(Debug, Default)]
-struct Marks {
+pub struct Marks {
     upgrade_started: Moment,
-    is_upgrade_pending: bool,
+    /// Since when Helm has been between its two hooks.
+    applying_since: Option<Moment>,
     yielding_epoch: Option<u64>,
 }
 
 impl Marks {
-    fn of(store: &Store) -> Self {
-        let number = |key| store.lease_mark(key)?.parse().ok();
+    /// The marks of the lease that `store` has read.
+    pub fn of(store: &Store) -> Self {
+        Self::read(|key| store.lease_mark(key))
+    }
+
+    /// The marks among the keys of a lease.
+    pub fn read<'a>(key: impl Fn(&str) -> Option<&'a str>) -> Self {
+        let number = |name| key(name)?.parse().ok();
+        let upgrade_started = number(UPGRADE_STARTED).unwrap_or(0);
         Self {
-            upgrade_started: number(UPGRADE_STARTED).unwrap_or(0),
-            is_upgrade_pending: store.lease_mark(UPGRADE_PENDING) == Some("true"),
+            upgrade_started,
+            // Older hooks record only the start.
+            applying_since: (key(UPGRADE_PENDING) == Some("true"))
+                .then(|| number(UPGRADE_PREPARED).unwrap_or(0).max(upgrade_started)),
             yielding_epoch: number(YIELDING_EPOCH),
         }
     }
@@ -94,6 +106,10 @@ pub struct Succession {
     created: Moment,
     /// A digest of the applied values, if this Job's revision changes them.
     pub replaces: Option<String>,
+    /// Whether it acts on the release's values. A backup does not, so it neither waits for an apply nor ends one.
+    pub reads_values: bool,
+    /// The start of an upgrade that Helm has recorded as failed, so that no apply follows.
+    pub failed_upgrade: Option<Moment>,
 }
 
 /// A digest of the values that the last change of values replaced, from a lease that has been read.
@@ -109,6 +125,8 @@ impl Succession {
             full_name: full_name.to_owned(),
             created,
             replaces: None,
+            reads_values: false,
+            failed_upgrade: None,
         }
     }
 
@@ -132,10 +150,8 @@ impl Succession {
             None
         };
         Ok(Some(Self {
-            trigger,
-            full_name: full_name.to_owned(),
-            created: job.map_or(now, |job| job.created),
-            replaces: None,
+            reads_values: true,
+            ..Self::new(trigger, full_name, job.map_or(now, |job| job.created))
         }))
     }
 
@@ -156,6 +172,7 @@ impl Succession {
             Trigger::Schedule => {
                 active("before").await.is_some() || active("after").await.is_some()
             }
+            Trigger::Manual if self.reads_values => active("before").await.is_some(),
             Trigger::PostUpgrade | Trigger::Manual => active("before")
                 .await
                 .is_some_and(|job| self.is_older_than(job.created)),
@@ -170,34 +187,72 @@ impl Succession {
         self.rank(&Marks::of(store), lease, now)
     }
 
-    fn rank(&self, marks: &Marks, lease: &LeaseRecord, now: Moment) -> Priority {
-        let renewed = lease.renewal.parse::<Timestamp>().ok();
-        let renewed = renewed.and_then(|time| Moment::try_from(time.as_millisecond()).ok());
-        let is_applying = marks.is_upgrade_pending
-            && renewed.is_some_and(|renewed| now < renewed + LONGEST_APPLY);
+    /// How much longer this Job must leave the release to a deployment tool that is between its two hooks.
+    pub fn apply_time_left(&self, marks: &Marks, now: Moment) -> Option<u64> {
+        let limit = match self.trigger {
+            Trigger::Schedule => LONGEST_APPLY,
+            Trigger::Manual
+                if self.reads_values && self.failed_upgrade != Some(marks.upgrade_started) =>
+            {
+                USUAL_APPLY
+            }
+            _ => return None,
+        };
+        (marks.applying_since? + limit)
+            .checked_sub(now)
+            .filter(|left| *left > 0)
+    }
+
+    /// Ranks this Job against the marks of earlier ones.
+    pub fn rank(&self, marks: &Marks, lease: &LeaseRecord, now: Moment) -> Priority {
+        // An action reads the values after it has the lease, so its age does not matter.
+        let is_action = self.trigger == Trigger::Manual && self.reads_values;
         match self.trigger {
-            _ if self.is_older_than(marks.upgrade_started) => Priority::Yield,
+            _ if self.is_older_than(marks.upgrade_started) && !is_action => Priority::Yield,
+            _ if self.apply_time_left(marks, now).is_some() => Priority::Yield,
             Trigger::PreUpgrade if marks.yielding_epoch == Some(lease.epoch) => Priority::Queue,
             Trigger::PreUpgrade => Priority::Preempt,
             // Epoch 0: the post-install hook has not run yet.
-            Trigger::Schedule if is_applying || lease.epoch == 0 => Priority::Yield,
+            Trigger::Schedule if lease.epoch == 0 => Priority::Yield,
             _ => Priority::Queue,
         }
     }
 
-    /// Records this Job in the next write of the lease.
-    pub fn mark(&self, store: &mut Store, epoch: u64, announces_apply: bool) {
+    /// The keys with which this Job records itself in the lease. `has_succeeded` is true in the last write of a successful run.
+    pub fn marks(
+        &self,
+        epoch: u64,
+        has_succeeded: bool,
+        now: Moment,
+    ) -> Vec<(&'static str, String)> {
         let is_pre_upgrade = self.trigger == Trigger::PreUpgrade;
-        store.mark_lease(YIELDING_EPOCH, epoch.to_string());
-        store.mark_lease(
-            UPGRADE_PENDING,
-            (is_pre_upgrade && announces_apply).to_string(),
-        );
-        if is_pre_upgrade {
-            store.mark_lease(UPGRADE_STARTED, self.created.to_string());
-        }
-        if let Some(digest) = self.replaces.clone().filter(|_| announces_apply) {
-            store.mark_lease(REPLACED_VALUES, digest);
+        let announces_apply = is_pre_upgrade && has_succeeded;
+        let marks = [
+            (YIELDING_EPOCH, Some(epoch.to_string())),
+            (
+                UPGRADE_PENDING,
+                self.reads_values.then(|| announces_apply.to_string()),
+            ),
+            (
+                UPGRADE_STARTED,
+                is_pre_upgrade.then(|| self.created.to_string()),
+            ),
+            (UPGRADE_PREPARED, announces_apply.then(|| now.to_string())),
+            (
+                REPLACED_VALUES,
+                self.replaces.clone().filter(|_| announces_apply),
+            ),
+        ];
+        marks
+            .into_iter()
+            .filter_map(|(key, value)| Some((key, value?)))
+            .collect()
+    }
+
+    /// Records this Job in the next write of the lease.
+    pub fn mark(&self, store: &mut Store, epoch: u64, has_succeeded: bool, now: Moment) {
+        for (key, value) in self.marks(epoch, has_succeeded, now) {
+            store.mark_lease(key, value);
         }
     }
 }
@@ -218,10 +273,8 @@ mod tests {
             renewal: "2026-01-01T00:00:00Z".to_owned(),
         };
         let job = Succession {
-            replaces: None,
-            trigger,
-            full_name: "r".to_owned(),
-            created,
+            reads_values: true,
+            ..Succession::new(trigger, "r", created)
         };
         job.rank(marks, &lease, created.max(NOW))
     }
@@ -272,9 +325,9 @@ mod tests {
     }
 
     #[test]
-    fn self_healing_pauses_between_the_hooks_and_before_the_first_one() {
+    fn actions_and_self_healing_pause_between_the_hooks() {
         let pending = Marks {
-            is_upgrade_pending: true,
+            applying_since: Some(NOW),
             ..Marks::default()
         };
         assert_eq!(rank(Trigger::Schedule, NOW, &pending, 3), Priority::Yield);
@@ -282,7 +335,11 @@ mod tests {
             rank(Trigger::Schedule, NOW + LONGEST_APPLY, &pending, 3),
             Priority::Queue
         );
-        assert_eq!(rank(Trigger::Manual, NOW, &pending, 3), Priority::Queue);
+        assert_eq!(rank(Trigger::Manual, NOW, &pending, 3), Priority::Yield);
+        assert_eq!(
+            rank(Trigger::Manual, NOW + USUAL_APPLY, &pending, 3),
+            Priority::Queue
+        );
         assert_eq!(
             rank(Trigger::Schedule, NOW, &Marks::default(), 0),
             Priority::Yield

@@ -2,7 +2,6 @@
 
 use std::future::Future;
 use std::pin::pin;
-use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
@@ -14,12 +13,13 @@ use midships_engine::world::{
     CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, Stored, World,
 };
 use tokio::runtime::Runtime;
-use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::adapter::Adapter;
 use super::log_saver::LogSaver;
 use super::reporter::Reporter;
+use super::signals::Signals;
 use super::succession::Succession;
+use super::tenure::Tenure;
 use crate::kubernetes::connection::{identity, runtime};
 use crate::output::clock::Clock;
 use crate::output::failure::Failure;
@@ -36,14 +36,14 @@ pub struct RealWorld<F> {
     store: Store,
     family: F,
     identity: String,
-    signals: Vec<(&'static str, Signal)>,
+    signals: Signals,
     /// Why everything is refused from now on.
     stopped: Option<Interrupted>,
     reporter: Reporter,
     /// This Job's place among the Jobs of its release; none outside such a Job.
     succession: Option<Succession>,
-    /// Whether Helm applies the revision when this run ends. A failed operation clears it.
-    pub announces_apply: bool,
+    /// The run's hold on the lease, if it lasts longer than this world.
+    tenure: Option<Tenure>,
     /// Saves the logs of the pods that commands remove.
     pub log_saver: Option<LogSaver>,
     /// Whether this world is only looked at: nothing is told, no Event written and nothing waited for.
@@ -62,15 +62,7 @@ impl<F: Adapter> RealWorld<F> {
     ) -> Result<Self, Failure> {
         let (runtime, identity) = (runtime().map_err(Failure::Crash)?, identity(clock));
         let store = store(runtime.block_on(Client::connect(Some(namespace)))?);
-        let listen = |kind| {
-            let _entered = runtime.enter();
-            signal(kind)
-                .map_err(|error| Failure::Crash(format!("unable to listen for signals: {error}")))
-        };
-        let signals = vec![
-            ("SIGTERM", listen(SignalKind::terminate())?),
-            ("SIGINT", listen(SignalKind::interrupt())?),
-        ];
+        let signals = Signals::listen(&runtime)?;
         Ok(Self {
             runtime,
             clock,
@@ -81,11 +73,16 @@ impl<F: Adapter> RealWorld<F> {
             signals,
             stopped: None,
             succession: None,
-            announces_apply: true,
+            tenure: None,
             log_saver: None,
             glance: false,
             awaited: None,
         })
+    }
+
+    /// Makes this one stage of a run that keeps the lease. Call it before [`Self::join`].
+    pub fn continue_tenure(&mut self, tenure: &Tenure) {
+        (self.identity, self.tenure) = (tenure.identity(), Some(tenure.clone()));
     }
 
     /// Makes this a run on a cluster: its pods are diagnosed, and its Jobs are ranked.
@@ -130,7 +127,7 @@ impl<F: Adapter> RealWorld<F> {
     /// Gives the lease back after an interruption by a signal, so that the next run need not wait
     /// for it to run out. Nothing of this run is under way then: every call was awaited.
     pub fn leave(&mut self) {
-        if self.stopped.is_none() {
+        if self.stopped.is_none() || self.tenure.is_some() {
             return;
         }
         let released = self
@@ -149,13 +146,7 @@ impl<F: Adapter> RealWorld<F> {
         if let Some(stopped) = &self.stopped {
             return Err(stopped.clone());
         }
-        let signals = &mut self.signals;
-        // The runtime has to turn once before a signal that has arrived is seen.
-        let name = self.runtime.block_on(async {
-            tokio::task::yield_now().await;
-            arrived(signals)
-        });
-        match name {
+        match self.runtime.block_on(self.signals.arrived()) {
             Some(name) => Err(self.stop(name)),
             None => Ok(()),
         }
@@ -175,7 +166,7 @@ impl<F: Adapter> RealWorld<F> {
         let (store, family, signals) = (&self.store, &self.family, &mut self.signals);
         let carried = self.runtime.block_on(async {
             let mut work = pin!(work(store, family));
-            let mut any = pin!(any_signal(signals));
+            let mut any = pin!(signals.next());
             tokio::select! {
                 biased;
                 result = &mut work => Ok(result),
@@ -193,30 +184,6 @@ impl<F: Adapter> RealWorld<F> {
         self.check().map_err(StoreFault::Interrupted)?;
         self.runtime.block_on(work(&mut self.store))
     }
-}
-
-/// The name of a signal that has arrived already.
-fn arrived(signals: &mut [(&'static str, Signal)]) -> Option<&'static str> {
-    let mut context = Context::from_waker(Waker::noop());
-    signals
-        .iter_mut()
-        .find_map(|(name, signal)| match signal.poll_recv(&mut context) {
-            Poll::Ready(_) => Some(*name),
-            Poll::Pending => None,
-        })
-}
-
-/// The name of the next signal.
-async fn any_signal(signals: &mut [(&'static str, Signal)]) -> &'static str {
-    std::future::poll_fn(|context| {
-        for (name, signal) in &mut *signals {
-            if signal.poll_recv(context).is_ready() {
-                return Poll::Ready(*name);
-            }
-        }
-        Poll::Pending
-    })
-    .await
 }
 
 /// Asks all questions, some at the same time; answers in the same order.
@@ -302,12 +269,28 @@ impl<F: Adapter> World for RealWorld<F> {
 
     fn write_lease(&mut self, lease: &LeaseRecord) -> Result<LeaseRecord, StoreFault> {
         if let Some(succession) = &self.succession {
-            succession.mark(&mut self.store, lease.epoch, self.announces_apply);
+            succession.mark(&mut self.store, lease.epoch, false, self.clock.now());
         }
-        self.settle(async |store| store.write_lease(lease).await)
+        let tenure = self.tenure.clone();
+        let mut write = || self.settle(async |store| store.write_lease(lease).await);
+        match tenure {
+            Some(tenure) => tenure.lend(write),
+            None => write(),
+        }
+    }
+
+    fn keeps_lease(&self) -> bool {
+        self.tenure.is_some()
     }
 
     fn priority(&mut self, lease: &LeaseRecord) -> Priority {
+        if self
+            .tenure
+            .as_ref()
+            .is_some_and(|tenure| tenure.hold().is_broken(lease, &self.identity))
+        {
+            return Priority::Yield;
+        }
         self.succession.as_ref().map_or(Priority::Queue, |job| {
             self.runtime
                 .block_on(job.priority(&self.store, lease, self.clock.now()))
@@ -330,8 +313,6 @@ impl<F: Adapter> World for RealWorld<F> {
             return;
         }
         let now = self.clock.now();
-        self.announces_apply &=
-            !matches!(report, Report::Ended { outcome, .. } if outcome.problem().is_some());
         if self.stopped.is_some() {
             // After a signal there is no time for Events.
             log::line(now, &report.to_string());

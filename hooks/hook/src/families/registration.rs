@@ -7,6 +7,7 @@ use midships_client_kubernetes::Store;
 use midships_engine::step::{Problem, Step};
 use midships_model::model::{ChartValues, Model};
 use midships_operations_guards::Workload;
+use midships_questions_releases::actions::RESTARTS;
 use serde_json::Value;
 
 use crate::backup::subject::Subject;
@@ -82,6 +83,10 @@ pub struct Context<'a> {
     pub is_run: bool,
     /// Which operations run.
     pub scope: Scope,
+    /// Whether rolling restarts are left out, because a switchover could choose a pod whose PVC is being deleted.
+    pub skips_restarts: bool,
+    /// Whether a `discard…` field that is on also covers data that no scale-in removes.
+    pub consents_to_loss: bool,
 }
 
 /// Which of a family's operations a run includes.
@@ -95,6 +100,8 @@ pub enum Scope {
     Reconcile,
     /// Only the rebalancing of queue leaders.
     Rebalance,
+    /// The repairs, without reopening a master.
+    Refill,
 }
 
 impl Scope {
@@ -103,7 +110,7 @@ impl Scope {
             Self::Usual => {}
             Self::HealingRestarts => work.repairs.extend(
                 work.operations
-                    .extract_if(.., |operation| operation.name().starts_with("restart_")),
+                    .extract_if(.., |operation| operation.name().starts_with(RESTARTS)),
             ),
             Self::Reconcile => work.operations.extend(
                 work.repairs
@@ -112,6 +119,9 @@ impl Scope {
             Self::Rebalance => work
                 .operations
                 .retain(|operation| operation.name() == "rebalance_leaders"),
+            Self::Refill => work
+                .repairs
+                .retain(|repair| repair.name() != "reopen_brokers"),
         }
         work
     }
@@ -132,8 +142,13 @@ impl Context<'_> {
         let store = |client| Store::new(client, full_name);
         let mut world = RealWorld::connect(self.clock, namespace, store, adapter)?;
         world.log_saver = Some(LogSaver::new(full_name, self.access.credentials.as_deref()));
-        let scope = self.scope;
-        Ok(Box::new((world, move |phase| scope.apply(work(phase)))))
+        let (scope, skips_restarts) = (self.scope, self.skips_restarts);
+        Ok(Box::new((world, move |phase| {
+            let mut work = work(phase);
+            work.operations
+                .retain(|operation| !(skips_restarts && operation.name().starts_with(RESTARTS)));
+            scope.apply(work)
+        })))
     }
 }
 
@@ -157,6 +172,11 @@ pub trait Release {
 
     /// Checks the values against running servers. It runs in both phases, since the first can be skipped, but not on a schedule.
     fn preflight(&self, _values: &Value, _access: &Access) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    /// Before a scale-in, compares the data of the servers that it removes with that of the remaining ones.
+    fn check_scale_in(&self, _access: &Access) -> Result<(), Failure> {
         Ok(())
     }
 
@@ -184,8 +204,8 @@ pub trait Release {
         ))
     }
 
-    /// The servers as switchover and rebuild use them.
-    fn members(&self, access: &Access) -> Result<Rc<dyn Servers>, Failure>;
+    /// The servers as switchover and rebuild use them, or as a stop does.
+    fn members(&self, access: &Access, is_stopping: bool) -> Result<Rc<dyn Servers>, Failure>;
 
     /// Reads the credentials and connects to Kubernetes.
     fn connect(self: Box<Self>, context: &Context<'_>) -> Result<Box<dyn Session>, Failure>;

@@ -42,17 +42,23 @@ pub struct Requested {
     /// The action
     #[arg(long, value_enum, hide = true)]
     pub action: Option<Action>,
-    /// Its pod
+    /// Its pods
     #[arg(
         long,
         hide = true,
         requires = "action",
         required_if_eq("action", "rebuild")
     )]
-    pub pod: Option<String>,
-    /// The UID of the PVC that a rebuild discards
+    pub pod: Vec<String>,
+    /// The UID of each PVC that a rebuild discards
     #[arg(long, hide = true, required_if_eq("action", "rebuild"))]
-    pub claim: Option<String>,
+    pub claim: Vec<String>,
+    /// Whether a rebuild may give up data
+    #[arg(long, hide = true, requires = "claim")]
+    pub accept_data_loss: bool,
+    /// The start time of an upgrade that has failed, and that the action need not wait for
+    #[arg(long, hide = true)]
+    pub failed_upgrade: Option<u64>,
 }
 
 /// The actions that have stages of their own.
@@ -62,6 +68,7 @@ pub enum Action {
     Switchover,
     Rebalance,
     Rebuild,
+    Restart,
 }
 
 /// When Helm runs an operation.

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use midships_engine::journal::hash;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::Problem;
 use midships_model::desired::{ANNOTATION, Desired, FORMAT};
@@ -136,6 +137,8 @@ impl From<Error> for Failure {
 pub struct File {
     path: String,
     document: Value,
+    /// The hash of `desired.json` as it was read.
+    pub digest: String,
     /// The Helm revision, if known.
     pub revision: Option<u64>,
     /// What only the chart's templates know.
@@ -170,6 +173,7 @@ impl File {
         Ok(Self {
             path: path.to_owned(),
             document: parse(path, text)?,
+            digest: hash(&String::from_utf8_lossy(text)),
             revision: key("revision").and_then(|text| text.trim().parse().ok()),
             rendering: Rendering::read(key).context(UnfitSnafu { path })?,
         })

@@ -35,6 +35,15 @@ impl From<midships_client_kubernetes::Error> for Failure {
 }
 
 impl Failure {
+    /// What a person has to solve, if anything.
+    pub fn problem(&self) -> Option<&Problem> {
+        match self {
+            Self::Refused(problem) => Some(problem),
+            Self::Ended(outcome, _) => outcome.problem(),
+            Self::Usage(_) | Self::Crash(_) => None,
+        }
+    }
+
     /// Logs the failure and returns the exit code.
     pub fn conclude(self, clock: Clock, note: Option<&str>) -> Exit {
         let (outcome, findings) = match self {

@@ -1,15 +1,16 @@
-//! Runs a switchover or a rebuild under the lease, in a journal section of its own.
+//! Runs a switchover, a rebuild or a write stop under the lease, in a journal section of its own.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::rc::Rc;
 
 use midships_client_kubernetes::{Client, Store};
-use midships_engine::journal::Journal;
 use midships_engine::runner;
-use midships_engine::step::Problem;
+use midships_engine::step::{Planning, Problem};
+use midships_engine::world::{StoreFault, World};
 use midships_model::desired::Desired;
-use midships_operations_members::{MemberOperation, Request};
-use midships_questions_releases::actions::ACTION_JOURNAL;
+use midships_operations_members::{Group, MemberOperation, MemberStep, Request};
+use midships_questions_releases::actions::{ACTION_JOURNAL, open_plan};
 use serde_json::Value;
 
 use crate::engine::execution::Execution;
@@ -17,48 +18,110 @@ use crate::engine::log_saver::LogSaver;
 use crate::engine::members::{Members, Servers};
 use crate::engine::world::RealWorld;
 use crate::input::arguments::job_name;
+use crate::kubernetes::connection::with_client;
 use crate::output::failure::Failure;
 
-/// Carries out a request.
-pub fn run(
-    request: Request,
-    desired: &Desired<Value>,
-    servers: Rc<dyn Servers>,
-    credentials: Option<&Path>,
-    execution: &Execution<'_>,
-) -> Result<(), Failure> {
-    let operation =
-        MemberOperation::new(request, servers.groups(), &job_name().unwrap_or_default());
-    let store = |client| Store::new(client, &desired.full_name).section(ACTION_JOURNAL);
-    let mut world = RealWorld::connect(
-        execution.clock,
-        &desired.namespace,
-        store,
-        Members {
-            cluster: desired.full_name.clone(),
-            servers,
-        },
-    )?;
-    world.log_saver = Some(LogSaver::new(&desired.full_name, credentials));
-    execution.supervise(world, |world, identity| {
-        runner::run(world, &operation, identity)
-    })
+/// The members of one release, as a Job operates on them.
+pub struct Actions<'a> {
+    pub desired: &'a Desired<Value>,
+    pub servers: Rc<dyn Servers>,
+    pub credentials: Option<&'a Path>,
+    pub execution: Execution<'a>,
 }
 
-/// Refuses to move masters under an unfinished plan, which may depend on where they are.
-pub async fn require_no_plan(client: &Client, full_name: &str) -> Result<(), Failure> {
-    let stored = Store::new(client.clone(), full_name)
-        .read_journal()
-        .await
-        .ok();
-    let journal = stored.and_then(|stored| Journal::verify(&stored).ok());
-    match journal.as_ref().and_then(Journal::open) {
-        Some(open) if open.plan.operation != "rebalance_leaders" => Err(Problem::new(
-            format!("operation {}", open.plan.operation),
-            "it is unfinished",
-            "wait for its Job, or run `reconcile` first",
+impl Actions<'_> {
+    fn world(&self, request: &Request) -> Result<RealWorld<Members>, Failure> {
+        let members = Members {
+            cluster: self.desired.full_name.clone(),
+            servers: self.servers.clone(),
+            evicted: request
+                .claims()
+                .into_iter()
+                .map(|(pod, _)| pod.clone())
+                .collect(),
+        };
+        let store = |client| Store::new(client, &self.desired.full_name).section(ACTION_JOURNAL);
+        RealWorld::connect(
+            self.execution.clock,
+            &self.desired.namespace,
+            store,
+            members,
         )
-        .into()),
-        _ => Ok(()),
+    }
+
+    fn operation(&self, request: &Request) -> MemberOperation {
+        MemberOperation::new(
+            request.clone(),
+            self.servers.groups(),
+            &job_name().unwrap_or_default(),
+        )
+    }
+
+    /// Carries out a request.
+    pub fn run(&self, request: &Request) -> Result<(), Failure> {
+        let mut operation = self.operation(request);
+        if !request.claims().is_empty() {
+            operation = operation.during(with_client(&self.desired.namespace, async |client| {
+                let unfinished = unfinished(client, &self.desired.full_name, None).await?;
+                for (pod, _) in request.claims() {
+                    self.servers.compare(client, pod).await;
+                }
+                Ok(unfinished)
+            })?);
+        }
+        let mut world = self.world(request)?;
+        world.log_saver = Some(LogSaver::new(&self.desired.full_name, self.credentials));
+        self.execution.supervise(world, |world, identity| {
+            runner::run(world, &operation, identity)
+        })
+    }
+
+    /// What a request would do now. It takes no lease and writes nothing.
+    pub fn preview(&self, request: &Request) -> Result<Planning<MemberStep>, Failure> {
+        let mut world = self.world(request)?;
+        world.glance();
+        runner::plan_once(&mut world, &self.operation(request))
+            .map_err(|interrupted| Failure::Crash(interrupted.why))
+    }
+
+    /// Reopens the masters that a request has left fenced. A release whose journal has no request needs no query.
+    pub fn reopen(&self) -> Result<(), Failure> {
+        let has_requests = self
+            .world(&Request::Reopen)?
+            .read_journal()
+            .is_ok_and(|stored| !stored.data.is_empty());
+        if has_requests && matches!(self.preview(&Request::Reopen)?, Planning::Steps(_)) {
+            self.run(&Request::Reopen)?;
+        }
+        Ok(())
+    }
+
+    /// The members that are not ready.
+    pub fn unready(&self) -> Result<BTreeSet<String>, Failure> {
+        with_client(&self.desired.namespace, async |client| {
+            let mut groups: Vec<Group> = self.servers.groups();
+            Members::read_objects(client, &self.desired.full_name, &mut groups).await?;
+            Ok(groups
+                .into_iter()
+                .flat_map(|group| group.members)
+                .filter(|member| !member.is_ready)
+                .map(|member| member.pod)
+                .collect())
+        })
+    }
+}
+
+/// The refusal of an action under an unfinished plan, unless the name of its operation starts with `own`.
+pub async fn unfinished(
+    client: &Client,
+    full_name: &str,
+    own: Option<&str>,
+) -> Result<Option<Problem>, Failure> {
+    match Store::new(client.clone(), full_name).read_journal().await {
+        Ok(stored) => Ok(open_plan(&stored, own)),
+        Err(StoreFault::Missing { .. }) => Ok(None),
+        Err(fault) => Err(Failure::Crash(format!(
+            "cannot read the journal: {fault:?}"
+        ))),
     }
 }

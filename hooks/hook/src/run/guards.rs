@@ -231,9 +231,11 @@ pub fn run(
     if !is_needed {
         return Ok(());
     }
-    let mut world = RealWorld::connect(execution.clock, namespace, store, Guards)?;
-    // A later check may still refuse the revision.
-    world.announces_apply = stage == Stage::Finish;
+    let world = RealWorld::connect(execution.clock, namespace, store, Guards)?;
+    let execution = Execution {
+        tenure: execution.tenure.filter(|_| stage != Stage::Install),
+        ..*execution
+    };
     execution.supervise(world, |world, identity| {
         runner::run(world, &guard, identity)
     })

@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
-use midships_client_kubernetes::{Client, Store};
+use midships_client_kubernetes::{Client, Store, nodes};
 use midships_engine::journal::hash;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::remedy::{Deployer, Deployment};
-use midships_engine::step::{Moment, Problem};
+use midships_engine::step::Problem;
 use midships_model::change::Change;
 use midships_model::description::Description;
 use midships_model::desired::Desired;
@@ -18,6 +18,7 @@ use midships_operations_guards::objects::Object;
 use midships_operations_guards::{Applied, Rollout, Snapshot, assume_relabeled};
 use serde_json::{Value, json};
 
+use super::consent::Origin;
 use super::guards;
 use crate::engine::reporter::SYNC_ADVICE;
 use crate::engine::succession::{Succession, Trigger, replaced_values};
@@ -60,6 +61,26 @@ fn overlay(defaults: &mut Value, values: &Value) {
     }
 }
 
+fn is_serving(pod: &Pod) -> bool {
+    let mut conditions = pod
+        .status
+        .iter()
+        .flat_map(|status| status.conditions.iter().flatten());
+    !pod.is_terminating()
+        && conditions.any(|condition| condition.type_ == "Ready" && condition.status == "True")
+}
+
+/// The refusal that a serving pod causes whose PVC is being deleted.
+pub fn doomed_volume(pod: &str) -> Problem {
+    Problem::new(
+        format!("pod {pod}"),
+        "its PVC is being deleted, so it loses its data at its next restart, and must not become a master",
+        format!(
+            "run `rebuild` for it. If it has the only copy, back that up, then run `kubectl delete pod {pod}`"
+        ),
+    )
+}
+
 impl Installation {
     /// Reads the release from the Kubernetes API, and makes the remedies of this process fit its deployment tool.
     pub async fn read(
@@ -67,7 +88,7 @@ impl Installation {
         mut rollout: Rollout,
         revision: Option<u64>,
         phase: Phase,
-        now: Moment,
+        mut succession: Option<Succession>,
     ) -> Result<Self, Failure> {
         let (mut lacks_store, mut applied_revision) = (false, None);
         rollout.defaults = families::chart(&rollout.desired.chart)
@@ -121,7 +142,6 @@ impl Installation {
         Deployment::by(deployer)
             .of(release, namespace, applied_revision.or(revision))
             .make_current();
-        let mut succession = Succession::discover(client, full_name, now).await?;
         let digest = |desired: &Desired<Value>| hash(&desired.values.to_string());
         let applied = rollout
             .applied
@@ -165,6 +185,35 @@ impl Installation {
     /// What started this Job.
     pub fn trigger(&self) -> Option<Trigger> {
         self.succession.as_ref().map(|job| job.trigger)
+    }
+
+    /// What started this run, as far as consent depends on it.
+    pub fn origin(&self) -> Origin<'_> {
+        match &self.rollout.applied {
+            _ if matches!(self.trigger(), Some(Trigger::Manual | Trigger::Schedule)) => {
+                Origin::Other
+            }
+            None => Origin::Applied,
+            Some(_) if self.is_rollback() => Origin::Rollback,
+            Some(applied) => {
+                Origin::Upgrade(applied.desired.as_ref().map(|desired| &desired.values))
+            }
+        }
+    }
+
+    /// The refusal to restart or stop servers, if one of them serves from a PVC that is being deleted.
+    pub fn doomed_volume(&self) -> Option<Problem> {
+        let is_doomed = |pod: &&Pod| {
+            is_serving(pod)
+                && nodes::data_claim(pod.name(), &self.live.claims)
+                    .is_some_and(Object::is_terminating)
+        };
+        Some(doomed_volume(self.live.pods.iter().find(is_doomed)?.name()))
+    }
+
+    /// Whether every server pod is ready.
+    pub fn is_serving(&self) -> bool {
+        self.live.pods.iter().all(is_serving)
     }
 
     /// Whether nothing was applied yet: a first install or sync, or the upgrade after a refused install.

@@ -3,12 +3,18 @@
 mod actions;
 mod components;
 mod connection_secret;
+mod consent;
+#[cfg(test)]
+mod crossing;
 mod guards;
 mod installation;
+mod job;
 mod new_pods;
 mod probe;
+mod rebuild;
 mod stages;
 mod stop;
+mod turn;
 mod zones;
 
-pub use self::stages::run;
+pub use self::job::run;

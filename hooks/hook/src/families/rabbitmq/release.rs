@@ -99,7 +99,7 @@ impl Release for RabbitmqRelease {
         backup::subject(&self.file, access)
     }
 
-    fn members(&self, access: &Access) -> Result<Rc<dyn Servers>, Failure> {
+    fn members(&self, access: &Access, _: bool) -> Result<Rc<dyn Servers>, Failure> {
         let nodes = self.nodes(Credentials::read(
             &self.file,
             credentials::directory(access),

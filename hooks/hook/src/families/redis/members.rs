@@ -9,14 +9,17 @@ use futures::future::{LocalBoxFuture, join_all};
 use midships_client_redis::{Answer, CallError, Client, Failover, Information, Request};
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
-use midships_operations_members::{Group, Kind, Member, Order, Role};
-use midships_operations_redis::{Desired, Server};
+use midships_operations_members::{Group, Kind, Lineage, Member, Order, Role};
+use midships_operations_redis::{Desired, Server, standby};
 
 use crate::engine::members::{Servers, declined};
 
 const PRIORITY: &str = "replica-priority";
 /// Sentinels promote the replica with the lowest priority above 0.
 const PREFERRED: &str = "1";
+
+/// Keeps a replica of a cluster from starting a failover.
+const NO_FAILOVER: &str = "cluster-replica-no-failover";
 
 type Fields = BTreeMap<String, String>;
 
@@ -55,8 +58,17 @@ impl RedisMembers {
         self.desired.servers().find(|server| server.pod == pod)
     }
 
-    /// Fills in a member, and returns its run ID, by which Sentinels know it under any address.
-    async fn describe(&self, member: &mut Member, kind: Kind) -> Option<String> {
+    /// The setting and value that keep a failover from choosing a replica.
+    fn exclusion(&self) -> (&'static str, &'static str) {
+        if self.desired.is_cluster() {
+            (NO_FAILOVER, "yes")
+        } else {
+            (PRIORITY, "0")
+        }
+    }
+
+    /// Fills in a member, and returns its `INFO`.
+    async fn describe(&self, member: &mut Member, kind: Kind) -> Option<Information> {
         let server = self.server(&member.pod)?;
         let information = self.information(server).await.ok()?;
         if information.text("role") == Some("master") {
@@ -84,7 +96,62 @@ impl RedisMembers {
         }
         member.is_preferred =
             kind == Kind::Monitored && self.setting(server, PRIORITY).await.ok()? == PREFERRED;
-        information.text("run_id").map(str::to_owned)
+        let is_loading = information.truth("loading") == Some(true);
+        member.is_empty = !is_loading
+            && !information
+                .all()
+                .any(|(name, value)| name.starts_with("db") && value.starts_with("keys="));
+        // Data that was loaded from disk has no offset.
+        member.offset = member
+            .offset
+            .map(|offset| offset.max((!member.is_empty).into()));
+        if member.is_claim_deleted {
+            let (name, value) = self.exclusion();
+            member.is_excluded = self.setting(server, name).await.ok()? == value;
+        }
+        Some(information)
+    }
+
+    /// Fills in all members, and returns their run IDs, by which Sentinels know them under any address.
+    async fn describe_all(&self, group: &mut Group) -> Vec<Option<String>> {
+        let (kind, members) = (group.kind, &mut group.members);
+        let mut reports =
+            join_all(members.iter_mut().map(|member| self.describe(member, kind))).await;
+        let master = members
+            .iter()
+            .position(|member| member.role == Role::Master);
+        if let Some(master) = master {
+            // It is queried again, so that no replica appears to be ahead of it.
+            reports[master] = self.describe(&mut members[master], kind).await;
+        }
+        for index in 0..members.len() {
+            let peer = || {
+                (0..members.len())
+                    .filter(|other| *other != index && members[*other].is_ready)
+                    .max_by_key(|other| members[*other].offset)
+            };
+            let holder = master
+                .or_else(peer)
+                .and_then(|holder| reports[holder].as_ref());
+            members[index].lineage = reports[index]
+                .as_ref()
+                .zip(holder)
+                .map_or(Lineage::Unknown, |(own, holder)| {
+                    standby::lineage(own, holder)
+                });
+        }
+        reports
+            .iter()
+            .map(|report| Some(report.as_ref()?.text("run_id")?.to_owned()))
+            .collect()
+    }
+
+    async fn exclude(&self, server: &Server) -> Result<(), String> {
+        if self.information(server).await?.text("role") == Some("master") {
+            return Err("this version cannot hand over; run `restart` for this pod first, which makes it a replica".to_owned());
+        }
+        let (name, value) = self.exclusion();
+        self.ask(server, &["CONFIG", "SET", name, value]).await
     }
 
     /// What each responding Sentinel knows of the master and of the replicas.
@@ -198,13 +265,7 @@ impl Servers for RedisMembers {
     fn observe<'a>(&'a self, group: &'a mut Group) -> LocalBoxFuture<'a, Result<(), Unanswered>> {
         Box::pin(async move {
             let kind = group.kind;
-            let ids = join_all(
-                group
-                    .members
-                    .iter_mut()
-                    .map(|member| self.describe(member, kind)),
-            )
-            .await;
+            let ids = self.describe_all(group).await;
             let views = if kind == Kind::Monitored {
                 self.views().await
             } else {
@@ -251,14 +312,20 @@ impl Servers for RedisMembers {
                 .get(PRIORITY)
                 .map_or("100", String::as_str);
             match order {
-                Order::Prefer => self.ask(server, &["CONFIG", "SET", PRIORITY, PREFERRED]).await,
-                Order::Release => self.ask(server, &["CONFIG", "SET", PRIORITY, usual]).await,
-                Order::Promote if self.desired.is_cluster() => {
-                    self.client.call(&server.address, &Request::Failover(Failover::Agreed)).await.map(drop).map_err(|error| error.to_string())
+                Order::Prefer => {
+                    self.ask(server, &["CONFIG", "SET", PRIORITY, PREFERRED])
+                        .await
                 }
+                Order::Release => self.ask(server, &["CONFIG", "SET", PRIORITY, usual]).await,
+                Order::Promote if self.desired.is_cluster() => self
+                    .client
+                    .call(&server.address, &Request::Failover(Failover::Agreed))
+                    .await
+                    .map(drop)
+                    .map_err(|error| error.to_string()),
                 Order::Promote => self.hand_over(server).await,
                 Order::Announce => self.announce(server).await,
-                Order::Fence(_) => Err("this version cannot hand over; run `restart` for this pod first, which makes it a replica".to_owned()),
+                Order::Fence(_) => self.exclude(server).await,
             }
             .map_err(|why| declined(pod, why))
         })

@@ -99,7 +99,7 @@ impl Release for Desired {
         backup::subject(self, access)
     }
 
-    fn members(&self, access: &Access) -> Result<Rc<dyn Servers>, Failure> {
+    fn members(&self, access: &Access, _: bool) -> Result<Rc<dyn Servers>, Failure> {
         Ok(Rc::new(RedisMembers {
             desired: self.clone(),
             client: credentials::client(access)?,

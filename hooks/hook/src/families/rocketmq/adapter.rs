@@ -6,7 +6,8 @@ use midships_client_kubernetes as kubernetes;
 use midships_client_rocketmq as client;
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
-use midships_operations_rocketmq::{Answer, Command, Desired, Query};
+use midships_operations_rocketmq::{Answer, Broker, Command, Desired, Query};
+use midships_questions_releases::commit_log::CommitLog;
 
 use crate::engine::adapter::{self, Adapter, CallFault as _};
 use crate::engine::log_saver::pods_removed_by;
@@ -48,6 +49,25 @@ impl Rocketmq {
     /// The client of brokers and name servers.
     pub fn client(&self) -> &client::Client {
         &self.client
+    }
+
+    /// What a broker reports about its commit log.
+    pub async fn commit_log(&self, broker: &Broker) -> Result<CommitLog, Unanswered> {
+        let answer = self
+            .client
+            .call(&broker.address, &client::Request::RuntimeInformation)
+            .await;
+        let log = match answer
+            .map_err(|error| error.unanswered(&broker.address))?
+            .reply
+        {
+            client::Reply::Runtime(table) => CommitLog::of(&table),
+            _ => None,
+        };
+        log.ok_or_else(|| Unanswered {
+            object: format!("pod {}", broker.pod),
+            why: "it did not report its commit log offset".to_owned(),
+        })
     }
 }
 

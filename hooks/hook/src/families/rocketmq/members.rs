@@ -3,16 +3,19 @@
 use std::collections::BTreeSet;
 
 use futures::future::{LocalBoxFuture, join_all};
+use midships_client_kubernetes as kubernetes;
 use midships_client_rocketmq::{Client, Election, Reply, Request};
 use midships_engine::step::Unanswered;
 use midships_engine::world::CommandFault;
-use midships_operations_members::{Group, Kind, Member, Order, Role};
+use midships_operations_members::{Group, Kind, Lineage, Member, Order, Role};
 use midships_operations_rocketmq::view::{
     ALL_IN_SYNC_SETTING, ID_SETTING, OPEN, PERMISSION_SETTING, READ_ONLY, REFUSE_UNTIL_SETTING,
 };
 use midships_operations_rocketmq::{Broker, Desired};
+use midships_questions_releases::commit_log::CommitLog;
 
 use super::adapter::Rocketmq;
+use super::copies::Copies;
 use crate::engine::members::{Servers, declined};
 
 /// Without controllers, a replica that lacks less than this counts as in sync. Nothing is discarded before it lacks nothing.
@@ -22,6 +25,9 @@ const SMALL_LAG: u64 = 16 << 20;
 pub struct RocketmqMembers {
     pub desired: Desired,
     pub servers: Rocketmq,
+    pub copies: Copies,
+    /// Whether a fence must end by itself, because no Job follows if the apply that stops the brokers never comes.
+    pub is_stopping: bool,
 }
 
 impl RocketmqMembers {
@@ -57,8 +63,15 @@ impl RocketmqMembers {
             })
     }
 
-    async fn describe(&self, member: &mut Member, election: Option<&Election>) -> Option<()> {
+    async fn describe(
+        &self,
+        member: &mut Member,
+        election: Option<&Election>,
+    ) -> Option<CommitLog> {
         let broker = self.broker(&member.pod)?;
+        member.is_mirrored = broker.is_master() && self.desired.synchronous;
+        // Controllers have no setting for that.
+        member.is_excluded = true;
         let ask = async |request| {
             Some(
                 self.client()
@@ -75,9 +88,8 @@ impl RocketmqMembers {
         ) else {
             return None;
         };
-        member.offset = runtime
-            .get("commitLogMaxOffset")
-            .and_then(|offset| offset.parse().ok());
+        let log = CommitLog::of(&runtime)?;
+        (member.offset, member.log_start) = (Some(log.end), self.copies.extent(&log).start);
         member.fenced_until = settings
             .get(REFUSE_UNTIL_SETTING)
             .and_then(|time| time.parse().ok())
@@ -89,7 +101,7 @@ impl RocketmqMembers {
             },
             _ => Role::Unknown,
         };
-        Some(())
+        Some(log)
     }
 
     async fn request(
@@ -98,8 +110,9 @@ impl RocketmqMembers {
         order: Order,
     ) -> Result<(String, Request), &'static str> {
         let (until, permission, waits_for_all) = match order {
-            Order::Fence(until) => (until, READ_ONLY, true),
-            Order::Release => (0, OPEN, self.desired.synchronous),
+            // The permission routes producers to other groups, but it does not expire.
+            Order::Fence(until) => (until, (!self.is_stopping).then_some(READ_ONLY), true),
+            Order::Release => (0, Some(OPEN), self.desired.synchronous),
             Order::Promote => {
                 let (leader, election) =
                     self.election(broker).await.ok_or("no controller leads")?;
@@ -119,10 +132,8 @@ impl RocketmqMembers {
             }
             Order::Prefer | Order::Announce => return Err("RocketMQ has no monitors"),
         };
-        let mut properties = vec![
-            (REFUSE_UNTIL_SETTING, until.to_string()),
-            (PERMISSION_SETTING, permission.to_owned()),
-        ];
+        let mut properties = vec![(REFUSE_UNTIL_SETTING, until.to_string())];
+        properties.extend(permission.map(|permission| (PERMISSION_SETTING, permission.to_owned())));
         properties.extend(
             self.desired
                 .is_elected()
@@ -183,28 +194,62 @@ impl Servers for RocketmqMembers {
                 return Ok(());
             };
             let election = self.election(first).await.map(|(_, election)| election);
-            join_all(
-                group
-                    .members
+            let members = &mut group.members;
+            let logs = join_all(
+                members
                     .iter_mut()
                     .map(|member| self.describe(member, election.as_ref())),
             )
             .await;
-            if group.kind == Kind::Fixed {
-                let end = group
-                    .members
-                    .iter()
-                    .find(|member| member.role == Role::Master)
-                    .and_then(|master| master.offset);
-                for member in &mut group.members {
-                    if let Role::Replica { is_in_sync } = &mut member.role {
-                        *is_in_sync = end
-                            .zip(member.offset)
-                            .is_some_and(|(end, own)| end <= own + SMALL_LAG);
-                    }
+            // The master is queried again, so that no replica appears to be ahead of it.
+            let master = match members
+                .iter_mut()
+                .find(|member| member.role == Role::Master)
+            {
+                Some(master) => self.describe(master, election.as_ref()).await,
+                None => None,
+            };
+            for (member, log) in members
+                .iter_mut()
+                .zip(logs)
+                .filter(|_| group.kind == Kind::Fixed)
+            {
+                if let (Role::Replica { is_in_sync }, Some(log)) = (&mut member.role, log) {
+                    *is_in_sync = master
+                        .as_ref()
+                        .is_some_and(|master| master.end <= log.end + SMALL_LAG);
+                    member.lineage = match &master {
+                        Some(master) => self.copies.lineage(&member.pod, &log, master),
+                        None if log.unindexed > 0 => Lineage::Diverged,
+                        None => Lineage::Shared,
+                    };
                 }
             }
             Ok(())
+        })
+    }
+
+    fn compare<'a>(
+        &'a self,
+        client: &'a kubernetes::Client,
+        pod: &'a str,
+    ) -> LocalBoxFuture<'a, ()> {
+        Box::pin(async move {
+            let group = || {
+                self.desired.brokers.iter().filter(|other| {
+                    self.broker(pod)
+                        .is_some_and(|broker| broker.name == other.name)
+                })
+            };
+            // With controllers no broker has a fixed role, and a replica drops what its master lacks.
+            let Some(master) = group().find(|broker| broker.is_master()) else {
+                return;
+            };
+            for replica in group().filter(|replica| {
+                replica.pod != master.pod && [&replica.pod, &master.pod].iter().any(|it| *it == pod)
+            }) {
+                self.copies.compare(client, replica, master).await;
+            }
         })
     }
 

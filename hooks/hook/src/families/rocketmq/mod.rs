@@ -4,6 +4,7 @@ mod adapter;
 mod arguments;
 mod backup;
 mod check;
+mod copies;
 mod credentials;
 mod members;
 mod preflight;

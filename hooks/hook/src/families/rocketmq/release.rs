@@ -14,6 +14,7 @@ use midships_operations_rocketmq::{Desired, release};
 use serde_json::Value;
 
 use super::adapter::{Rocketmq, addresses};
+use super::copies::Copies;
 use super::members::RocketmqMembers;
 use super::restore::Restoring;
 use super::wanted::Wanted;
@@ -91,6 +92,18 @@ impl Release for Wanted {
         Ok(())
     }
 
+    fn check_scale_in(&self, access: &Access) -> Result<(), Failure> {
+        let Self::Rocketmq { file, .. } = self else {
+            return Ok(());
+        };
+        let copies = Copies::new(of_rocketmq(self, access, false, true)?, &file.values);
+        with_client(&file.namespace, async |client| {
+            copies
+                .check_removed_replicas(client, &Desired::of(file, None))
+                .await
+        })
+    }
+
     fn backup_subject(&self, access: &Access) -> Result<Subject, Problem> {
         match self {
             Self::Rocketmq { file, .. } => backup::subject(file, access),
@@ -102,13 +115,16 @@ impl Release for Wanted {
         }
     }
 
-    fn members(&self, access: &Access) -> Result<Rc<dyn Servers>, Failure> {
+    fn members(&self, access: &Access, is_stopping: bool) -> Result<Rc<dyn Servers>, Failure> {
         let Self::Rocketmq { file, revision, .. } = self else {
             return Err(Failure::Usage("a topic transfer has no members".to_owned()));
         };
+        let servers = of_rocketmq(self, access, false, true)?;
         Ok(Rc::new(RocketmqMembers {
             desired: Desired::of(file, *revision),
-            servers: of_rocketmq(self, access, false, true)?,
+            copies: Copies::new(servers.clone(), &file.values),
+            servers,
+            is_stopping,
         }))
     }
 
@@ -143,22 +159,26 @@ impl Release for Wanted {
                 .filter(|desired| restorable(desired).next().is_some()),
             Self::TopicTransfer(_) => None,
         };
+        let consents_to_loss = context.consents_to_loss;
         let session = context.session((&namespace, &full_name), family.clone(), move |phase| {
-            work(&desired, phase)
+            work(&desired, phase, consents_to_loss)
         })?;
         Ok(match replicated {
-            Some(desired) => Box::new(Restoring {
-                session,
-                desired,
-                namespace,
-                servers: family,
-            }),
+            Some(mut desired) => {
+                desired.drain.discard_unread &= consents_to_loss;
+                Box::new(Restoring {
+                    session,
+                    desired,
+                    namespace,
+                    servers: family,
+                })
+            }
             None => session,
         })
     }
 }
 
-fn work(wanted: &Wanted, phase: Phase) -> Work<RocketmqStep> {
+fn work(wanted: &Wanted, phase: Phase, consents_to_loss: bool) -> Work<RocketmqStep> {
     let mut work = Work {
         operations: Vec::new(),
         repairs: Vec::new(),
@@ -184,7 +204,11 @@ fn work(wanted: &Wanted, phase: Phase) -> Work<RocketmqStep> {
                 ));
             }
             work = Work {
-                operations: release::operations(&desired, phase),
+                operations: if consents_to_loss {
+                    release::operations(&desired, phase)
+                } else {
+                    release::operations_keeping_data(&desired, phase)
+                },
                 repairs: release::repairs(&desired),
                 surveys: release::surveys(phase),
             };
@@ -262,7 +286,7 @@ mod tests {
         };
         let transfer = Wanted::TopicTransfer(Box::new(from_value(transfer_document()).unwrap()));
         let names = |wanted, phase| -> Vec<&str> {
-            let operations = work(wanted, phase).operations;
+            let operations = work(wanted, phase, false).operations;
             operations
                 .iter()
                 .map(|operation| operation.name())
@@ -276,7 +300,7 @@ mod tests {
             assert_eq!(names(&transfer, phase), ["transfer_topic"]);
         }
         let prints = [Phase::After, Phase::Delete].map(|phase| {
-            let operations = work(&transfer, phase).operations;
+            let operations = work(&transfer, phase, false).operations;
             operations[0].fingerprint()
         });
         assert_ne!(prints[0], prints[1], "the end of a release takes back");

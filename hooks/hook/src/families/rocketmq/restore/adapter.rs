@@ -150,14 +150,20 @@ impl Stores {
             .map_err(|error| error.unanswered(&broker.address))
     }
 
-    async fn log_end(&self, broker: &Broker) -> Result<i64, Unanswered> {
-        let offset = match self.call(broker, Request::RuntimeInformation).await? {
-            Reply::Runtime(table) => table
-                .get("commitLogMaxOffset")
-                .and_then(|text| text.parse().ok()),
-            _ => None,
-        };
-        offset.ok_or_else(|| fault(broker, "it did not report its commit log offset"))
+    async fn log_end(&self, broker: &Broker) -> Result<Answer, Unanswered> {
+        let log = self.servers.commit_log(broker).await?;
+        let log_end = i64::try_from(log.end).unwrap_or(i64::MAX);
+        if log.unindexed > 0 {
+            // A broker that has just started may still be indexing.
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            if self.servers.commit_log(broker).await? == log {
+                return Ok(Answer::Unreadable {
+                    log_end,
+                    bytes: log.unindexed,
+                });
+            }
+        }
+        Ok(Answer::LogEnd(log_end))
     }
 
     /// A replica fetches the topic table only every few seconds. The queues of a deleted topic are older than the table.
@@ -266,7 +272,7 @@ impl Adapter for Stores {
                         .map_err(|error| error.unanswered())?,
                 ))
             }
-            Query::LogEnd(broker) => Answer::LogEnd(self.log_end(broker).await?),
+            Query::LogEnd(broker) => self.log_end(broker).await?,
             Query::IsEmpty(broker) => Answer::IsEmpty(
                 run(client, broker, script(["is-empty"]), TIMEOUT)
                     .await?
@@ -326,7 +332,14 @@ impl Adapter for Stores {
                 )
                 .await
             }
-            Command::Clear(source) if self.log_end(&source.replica).await != Ok(source.log_end) => {
+            Command::Clear(source)
+                if self
+                    .servers
+                    .commit_log(&source.replica)
+                    .await
+                    .map(|log| log.end)
+                    != Ok(source.log_end.unsigned_abs()) =>
+            {
                 Ok(())
             }
             Command::Clear(source) => run(client, &source.replica, script(["clear"]), TIMEOUT)

@@ -39,9 +39,7 @@ impl Restoring {
     fn world(&self, execution: &Execution<'_>) -> Result<RealWorld<Stores>, Failure> {
         let stores = Stores::new(self.servers.clone(), self.desired.clone());
         let store = |client| Store::new(client, &self.desired.full_name).section(RESTORE_JOURNAL);
-        let mut world = RealWorld::connect(execution.clock, &self.namespace, store, stores)?;
-        world.announces_apply = false;
-        Ok(world)
+        RealWorld::connect(execution.clock, &self.namespace, store, stores)
     }
 
     /// Whether the operation has work or is waiting for some. It takes the lease only then.
@@ -89,22 +87,21 @@ impl Restoring {
 impl Session for Restoring {
     fn run(self: Box<Self>, execution: &Execution<'_>) -> Result<(), Failure> {
         let mut desired = self.desired.clone();
-        // A discard field that was left set applies to Helm runs only.
-        desired.drain.discard_unread &= !execution.is_scheduled;
         // Each run plans again, since the replicas may have changed. What is staged stays usable.
         desired.digest = identity(execution.clock);
         let patient = RestoreMasters::patiently(desired.clone());
+        // With consent, the renewal may replace a master on an EmptyDir, which then waits for its restore.
+        let is_needed = || {
+            Ok::<_, Failure>(desired.drain.discard_unread || self.is_needed(&patient, execution)?)
+        };
         if let Some(phase) = execution
             .phase
             .around_an_upgrade()
             .filter(|_| !execution.lacks_store)
-            && self.is_needed(&patient, execution)?
+            && is_needed()?
         {
             self.restore(&RestoreMasters::now(desired.clone(), phase), execution)?;
-            if phase == Phase::After
-                && !execution.is_scheduled
-                && self.is_needed(&patient, execution)?
-            {
+            if phase == Phase::After && !execution.is_scheduled && is_needed()? {
                 // The remaining masters may need a new pod first, for example on another node.
                 let store = |client| Store::new(client, &desired.full_name);
                 let world = RealWorld::connect(

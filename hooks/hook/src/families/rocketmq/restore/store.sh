@@ -8,7 +8,22 @@ shift
 # Prints the parts of the store in the current directory.
 parts() {
   for part in commitlog/* consumequeue/* index/*; do
-    [ ! -e "$part" ] || printf '%s\n' "$part"
+    [ ! -e "$part" ] || is_database "${part%/*}" || printf '%s\n' "$part"
+  done
+}
+
+# Whether a directory is a RocksDB database. Its files fit together only as of one moment, so it is sent whole, with the metadata.
+is_database() {
+  [ -f "$1/CURRENT" ]
+}
+
+# Prints what changes in the databases of the store when they flush or compact. An append to a write-ahead log leaves a copy usable.
+database_state() {
+  for current in */CURRENT */*/CURRENT; do
+    [ -f "$current" ] || continue
+    ls "${current%/*}"
+    cat "$current"
+    wc -c "${current%/*}"/MANIFEST-*
   done
 }
 
@@ -58,7 +73,7 @@ case "$command" in
   recent-topics)
     cd "$data/store"
     # Where RocksDB holds the topic table, it cannot be edited.
-    if [ -d consumequeue ] && [ ! -d config/topics ]; then
+    if [ -d consumequeue ] && [ ! -d config/topics ] && ! is_database consumequeue; then
       set --
       [ ! -f config/topics.json ] || set -- -newer config/topics.json
       find consumequeue -mindepth 1 -maxdepth 1 "$@"
@@ -76,11 +91,17 @@ case "$command" in
     cd "$data/store"
     for entry in *; do
       case "$entry" in
-        commitlog | consumequeue | index | lock) ;;
+        commitlog | index | lock) ;;
+        consumequeue) ! is_database "$entry" || set -- "$@" "./$entry" ;;
         *) set -- "$@" "./$entry" ;;
       esac
     done
+    before="$(database_state)"
     pack "$@"
+    if [ "$(database_state)" != "$before" ]; then
+      echo 'a RocksDB database changed while it was being copied' >&2
+      exit 1
+    fi
     ;;
   receive) # NAME STAGE
     for other in "$data"/restore/*; do

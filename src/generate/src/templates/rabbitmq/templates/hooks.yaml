@@ -1,7 +1,7 @@
 {{/* The hook Jobs that run operations before and after an install, upgrade or rollback, with their RBAC objects. */}}
 <% from "shared/macros" import hook_job %>
 <% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods %>
-<% from "shared/hooks" import bound, common_rules, log_rule, object, on_demand, removals %>
+<% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, removals %>
 <# Every pod that a release can have. The values alone do not name the pods that a scale-in removes. #>
 <% macro pods(prefix="") %>
       {{- range until << maxReplicas >> }}
@@ -36,6 +36,7 @@ rules:
     resourceNames:
 << pods() >>
     verbs: [create]
+<< node_loss_rule(pods("data-")) >>
 << claim_rules("persistence", pods("data-")) >>
 <% endif %>
   # For the CLI commands that have no HTTP equivalent. A WebSocket exec needs get, and from Kubernetes 1.35 also create.
@@ -69,4 +70,5 @@ kind: Job
 << object(phase, events, 5, policy="before-hook-creation,hook-succeeded", job=true) >>
 {{ include "rabbitmq.<< phase >>Job" . }}
 <% endfor %>
+<< node_loss_access() >>
 << on_demand("after", "Reconciles the release with its values; scheduled runs only repair it", heals=true) >>

@@ -1,6 +1,6 @@
 <% from "shared/macros" import hook_job %>
 <% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, prepares_install, pruning_rules %>
-<% from "shared/hooks" import bound, common_rules, log_rule, object, on_demand, pinning_rules, removals %>
+<% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, pinning_rules, removals %>
 <# Every pod that a release can have, with a prefix. The values alone do not name the pods that a scale-in removes. #>
 <% macro pods(prefix, shards=none) %>
 <% if isCluster %>
@@ -108,6 +108,9 @@ rules:
   {{- if eq "HostPath" $.Values.persistence.storage.mode<% if isSentinel %> $.Values.sentinels.storage.mode<% endif %> }}
 << pinning_rules(sets(), pods("")) >>
   {{- end }}
+<% if phase == "after" %>
+<< node_loss_rule(pods("data-", "(int $.Values.shards.count)")) >>
+<% endif %>
 <% if phase == "after" and (isCluster or isSentinel) %>
 << claim_rules("persistence", pods("data-", "(int $.Values.shards.count)")) >>
 <% if isSentinel %>
@@ -129,4 +132,5 @@ kind: Job
 << job(phase) >>
 <% endif %>
 <% endfor %>
+<< node_loss_access() >>
 << on_demand("after", "Reconciles the release with its values; scheduled runs only repair it", heals=true) >>

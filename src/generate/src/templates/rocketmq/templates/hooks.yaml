@@ -1,6 +1,6 @@
 <% from "shared/macros" import hook_job %>
 <% from "shared/guards" import add_pod, claim_rules, guard_rules, no_pods, prepares_install, pruning_rules %>
-<% from "shared/hooks" import bound, common_rules, log_rule, object, on_demand, pinning_rules, removals %>
+<% from "shared/hooks" import bound, common_rules, log_rule, node_loss_access, node_loss_rule, object, on_demand, pinning_rules, removals %>
 <# Every broker that a release may have, not only those of its values, which no longer name what leaves; with text around. #>
 <% macro brokers(before, after, is_elected="$.Values.controllers.enabled") %>
       {{- range $group := until << mostGroups >> }}
@@ -77,16 +77,22 @@ rules:
     verbs: [create]
 << log_rule(brokers("", "-0")) >>
   {{- end }}
-  {{- if and $.Values.brokers.enabled (int $.Values.brokers.replicasPerGroup) (not $.Values.controllers.enabled) }}
-  # A master that has lost its volume is restored by copying a replica's files. WebSocket requests need both verbs.
+<% set had_replicas = '(not $.midships.isLive) (lookup "apps/v1" "StatefulSet" $.Release.Namespace (print $name "-broker-0-replica-1"))' %>
+  {{- if and $.Values.brokers.enabled (not $.Values.controllers.enabled) (or (int $.Values.brokers.replicasPerGroup) << had_replicas if phase == "before" else "false" >>) }}
+  # To copy a replica's files to a master that has lost its volume, and to compare them before either is deleted. WebSocket requests
+  # need both verbs.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames:
+<% if phase == "before" %>
+<< brokers("", "-0") >>
+<% else %>
       {{- range $group := until (int $.Values.brokers.groups) }}
       {{- range $number := until (add (int $.Values.brokers.replicasPerGroup) 1 | int) }}
       - {{ $name }}-broker-{{ $group }}-{{ include "rocketmq.brokerRole" (dict "root" $ "number" $number) }}-0
       {{- end }}
       {{- end }}
+<% endif %>
     verbs: [get, create]
   {{- end }}
   {{- if $.Values.controllers.enabled }}
@@ -150,6 +156,7 @@ rules:
 << brokers("", "") >>
     verbs: [delete]
   {{- end }}
+<< node_loss_rule(brokers("data-", "-0") ~ "\n" ~ counted("data-", "name-server", mostNameServers) ~ "\n" ~ counted("data-", "controller", controller.most)) >>
 << claim_rules("nameServers", counted("data-", "name-server", mostNameServers), '(eq $.Values.nameServers.source "Own")') >>
 << claim_rules("controllers", counted("data-", "controller", controller.most), "$.Values.controllers.enabled") >>
 <% endif %>
@@ -186,4 +193,5 @@ kind: Job
 << job(phase) >>
 <% endif %>
 <% endfor %>
+<< node_loss_access() >>
 << on_demand("after", "Reconciles the release with its values; scheduled runs only repair it", heals=true) >>

@@ -1,0 +1,45 @@
+//! The termination signals, as one runtime receives them.
+
+use std::task::{Context, Poll, Waker};
+
+use tokio::runtime::Runtime;
+use tokio::signal::unix::{Signal, SignalKind, signal};
+
+use crate::output::failure::Failure;
+
+/// Listens for SIGTERM and SIGINT. Each listener receives every signal that arrives after its creation.
+#[derive(Debug)]
+pub struct Signals([(&'static str, Signal); 2]);
+
+impl Signals {
+    /// Starts to listen. From then on, these signals no longer end the process by themselves.
+    pub fn listen(runtime: &Runtime) -> Result<Self, Failure> {
+        let _entered = runtime.enter();
+        let listen = |kind| {
+            signal(kind)
+                .map_err(|error| Failure::Crash(format!("unable to listen for signals: {error}")))
+        };
+        Ok(Self([
+            ("SIGTERM", listen(SignalKind::terminate())?),
+            ("SIGINT", listen(SignalKind::interrupt())?),
+        ]))
+    }
+
+    fn poll(&mut self, context: &mut Context<'_>) -> Option<&'static str> {
+        self.0
+            .iter_mut()
+            .find_map(|(name, signal)| signal.poll_recv(context).is_ready().then_some(*name))
+    }
+
+    /// The name of a signal that has arrived, without waiting for one.
+    pub async fn arrived(&mut self) -> Option<&'static str> {
+        // The runtime has to turn once before it sees a signal.
+        tokio::task::yield_now().await;
+        self.poll(&mut Context::from_waker(Waker::noop()))
+    }
+
+    /// The name of the next signal.
+    pub async fn next(&mut self) -> &'static str {
+        std::future::poll_fn(|context| self.poll(context).map_or(Poll::Pending, Poll::Ready)).await
+    }
+}

@@ -1,0 +1,271 @@
+//! Keeps a release's lease from a run's first stage to its last.
+//!
+//! During an operation the engine renews the lease. In between, a thread does, and it gives the lease up if a newer Job is waiting.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use midships_client_kubernetes::{Client, Store};
+use midships_engine::world::{LeaseRecord, StoreFault};
+use tokio::runtime::Runtime;
+
+use super::signals::Signals;
+use super::succession::{Marks, Succession};
+use crate::kubernetes::connection::{identity, runtime};
+use crate::output::clock::Clock;
+use crate::output::exit::Exit;
+use crate::output::failure::Failure;
+use crate::output::log;
+
+const TICK: Duration = Duration::from_millis(500);
+/// A fifth of the lease's duration.
+const RENEWAL: Duration = Duration::from_secs(3);
+/// How long a run may only check or wait before it yields to a newer Job.
+const IDLE: Duration = Duration::from_secs(6);
+const WRITE_ATTEMPTS: usize = 3;
+
+/// What a run has of the lease.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Hold {
+    /// It waits for its turn, and reads the release afterwards.
+    Queued,
+    /// It has read the release under this epoch, and takes the lease only if it has work and no other run has had the lease since.
+    Optional(u64),
+    /// It has taken the lease.
+    Held,
+    /// It has lost or released the lease, and never takes it again.
+    Ended,
+}
+
+impl Hold {
+    /// Whether another run may have changed the release since this one read it.
+    pub fn is_broken(self, lease: &LeaseRecord, identity: &str) -> bool {
+        match self {
+            Self::Queued => false,
+            Self::Optional(epoch) => lease.epoch != epoch,
+            Self::Held => lease.holder.as_deref() != Some(identity),
+            Self::Ended => true,
+        }
+    }
+}
+
+#[derive(Debug)]
+struct State {
+    runtime: Runtime,
+    store: Store,
+    signals: Signals,
+    clock: Clock,
+    identity: String,
+    succession: Option<Succession>,
+    hold: Hold,
+    /// Whether an operation holds the lease, so that no other write may change its version.
+    is_lent: bool,
+    /// Whether an operation has received a signal, after which the run cleans up and ends by itself.
+    is_ending: bool,
+    operated: Instant,
+    renewed: Instant,
+}
+
+/// One run's hold on the lease.
+#[derive(Clone, Debug)]
+pub struct Tenure(Arc<Mutex<State>>);
+
+impl State {
+    /// Renews or releases the lease, if this run still has it.
+    fn write(&mut self, keeps: bool, announces_apply: bool) {
+        for _ in 0..WRITE_ATTEMPTS {
+            if self.hold != Hold::Held {
+                return;
+            }
+            let written = self.runtime.block_on(async {
+                let mut lease = self.store.read_lease().await?;
+                if Hold::Held.is_broken(&lease, &self.identity) {
+                    return Ok(Hold::Ended);
+                }
+                if let Some(succession) = &self.succession {
+                    succession.mark(
+                        &mut self.store,
+                        lease.epoch,
+                        announces_apply,
+                        self.clock.now(),
+                    );
+                }
+                lease.holder = lease.holder.filter(|_| keeps);
+                self.store.write_lease(&lease).await?;
+                Ok::<_, StoreFault>(if keeps { Hold::Held } else { Hold::Ended })
+            });
+            if let Ok(hold) = written {
+                (self.hold, self.renewed) = (hold, Instant::now());
+                return;
+            }
+        }
+    }
+
+    fn tick(&mut self) {
+        if self.is_lent {
+            return;
+        }
+        if let Some(signal) = self
+            .runtime
+            .block_on(self.signals.arrived())
+            .filter(|_| !self.is_ending)
+        {
+            // The current stage only checks or waits, and the next run repeats it.
+            self.write(false, false);
+            log::line(
+                self.clock.now(),
+                &format!("interrupted: {signal} received; the next run resumes from the journal"),
+            );
+            std::process::exit(Exit::Crash.code());
+        }
+        if self.hold == Hold::Held && self.renewed.elapsed() >= RENEWAL {
+            let successor = self
+                .succession
+                .as_ref()
+                .filter(|_| self.operated.elapsed() >= IDLE && !self.is_ending);
+            let yields = successor.is_some_and(|job| {
+                self.runtime
+                    .block_on(job.has_successor(self.store.client()))
+            });
+            self.write(!yields, false);
+        }
+    }
+}
+
+impl Tenure {
+    /// Reads the lease without taking it. Returns `None` if it does not exist, as before an install.
+    pub fn open(clock: Clock, namespace: &str, full_name: &str) -> Result<Option<Self>, Failure> {
+        let runtime = runtime().map_err(Failure::Crash)?;
+        let mut store = Store::new(
+            runtime.block_on(Client::connect(Some(namespace)))?,
+            full_name,
+        );
+        let lease = match runtime.block_on(store.read_lease()) {
+            Ok(lease) => lease,
+            Err(StoreFault::Missing { .. }) => return Ok(None),
+            Err(fault) => return Err(Failure::Crash(format!("cannot read the lease: {fault:?}"))),
+        };
+        let tenure = Self(Arc::new(Mutex::new(State {
+            signals: Signals::listen(&runtime)?,
+            succession: runtime.block_on(Succession::discover(
+                store.client(),
+                full_name,
+                clock.now(),
+            ))?,
+            runtime,
+            store,
+            clock,
+            identity: identity(clock),
+            hold: Hold::Optional(lease.epoch),
+            is_lent: false,
+            is_ending: false,
+            operated: Instant::now(),
+            renewed: Instant::now(),
+        })));
+        let keeper = tenure.clone();
+        std::thread::spawn(move || {
+            loop {
+                std::thread::sleep(TICK);
+                keeper.state().tick();
+            }
+        });
+        Ok(Some(tenure))
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The name under which every stage holds the lease.
+    pub fn identity(&self) -> String {
+        self.state().identity.clone()
+    }
+
+    /// What the run has of the lease.
+    pub fn hold(&self) -> Hold {
+        self.state().hold
+    }
+
+    /// Makes the run wait for the lease, whichever runs have it first.
+    pub fn queue(&self) {
+        self.state().hold = Hold::Queued;
+    }
+
+    /// This Job's place among the release's Jobs.
+    pub fn succession(&self) -> Option<Succession> {
+        self.state().succession.clone()
+    }
+
+    /// Replaces that place with one that knows more.
+    pub fn set_succession(&self, succession: Option<Succession>) {
+        self.state().succession = succession;
+    }
+
+    /// Runs the engine's write of the lease, and leaves renewals to the engine until [`Self::take_back`].
+    pub fn lend(
+        &self,
+        write: impl FnOnce() -> Result<LeaseRecord, StoreFault>,
+    ) -> Result<LeaseRecord, StoreFault> {
+        let mut state = self.state();
+        let written = write();
+        let may_hold = match &written {
+            Ok(lease) => !Hold::Held.is_broken(lease, &state.identity),
+            Err(fault) => matches!(fault, StoreFault::Unanswered { .. }),
+        };
+        if may_hold {
+            (state.is_lent, state.renewed) = (true, Instant::now());
+            if written.is_ok() {
+                state.hold = Hold::Held;
+            }
+        }
+        written
+    }
+
+    /// Resumes the renewals after an operation.
+    pub fn take_back(&self, is_interrupted: bool) {
+        let mut state = self.state();
+        if std::mem::take(&mut state.is_lent) {
+            // The engine may have confirmed an unanswered write by reading it back. The next renewal shows whether it was applied.
+            (state.hold, state.operated) = (Hold::Held, Instant::now());
+        }
+        state.is_ending |= is_interrupted;
+    }
+
+    /// Reads the lease again, and returns the Jobs' marks in it.
+    pub fn marks(&self) -> Marks {
+        self.read(Marks::of)
+    }
+
+    /// Reads the lease again, and returns one of its extra keys unless that is empty.
+    pub fn mark(&self, key: &str) -> Option<String> {
+        self.read(|store| {
+            store
+                .lease_mark(key)
+                .filter(|text| !text.is_empty())
+                .map(str::to_owned)
+        })
+    }
+
+    fn read<T>(&self, extract: impl FnOnce(&Store) -> T) -> T {
+        let state = &mut *self.state();
+        // After a failure, the last version that was read still applies.
+        let _ = state.runtime.block_on(state.store.read_lease());
+        extract(&state.store)
+    }
+
+    /// Sets an extra key of the lease, if the run holds it.
+    pub fn set_mark(&self, key: &str, value: &str) {
+        let mut state = self.state();
+        if state.store.lease_mark(key).unwrap_or_default() != value {
+            state.store.mark_lease(key, value.to_owned());
+            state.write(true, false);
+        }
+    }
+
+    /// Releases the lease. After a successful pre-upgrade Job, it records that Helm is applying the revision.
+    pub fn end(&self, has_succeeded: bool) {
+        let mut state = self.state();
+        state.write(false, has_succeeded);
+        state.hold = Hold::Ended;
+    }
+}

@@ -1,0 +1,209 @@
+//! Proves that a replica's commit log is a copy of its master's, before either is discarded.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use midships_client_kubernetes::{Answer, Client, Query};
+use midships_engine::remedy::Remedy::Upgrade;
+use midships_engine::step::Problem;
+use midships_model::rocketmq::Values;
+use midships_operations_rocketmq::{Broker, Desired};
+use midships_operations_workloads::discard::{self, Extent, Lineage, Risk};
+use midships_questions_releases::commit_log::{self, CommitLog};
+use midships_questions_releases::long_stop;
+
+use super::adapter::Rocketmq;
+use crate::output::clock::Clock;
+use crate::output::failure::Failure;
+use crate::output::log;
+
+/// The reports of a replica and of its master at a comparison, and its result.
+#[derive(Clone)]
+struct Comparison {
+    replica: CommitLog,
+    master: CommitLog,
+    lineage: Lineage,
+}
+
+impl Comparison {
+    /// Logs diverge only when the master restarts, or writes at offsets that the replica has already.
+    fn lineage(&self, replica: &CommitLog, master: &CommitLog) -> Lineage {
+        if (replica.boot, master.boot) != (self.replica.boot, self.master.boot) {
+            Lineage::Unknown
+        } else if self.replica.end > self.master.end && master.end > self.master.end {
+            Lineage::Diverged
+        } else {
+            self.lineage
+        }
+    }
+}
+
+/// The comparisons of one Job, by the replica's pod.
+pub struct Copies {
+    servers: Rocketmq,
+    retention: Duration,
+    compared: RefCell<BTreeMap<String, Comparison>>,
+}
+
+impl Copies {
+    /// Nothing has been compared yet.
+    pub fn new(servers: Rocketmq, values: &Values) -> Self {
+        Self {
+            servers,
+            retention: long_stop::retention(&serde_json::json!(values)),
+            compared: RefCell::default(),
+        }
+    }
+
+    /// The part of the retained messages that a broker holds.
+    pub fn extent(&self, log: &CommitLog) -> Extent {
+        Extent::new(
+            log.retained_start(self.retention, Clock::start().now()),
+            log.end,
+        )
+    }
+
+    /// What the comparison of a replica says about these later reports.
+    pub fn lineage(&self, pod: &str, replica: &CommitLog, master: &CommitLog) -> Lineage {
+        self.compared
+            .borrow()
+            .get(pod)
+            .map_or(Lineage::Unknown, |comparison| {
+                comparison.lineage(replica, master)
+            })
+    }
+
+    /// Compares all that both brokers hold, if both respond.
+    pub async fn compare(
+        &self,
+        client: &Client,
+        replica: &Broker,
+        master: &Broker,
+    ) -> Option<Result<(), Risk>> {
+        let (copy, original) = (
+            self.servers.commit_log(replica).await.ok()?,
+            self.servers.commit_log(master).await.ok()?,
+        );
+        let subject = format!("the commit logs of {} and {}", replica.pod, master.pod);
+        let progress = |done: u64, total: u64| {
+            log::note(&format!(
+                "compared {} of {} MiB of {subject}",
+                done.div_ceil(1 << 20),
+                total.div_ceil(1 << 20)
+            ));
+        };
+        let lineage = match commit_log::differ(
+            client,
+            [(&master.pod, &original), (&replica.pod, &copy)],
+            u64::MAX,
+            &progress,
+        )
+        .await
+        {
+            Ok(false) => Lineage::Shared,
+            Ok(true) => Lineage::Diverged,
+            Err(refusal) => {
+                log::note(&format!("WARNING: cannot compare {subject}: {refusal}"));
+                // A replica that has all of the master's bytes and cannot index them has diverged.
+                if copy.end == original.end && copy.unindexed > 0 {
+                    Lineage::Diverged
+                } else {
+                    Lineage::Unknown
+                }
+            }
+        };
+        let checked = discard::check(self.extent(&copy), self.extent(&original), lineage);
+        self.compared.borrow_mut().insert(
+            replica.pod.clone(),
+            Comparison {
+                replica: copy,
+                master: original,
+                lineage,
+            },
+        );
+        Some(checked)
+    }
+
+    /// Refuses a scale-in that removes a replica with messages of its own. The operation then checks the offsets until the apply.
+    pub async fn check_removed_replicas(
+        &self,
+        client: &Client,
+        desired: &Desired,
+    ) -> Result<(), Failure> {
+        if desired.is_elected() || desired.drain.discard_unread {
+            return Ok(());
+        }
+        let Answer::StatefulSets(sets) = client
+            .ask(&Query::StatefulSets {
+                cluster: desired.full_name.clone(),
+            })
+            .await?
+        else {
+            return Ok(());
+        };
+        let brokers: Vec<_> = sets
+            .iter()
+            .filter_map(|set| desired.standing_broker(set))
+            .collect();
+        for replica in brokers
+            .iter()
+            .filter(|broker| broker.id > Some(0) && !desired.has_broker_set(broker.stateful_set()))
+        {
+            let Some(master) = brokers
+                .iter()
+                .find(|master| master.is_master() && master.name == replica.name)
+            else {
+                continue;
+            };
+            // The Role of a revision without replicas may lack `pods/exec`, and a rollback to it must remain possible.
+            if let Some(Err(risk @ (Risk::Diverged | Risk::Older))) =
+                self.compare(client, replica, master).await
+            {
+                return Err(Problem::new(
+                    format!("broker {}", replica.pod),
+                    risk.against(&master.pod),
+                    format!("copy what you need from it, then {Upgrade} with `brokers.discardUnreadMessages: true` to remove it"),
+                )
+                .into());
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn log(end: u64, boot: u64) -> CommitLog {
+        let mut log = CommitLog::default();
+        (log.end, log.boot) = (end, boot);
+        log
+    }
+
+    #[test]
+    fn a_comparison_holds_until_a_broker_restarts_or_the_master_overwrites_what_the_replica_has() {
+        let compared = |replica| Comparison {
+            replica: log(replica, 1),
+            master: log(100, 1),
+            lineage: Lineage::Shared,
+        };
+        assert_eq!(
+            compared(90).lineage(&log(500, 1), &log(500, 1)),
+            Lineage::Shared
+        );
+        assert_eq!(
+            compared(90).lineage(&log(500, 1), &log(500, 2)),
+            Lineage::Unknown
+        );
+        assert_eq!(
+            compared(120).lineage(&log(120, 1), &log(100, 1)),
+            Lineage::Shared
+        );
+        assert_eq!(
+            compared(120).lineage(&log(120, 1), &log(120, 1)),
+            Lineage::Diverged
+        );
+    }
+}

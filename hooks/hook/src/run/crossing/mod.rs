@@ -1,0 +1,261 @@
+//! Crosses every action with every state of every family, on simulated servers.
+//!
+//! The stage lists, the consent, the order of Jobs, the engine, the member operations and the restore of RocketMQ masters are the real
+//! ones. The families' other operations have their own harnesses, so here they are reduced to what they would delete.
+//! `MIDSHIPS_SAMPLE` seeds the load, a second failure and a killed Job.
+
+mod job;
+mod release;
+mod servers;
+mod world;
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use midships_engine::journal::hash;
+use midships_engine::step::Problem;
+use midships_operations_members::Kind;
+use serde_json::json;
+
+use self::release::{Ask, Ending, FAMILIES, Family, Release, STATES, State};
+use super::consent;
+use crate::input::arguments::Action;
+
+fn sample() -> String {
+    std::env::var("MIDSHIPS_SAMPLE").unwrap_or_default()
+}
+
+/// Deterministic choices for one case.
+struct Dice(String);
+
+impl Dice {
+    fn new(case: &str) -> Self {
+        Self(format!("{} {case}", sample()))
+    }
+
+    fn below(&mut self, limit: usize) -> usize {
+        self.0 = hash(&self.0);
+        usize::from_str_radix(&self.0[..7], 16).unwrap() % limit
+    }
+}
+
+fn asks(family: &Family) -> Vec<Ask> {
+    let rebuilds = (0..family.size).map(|index| Ask::Rebuild(format!("g0-{index}"), false));
+    let plain = [
+        Action::Reconcile,
+        Action::Restart,
+        Action::Switchover,
+        Action::Rebalance,
+    ]
+    .map(Ask::Action);
+    plain
+        .into_iter()
+        .chain(rebuilds)
+        .chain([Ask::Heal, Ask::Stop, Ask::Upgrade(None)])
+        .collect()
+}
+
+/// Does what a refusal advises, and returns what to ask for next, if anything.
+fn take_way_out(release: &Release, ask: &Ask, problem: &Problem) -> Option<Ask> {
+    let says = |phrases: &[&str]| phrases.iter().any(|phrase| problem.remedy.contains(phrase));
+    let rebuild = |pod: String| {
+        insist(release, Ask::Rebuild(pod, false));
+    };
+    let field = consent::fields(release.family.chart).find(|field| says(&[field.path]));
+    if says(&["`reconcile` first"]) {
+        insist(release, Ask::Action(Action::Reconcile));
+    } else if says(&["kubectl taint node"]) {
+        release.servers().fence_nodes();
+    } else if says(&["use `restart` for others"]) {
+        return Some(Ask::Action(Action::Restart));
+    } else if says(&["run `rebuild` for it"]) {
+        let pod = problem.object.trim_start_matches("pod ");
+        if release.family.size == 1 {
+            release.servers().back_up_and_delete(pod);
+        } else {
+            rebuild(pod.to_owned());
+        }
+    } else if says(&["consume and delete its classic queues"]) && !says(&["--accept-data-loss"]) {
+        release.servers().acknowledged.clear();
+        release
+            .servers()
+            .all
+            .iter_mut()
+            .for_each(|server| server.log.clear());
+    } else if says(&["keep this volume"]) && !says(&["--accept-data-loss"]) {
+        return None;
+    } else if says(&["rebuild the master instead"]) {
+        rebuild("g0-0".to_owned());
+    } else if says(&[
+        "PodDisruptionBudget",
+        " pods ready first",
+        "pod running",
+        "repair one first",
+        "repair or rebuild the master",
+        "fix that replica",
+        "rebuild that replica",
+        "fix the cause and retry",
+    ]) && !(says(&["--accept-data-loss"])
+        && release
+            .servers()
+            .is_stranded(problem.object.trim_start_matches("pod ")))
+    {
+        let broken = release.servers().recover();
+        broken.into_iter().for_each(rebuild);
+        release.run(&Ask::Action(Action::Reconcile));
+    } else if let (true, Ask::Rebuild(pod, false)) = (says(&["--accept-data-loss"]), ask) {
+        return Some(Ask::Rebuild(pod.clone(), true));
+    } else if let Some(field) = field {
+        release.run(&Ask::Upgrade(Some((field.pointer(), json!(false)))));
+        release.run(&Ask::Upgrade(Some((field.pointer(), json!(true)))));
+    } else {
+        panic!("{ask:?} has no way out of {problem:?}");
+    }
+    Some(ask.clone())
+}
+
+/// Repeats a request, and takes the way out of each refusal, until it succeeds. Returns the number of refusals.
+fn insist(release: &Release, mut ask: Ask) -> usize {
+    let mut problems = Vec::new();
+    while let Ending::Failed(problem) = release.run(&ask) {
+        problems.push(problem.clone());
+        assert!(
+            problems.len() < 6 && release.go_deeper(),
+            "{ask:?} is a dead end: {problems:#?}"
+        );
+        match take_way_out(release, &ask, &problem) {
+            Some(next) => ask = next,
+            None => break,
+        }
+    }
+    problems.len()
+}
+
+/// Runs named cases, and fails at the end with those that have panicked.
+#[derive(Default)]
+struct Cases {
+    count: usize,
+    failed: Vec<String>,
+}
+
+impl Cases {
+    fn run<T: Default>(&mut self, name: &str, case: impl FnOnce() -> T) -> T {
+        self.count += 1;
+        catch_unwind(AssertUnwindSafe(case)).unwrap_or_else(|_| {
+            eprintln!("failed case: {name}");
+            self.failed.push(name.to_owned());
+            T::default()
+        })
+    }
+
+    fn finish(self, least: usize) {
+        assert!(
+            self.failed.is_empty(),
+            "MIDSHIPS_SAMPLE={}: {:#?}",
+            sample(),
+            self.failed
+        );
+        assert!(self.count >= least, "only {} cases", self.count);
+    }
+}
+
+#[test]
+fn no_action_in_any_state_loses_a_write_without_consent_or_leaves_a_fence_or_a_dead_end() {
+    let (mut cases, mut refusals) = (Cases::default(), 0);
+    for family in &FAMILIES {
+        let leftovers = consent::fields(family.chart)
+            .map(|field| Some(field.pointer()))
+            .chain([None]);
+        for (leftover, state) in
+            leftovers.flat_map(|leftover| STATES.map(|state| (leftover.clone(), state)))
+        {
+            for ask in asks(family) {
+                let name = format!("{} {state:?} {leftover:?} {ask:?}", family.name);
+                let mut dice = Dice::new(&name);
+                let Some(release) =
+                    Release::new(family, state, leftover.as_deref(), dice.below(2) == 0)
+                else {
+                    continue;
+                };
+                match dice.below(4) {
+                    0 => release.kill_after(dice.below(60)),
+                    1 => release.terminate_after(dice.below(60)),
+                    2 => release.fail_after(dice.below(60), dice.below(family.size)),
+                    _ => {}
+                }
+                refusals += cases.run(&name, || insist(&release, ask));
+            }
+        }
+    }
+    cases.finish(1000);
+    assert!(refusals > 200, "only {refusals} refusals");
+}
+
+/// Starts `second` when `first` reaches a stage. Returns whether `first` has that many.
+fn meet(family: &'static Family, first: &Ask, stage: usize, second: &Ask) -> bool {
+    let release = Release::new(family, State::Healthy, None, true).unwrap();
+    release.start_at(stage, second.clone());
+    let ending = release.run(first);
+    let Some(other) = release.finish_other() else {
+        return false;
+    };
+    let upgrade = if matches!(first, Ask::Upgrade(_)) {
+        ending
+    } else {
+        other
+    };
+    assert!(
+        matches!(upgrade, Ending::Done),
+        "the upgrade ended as {upgrade:?}"
+    );
+    true
+}
+
+#[test]
+fn an_action_and_an_upgrade_never_interleave_whichever_stage_the_other_has_reached() {
+    let (mut cases, upgrade) = (Cases::default(), Ask::Upgrade(None));
+    for family in &FAMILIES {
+        for ask in asks(family)
+            .into_iter()
+            .filter(|ask| !matches!(ask, Ask::Stop | Ask::Upgrade(_)))
+        {
+            for (first, second) in [(&upgrade, &ask), (&ask, &upgrade)] {
+                let mut stage = 0;
+                while cases.run(
+                    &format!("{}: {second:?} at stage {stage} of {first:?}", family.name),
+                    || meet(family, first, stage, second),
+                ) {
+                    stage += 1;
+                }
+            }
+        }
+    }
+    cases.finish(2000);
+}
+
+#[test]
+fn the_upgrade_that_sets_a_field_may_give_up_a_lost_group_also_in_a_retry() {
+    for family in FAMILIES
+        .iter()
+        .filter(|family| family.kind == Kind::Coordinated || family.restores)
+    {
+        let pointer = consent::fields(family.chart).next().unwrap().pointer();
+        let release = Release::new(family, State::MasterEmpty, None, false).unwrap();
+        release.servers().stop("g0-1");
+        assert!(
+            matches!(release.run(&Ask::Upgrade(None)), Ending::Failed(_)),
+            "{}",
+            family.name
+        );
+        release.skip_next_post_upgrade();
+        release.run(&Ask::Upgrade(Some((pointer.clone(), json!(true)))));
+        assert!(
+            matches!(
+                release.run(&Ask::Upgrade(Some((pointer, json!(true))))),
+                Ending::Done
+            ),
+            "{}",
+            family.name
+        );
+        assert!(release.servers().is_serving());
+    }
+}

@@ -1,0 +1,294 @@
+//! A simulated release: its servers, its applied values, its lease and its journal.
+
+use std::cell::{Cell, RefCell, RefMut};
+use std::collections::BTreeMap;
+
+use midships_engine::simulation::BEGINNING;
+use midships_engine::step::{Moment, Problem};
+use midships_engine::world::{LeaseRecord, Stored};
+use midships_operations_members::Kind;
+use serde_json::{Value, json};
+
+use super::servers::{Pod, Servers};
+use crate::input::arguments::Action;
+use crate::run::consent;
+
+/// What is wrong with a release.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum State {
+    Healthy,
+    ReplicaDown,
+    MasterDown,
+    ReplicaAhead,
+    ReplicaDiverged,
+    ReplicaEmpty,
+    MasterEmpty,
+    EvictionRefused,
+    VolumeTerminating,
+    NodeUnreachable,
+    ReplicaStranded,
+    MasterStranded,
+    PlanOpen,
+    ScaleInSkipped,
+}
+
+pub const STATES: [State; 14] = [
+    State::Healthy,
+    State::ReplicaDown,
+    State::MasterDown,
+    State::ReplicaAhead,
+    State::ReplicaDiverged,
+    State::ReplicaEmpty,
+    State::MasterEmpty,
+    State::EvictionRefused,
+    State::VolumeTerminating,
+    State::NodeUnreachable,
+    State::ReplicaStranded,
+    State::MasterStranded,
+    State::PlanOpen,
+    State::ScaleInSkipped,
+];
+
+/// What a user or the schedule asks for.
+#[derive(Clone, Debug)]
+pub enum Ask {
+    Action(Action),
+    /// A pod, and whether the loss of its data is accepted.
+    Rebuild(String, bool),
+    Heal,
+    /// A stop whose apply never comes.
+    Stop,
+    /// An upgrade that sets the field at a pointer, or an unrelated one.
+    Upgrade(Option<(String, Value)>),
+}
+
+#[derive(Debug)]
+pub enum Ending {
+    Done,
+    Failed(Problem),
+    /// It was deleted, or has yielded.
+    Abandoned,
+    /// It cannot start yet.
+    Waiting,
+}
+
+pub struct Family {
+    pub name: &'static str,
+    pub chart: &'static str,
+    pub kind: Kind,
+    pub groups: usize,
+    pub size: usize,
+    /// Whether `restore_masters` refills its masters.
+    pub restores: bool,
+}
+
+const fn family(
+    name: &'static str,
+    chart: &'static str,
+    kind: Kind,
+    groups: usize,
+    size: usize,
+) -> Family {
+    Family {
+        name,
+        chart,
+        kind,
+        groups,
+        size,
+        restores: matches!(kind, Kind::Fixed) && size > 1,
+    }
+}
+
+pub const FAMILIES: [Family; 6] = [
+    family("Redis", "redis", Kind::Fixed, 1, 1),
+    family("Sentinel", "redis-sentinel", Kind::Monitored, 1, 3),
+    family("Redis Cluster", "redis-cluster", Kind::Coordinated, 2, 2),
+    family("RocketMQ", "rocketmq", Kind::Fixed, 1, 2),
+    family("RocketMQ with controllers", "rocketmq", Kind::Elected, 2, 2),
+    family("RabbitMQ", "rabbitmq", Kind::Voters, 1, 3),
+];
+
+/// What happens after a number of requests.
+#[derive(Clone, Debug)]
+pub enum Accident {
+    /// The Job's process ends at once, and the Job retries.
+    Kill,
+    /// The Job is deleted, and may clean up.
+    Terminate,
+    /// A second server fails.
+    Fail(String),
+}
+
+/// A run that starts while another one is at some stage.
+pub enum Other {
+    None,
+    Due(usize, Ask),
+    Waiting(Ask),
+    Ended(Ending),
+}
+
+pub struct Release {
+    pub family: &'static Family,
+    servers: RefCell<Servers>,
+    pub values: RefCell<Value>,
+    pub clock: Cell<Moment>,
+    pub lease: RefCell<LeaseRecord>,
+    pub marks: RefCell<BTreeMap<String, String>>,
+    /// The journal's sections.
+    pub journal: RefCell<BTreeMap<&'static str, Stored>>,
+    pub accident: RefCell<Option<(usize, Accident)>>,
+    pub other: RefCell<Other>,
+    /// Whether the pre-upgrade Job exists and is unfinished.
+    pub has_pre_upgrade_job: Cell<bool>,
+    /// Whether an upgrade is between its first and its last stage.
+    pub is_upgrading: Cell<bool>,
+    pub skips_post_upgrade: Cell<bool>,
+    pub jobs: Cell<u32>,
+    ways_out: Cell<u32>,
+}
+
+impl Release {
+    /// An installed release in a state, unless that state cannot occur in its family. The field at `leftover` is on from an earlier upgrade.
+    pub fn new(
+        family: &'static Family,
+        state: State,
+        leftover: Option<&str>,
+        is_busy: bool,
+    ) -> Option<Self> {
+        let mut values =
+            json!({"brokers": {}, "scaleIn": {}, "shards": {}, "recovery": {}, "stopped": false});
+        for field in consent::fields(family.chart) {
+            let (group, name) = field.path.split_once('.').unwrap();
+            values[group][name] = json!(false);
+        }
+        let release = Self {
+            family,
+            servers: Servers::new(family.kind, family.groups, family.size).into(),
+            values: values.into(),
+            clock: BEGINNING.into(),
+            lease: LeaseRecord {
+                version: "0".to_owned(),
+                holder: None,
+                epoch: 1,
+                duration: 0,
+                renewal: String::new(),
+            }
+            .into(),
+            marks: RefCell::default(),
+            journal: RefCell::default(),
+            accident: RefCell::default(),
+            other: Other::None.into(),
+            has_pre_upgrade_job: Cell::default(),
+            is_upgrading: Cell::default(),
+            skips_post_upgrade: Cell::default(),
+            jobs: Cell::default(),
+            ways_out: Cell::default(),
+        };
+        if let Some(pointer) = leftover {
+            assert!(matches!(
+                release.run(&Ask::Upgrade(Some((pointer.to_owned(), json!(true))))),
+                Ending::Done
+            ));
+        }
+        release.enter(state)?;
+        release.servers().is_busy = is_busy;
+        Some(release)
+    }
+
+    fn enter(&self, state: State) -> Option<()> {
+        if state == State::PlanOpen {
+            self.leave_plan_open();
+        }
+        let (mut servers, kind) = (self.servers(), self.family.kind);
+        let replica = (self.family.size > 1).then_some("g0-1");
+        match state {
+            State::Healthy | State::PlanOpen => {}
+            State::ReplicaDown => servers.stop(replica?),
+            State::ReplicaStranded => servers.get(replica?).pod = Pod::Stranded,
+            State::NodeUnreachable => servers.get(replica.unwrap_or("g0-0")).pod = Pod::Unreachable,
+            State::MasterDown | State::MasterStranded => {
+                let unreplicated = Vec::from_iter((kind != Kind::Voters).then(|| servers.write()));
+                servers.get("g0-0").log.extend(unreplicated);
+                servers.get("g0-0").pod = if state == State::MasterDown {
+                    Pod::Crashing
+                } else {
+                    Pod::Stranded
+                };
+            }
+            // Controllers reset such a replica by themselves.
+            State::ReplicaAhead | State::ReplicaDiverged if kind == Kind::Elected => return None,
+            State::ReplicaAhead | State::ReplicaDiverged => {
+                for pod in [replica?, "g0-0"]
+                    .into_iter()
+                    .take(if state == State::ReplicaAhead { 1 } else { 2 })
+                {
+                    let write = servers.write();
+                    servers.get(pod).log.push(write);
+                }
+            }
+            State::ReplicaEmpty => servers.get(replica?).lose_volume(),
+            State::MasterEmpty => servers.get(replica.and(Some("g0-0"))?).lose_volume(),
+            State::EvictionRefused => servers.has_budget = false,
+            State::VolumeTerminating => {
+                servers.get(replica.unwrap_or("g0-0")).is_claim_deleted = true;
+            }
+            State::ScaleInSkipped => {
+                consent::fields(self.family.chart).find(|field| field.covers_scale_in)?;
+                servers.surplus = vec![servers.write()];
+            }
+        }
+        Some(())
+    }
+
+    pub fn servers(&self) -> RefMut<'_, Servers> {
+        self.servers.borrow_mut()
+    }
+
+    /// Lets time pass. The servers act once per second.
+    pub fn pass(&self, milliseconds: u64) {
+        let (before, mut servers) = (self.clock.get(), self.servers());
+        self.clock.set(before + milliseconds);
+        if before / 1000 < self.clock.get() / 1000 {
+            servers.tick(self.clock.get());
+            // The load ends, so that long waits stay cheap.
+            servers.is_busy &= servers.acknowledged.len() < 80;
+            servers.check_writes();
+        }
+    }
+
+    /// Whether another way out may be taken, so that ways out which lead to each other end.
+    pub fn go_deeper(&self) -> bool {
+        self.ways_out.replace(self.ways_out.get() + 1) < 20
+    }
+
+    pub fn kill_after(&self, requests: usize) {
+        self.accident.replace(Some((requests, Accident::Kill)));
+    }
+
+    pub fn terminate_after(&self, requests: usize) {
+        self.accident.replace(Some((requests, Accident::Terminate)));
+    }
+
+    pub fn fail_after(&self, requests: usize, server: usize) {
+        self.accident
+            .replace(Some((requests, Accident::Fail(format!("g0-{server}")))));
+    }
+
+    /// Starts `ask` before the stage with this number. Helm's apply counts as a stage.
+    pub fn start_at(&self, stage: usize, ask: Ask) {
+        self.other.replace(Other::Due(stage, ask));
+    }
+
+    /// Lets the other run finish, unless it never started.
+    pub fn finish_other(&self) -> Option<Ending> {
+        match self.other.replace(Other::None) {
+            Other::None | Other::Due(..) => None,
+            Other::Waiting(ask) => Some(self.run(&ask)),
+            Other::Ended(ending) => Some(ending),
+        }
+    }
+
+    pub fn skip_next_post_upgrade(&self) {
+        self.skips_post_upgrade.set(true);
+    }
+}

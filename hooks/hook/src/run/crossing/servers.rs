@@ -1,0 +1,497 @@
+//! Groups of servers whose volumes hold numbered writes.
+
+use std::collections::BTreeSet;
+
+use midships_client_kubernetes::Claim;
+use midships_client_kubernetes::nodes::Stranded;
+use midships_engine::step::{Moment, Unanswered};
+use midships_engine::world::CommandFault;
+use midships_operations_members::{Command, Group, Kind, Lineage, Order, Role};
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Pod {
+    Running,
+    Crashing,
+    /// Its node has stopped reporting.
+    Unreachable,
+    /// It is Pending, because its node is gone.
+    Stranded,
+    Evicted,
+}
+
+#[derive(Clone, Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "they change independently")]
+pub struct Server {
+    pub name: String,
+    pub group: usize,
+    pub pod: Pod,
+    pub is_master: bool,
+    pub log: Vec<u32>,
+    /// A new volume, on which no server has started.
+    pub is_blank: bool,
+    pub is_claim_deleted: bool,
+    /// When the fence expires, and whether it also lasts beyond that.
+    fence: Option<(Moment, bool)>,
+    is_preferred: bool,
+    is_excluded: bool,
+    pods: u32,
+    volumes: u32,
+}
+
+#[derive(Debug)]
+pub struct Servers {
+    pub kind: Kind,
+    pub all: Vec<Server>,
+    /// The writes that must stay on some volume.
+    pub acknowledged: BTreeSet<u32>,
+    /// The pods whose writes the user has given up.
+    pub given_up: BTreeSet<String>,
+    /// The writes on a server that the values no longer have.
+    pub surplus: Vec<u32>,
+    pub is_busy: bool,
+    pub has_budget: bool,
+    pub is_stopping: bool,
+    announced: String,
+    next_write: u32,
+}
+
+pub fn declined(why: &str) -> Unanswered {
+    Unanswered {
+        object: "the simulation".to_owned(),
+        why: why.to_owned(),
+    }
+}
+
+impl Server {
+    pub fn responds(&self) -> bool {
+        self.pod == Pod::Running && !self.is_blank
+    }
+
+    pub fn claim(&self) -> String {
+        self.volumes.to_string()
+    }
+
+    fn accepts_writes(&self, now: Moment) -> bool {
+        self.is_master
+            && self.responds()
+            && self
+                .fence
+                .is_none_or(|(until, lasts)| until < now && !lasts)
+    }
+
+    pub fn lose_volume(&mut self) {
+        (self.log, self.is_blank, self.is_claim_deleted) = (Vec::new(), true, false);
+        self.volumes += 1;
+    }
+}
+
+impl Servers {
+    /// The pods `g0-0`, `g0-1` and so on. The first of each group is its master.
+    pub fn new(kind: Kind, groups: usize, size: usize) -> Self {
+        let server = |(group, index)| Server {
+            name: format!("g{group}-{index}"),
+            group,
+            pod: Pod::Running,
+            is_master: index == 0,
+            log: Vec::new(),
+            is_blank: false,
+            is_claim_deleted: false,
+            fence: None,
+            is_preferred: false,
+            is_excluded: false,
+            pods: 0,
+            volumes: 0,
+        };
+        let mut servers = Self {
+            kind,
+            all: (0..groups)
+                .flat_map(|group| (0..size).map(move |index| (group, index)))
+                .map(server)
+                .collect(),
+            acknowledged: BTreeSet::new(),
+            given_up: BTreeSet::new(),
+            surplus: Vec::new(),
+            is_busy: true,
+            has_budget: true,
+            is_stopping: false,
+            announced: "g0-0".to_owned(),
+            next_write: 0,
+        };
+        (0..3).for_each(|_| servers.tick(0));
+        servers.is_busy = false;
+        servers.tick(0);
+        servers
+    }
+
+    pub fn get(&mut self, pod: &str) -> &mut Server {
+        self.all
+            .iter_mut()
+            .find(|server| server.name == pod)
+            .unwrap()
+    }
+
+    pub fn write(&mut self) -> u32 {
+        self.next_write += 1;
+        self.acknowledged.insert(self.next_write);
+        self.next_write
+    }
+
+    fn master(&self, group: usize) -> Option<&Server> {
+        self.all
+            .iter()
+            .find(|server| server.group == group && server.is_master && server.responds())
+    }
+
+    fn follows(&self, server: &Server) -> bool {
+        self.master(server.group)
+            .is_some_and(|master| master.log.starts_with(&server.log))
+    }
+
+    /// Replicas copy what the master had at the last tick.
+    pub fn tick(&mut self, now: Moment) {
+        for index in 0..self.all.len() {
+            let (follows, kind) = (self.follows(&self.all[index]), self.kind);
+            let source = self
+                .master(self.all[index].group)
+                .map(|master| master.log.clone());
+            let server = &mut self.all[index];
+            match (server.pod, source) {
+                (Pod::Evicted, _) => {
+                    if server.is_claim_deleted {
+                        server.lose_volume();
+                    }
+                    (
+                        server.pod,
+                        server.fence,
+                        server.is_excluded,
+                        server.is_preferred,
+                    ) = (Pod::Running, None, false, false);
+                    server.pods += 1;
+                }
+                (Pod::Running, Some(log)) if !server.is_master && follows => {
+                    (server.log, server.is_blank) = (log, false);
+                }
+                // A RocketMQ replica continues at its own offset, whatever precedes it.
+                (Pod::Running, Some(log)) if !server.is_master && kind == Kind::Fixed => server
+                    .log
+                    .extend(log.get(server.log.len()..).unwrap_or_default()),
+                (Pod::Running, None) if !server.is_master && kind == Kind::Fixed => {
+                    server.is_blank = false;
+                }
+                _ => {}
+            }
+        }
+        for index in 0..self.all.len() {
+            if self.is_busy && self.all[index].accepts_writes(now) {
+                let write = self.write();
+                // A quorum has every write before it is acknowledged.
+                let holds = |(other, server): &(usize, &mut Server)| {
+                    *other == index || (self.kind == Kind::Voters && server.responds())
+                };
+                self.all
+                    .iter_mut()
+                    .enumerate()
+                    .filter(holds)
+                    .for_each(|(_, server)| server.log.push(write));
+            }
+        }
+        if self.kind == Kind::Voters {
+            self.elect();
+        }
+    }
+
+    /// Makes the most advanced server the master of each group whose master has lost its volume, or of voters whose leader is down.
+    pub fn elect(&mut self) {
+        let is_gone = |server: &&Server| {
+            server.is_master
+                && (server.is_blank || (self.kind == Kind::Voters && !server.responds()))
+        };
+        for group in self
+            .all
+            .iter()
+            .filter(is_gone)
+            .map(|server| server.group)
+            .collect::<Vec<_>>()
+        {
+            let candidates = self.all.iter().filter(|server| {
+                server.group == group && server.responds() && !server.is_claim_deleted
+            });
+            if let Some(name) = candidates
+                .max_by_key(|server| server.log.len())
+                .map(|server| server.name.clone())
+            {
+                self.promote(&name);
+                self.announced = name;
+            }
+        }
+    }
+
+    fn promote(&mut self, pod: &str) {
+        let group = self.get(pod).group;
+        for server in self.all.iter_mut().filter(|server| server.group == group) {
+            server.is_master = server.name == pod;
+        }
+    }
+
+    pub fn groups(&self) -> Vec<Group> {
+        let numbers: BTreeSet<_> = self.all.iter().map(|server| server.group).collect();
+        let pods = |number| {
+            self.all
+                .iter()
+                .filter(move |server| server.group == number)
+                .map(|server| server.name.clone())
+        };
+        numbers
+            .into_iter()
+            .map(|number| Group::new(format!("g{number}"), self.kind, pods(number)))
+            .collect()
+    }
+
+    fn may_evict(&self, server: &Server) -> bool {
+        !server.responds()
+            || (self.has_budget
+                && self
+                    .all
+                    .iter()
+                    .filter(|other| other.group == server.group)
+                    .all(Server::responds))
+    }
+
+    /// What the adapters observe. A server that does not respond reveals nothing about its data.
+    pub fn observe(&self, name: &str) -> Group {
+        let mut group = self
+            .groups()
+            .into_iter()
+            .find(|group| group.name == name)
+            .unwrap();
+        for member in &mut group.members {
+            let server = self
+                .all
+                .iter()
+                .find(|server| server.name == member.pod)
+                .unwrap();
+            member.uid = (server.pod != Pod::Evicted).then(|| server.pods.to_string());
+            member.claim = Some(Claim {
+                name: server.name.clone(),
+                uid: server.claim(),
+                ..Claim::default()
+            });
+            (member.is_ready, member.is_claim_deleted) =
+                (server.responds(), server.is_claim_deleted);
+            member.is_unschedulable = server.pod == Pod::Stranded;
+            member.unreachable_node = (server.pod == Pod::Unreachable).then(|| "node".to_owned());
+            member.eviction_refusal =
+                (!self.may_evict(server)).then(|| "the budget allows no eviction".to_owned());
+            if self.kind == Kind::Voters {
+                let is_shared = |write: &&u32| {
+                    self.all
+                        .iter()
+                        .any(|other| other.name != server.name && other.log.contains(write))
+                };
+                member.sole_copies = server
+                    .log
+                    .iter()
+                    .filter(|write| !is_shared(write))
+                    .map(u32::to_string)
+                    .collect();
+            } else if server.responds() {
+                let master = self.master(server.group);
+                let is_in_sync =
+                    self.follows(server) || (self.kind == Kind::Fixed && master.is_some());
+                member.role = if server.is_master {
+                    Role::Master
+                } else {
+                    Role::Replica { is_in_sync }
+                };
+                member.offset = Some(server.log.len() as u64);
+                let differs = master.is_some_and(|master| {
+                    master
+                        .log
+                        .iter()
+                        .zip(&server.log)
+                        .any(|(one, other)| one != other)
+                });
+                member.lineage = if differs {
+                    Lineage::Diverged
+                } else {
+                    Lineage::Shared
+                };
+                member.fenced_until = server.fence.map(|(until, _)| until);
+                (member.is_preferred, member.is_favorite, member.is_excluded) =
+                    (server.is_preferred, server.is_preferred, server.is_excluded);
+            }
+        }
+        group.announced = Some(self.announced.clone());
+        group
+    }
+
+    pub fn perform(&mut self, command: &Command) -> Result<(), CommandFault> {
+        let refuse = |why| Err(CommandFault::Declined(declined(why)));
+        let (kind, lasts) = (self.kind, !self.is_stopping);
+        match command {
+            Command::Server(pod, _) if !self.get(pod).responds() => {
+                return refuse("connection refused");
+            }
+            Command::Server(pod, Order::Fence(until)) if self.get(pod).is_master => {
+                self.get(pod).fence = Some((*until, lasts));
+            }
+            Command::Server(pod, Order::Fence(_)) => self.get(pod).is_excluded = true,
+            Command::Server(pod, Order::Prefer) => self.get(pod).is_preferred = true,
+            Command::Server(pod, Order::Release) => {
+                (self.get(pod).fence, self.get(pod).is_preferred) = (None, false);
+            }
+            Command::Server(pod, Order::Announce) => self.announced.clone_from(pod),
+            Command::Server(pod, Order::Promote) => {
+                let target = self.get(pod).clone();
+                assert!(
+                    !target.is_claim_deleted,
+                    "{pod} is promoted although its PVC is being deleted"
+                );
+                let Some(master) = self.master(target.group).cloned() else {
+                    return refuse("no master");
+                };
+                self.promote(pod);
+                // Redis pauses writes until the replica has them. A RocketMQ master drops what its successor lacks.
+                if kind == Kind::Elected {
+                    self.get(&master.name).log = target.log;
+                } else {
+                    self.get(pod).log = master.log;
+                }
+            }
+            Command::DeleteClaim(claim) => {
+                let server = self.get(&claim.name);
+                server.is_claim_deleted |= server.claim() == claim.uid;
+            }
+            Command::Evict(pod, uid) => {
+                let server = self.get(pod).clone();
+                assert_ne!(
+                    server.pod,
+                    Pod::Unreachable,
+                    "{pod} is evicted from a node that is not fenced"
+                );
+                if server.pods.to_string() != *uid || !self.may_evict(&server) {
+                    return refuse("the budget allows no eviction");
+                }
+                self.get(pod).pod = Pod::Evicted;
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails if an acknowledged write is on no volume, unless it was only on a pod whose data the user has given up.
+    pub fn check_writes(&mut self) {
+        let holders = |is_counted: &dyn Fn(&Server) -> bool| -> BTreeSet<u32> {
+            self.all
+                .iter()
+                .filter(|server| is_counted(server))
+                .flat_map(|server| server.log.clone())
+                .collect()
+        };
+        let (kept, given_up) = (
+            holders(&|it| !self.given_up.contains(&it.name)),
+            holders(&|it| self.given_up.contains(&it.name)),
+        );
+        self.acknowledged
+            .retain(|write| kept.contains(write) || !given_up.contains(write));
+        let lost: Vec<_> = self
+            .acknowledged
+            .iter()
+            .filter(|write| !kept.contains(write) && !self.surplus.contains(write))
+            .collect();
+        assert!(lost.is_empty(), "the writes {lost:?} are lost: {self:#?}");
+    }
+
+    /// Fails if a master stays closed, or a failover could choose a pod whose PVC this run has deleted.
+    pub fn check_settings(&self, later: Moment, was_doomed: bool) {
+        for server in self
+            .all
+            .iter()
+            .filter(|server| server.responds() && self.master(server.group).is_some())
+        {
+            if server.is_claim_deleted {
+                let is_candidate = !server.is_master
+                    && !server.is_excluded
+                    && !matches!(self.kind, Kind::Fixed | Kind::Voters);
+                assert!(was_doomed || !is_candidate, "{server:?} can be promoted");
+            } else {
+                assert!(
+                    !server.is_preferred && (!server.is_master || server.accepts_writes(later)),
+                    "{server:?} stays fenced"
+                );
+            }
+        }
+    }
+
+    pub fn is_serving(&self) -> bool {
+        self.master(0).is_some()
+    }
+
+    pub fn stop(&mut self, pod: &str) {
+        let server = self.get(pod);
+        if server.pod == Pod::Running {
+            (server.pod, server.fence, server.is_preferred) = (Pod::Crashing, None, false);
+        }
+    }
+
+    pub fn is_stranded(&self, pod: &str) -> bool {
+        self.all
+            .iter()
+            .any(|server| server.name == pod && server.pod == Pod::Stranded)
+    }
+
+    pub fn stranded(&self) -> Vec<Stranded> {
+        let lost = self
+            .all
+            .iter()
+            .filter(|server| matches!(server.pod, Pod::Stranded | Pod::Unreachable));
+        lost.map(|server| {
+            Stranded::new(
+                &server.name,
+                &server.claim(),
+                "node",
+                server.pod == Pod::Stranded,
+            )
+        })
+        .collect()
+    }
+
+    pub fn fence_nodes(&mut self) {
+        for server in self
+            .all
+            .iter_mut()
+            .filter(|server| server.pod == Pod::Unreachable)
+        {
+            server.pod = Pod::Stranded;
+        }
+    }
+
+    pub fn back_up_and_delete(&mut self, pod: &str) {
+        self.get(pod).is_claim_deleted = false;
+    }
+
+    /// Starts the pods that crash, and lifts a budget that allows nothing. Returns the pods for which `doctor` prints `rebuild`.
+    pub fn recover(&mut self) -> Vec<String> {
+        let mut has_helped = !std::mem::replace(&mut self.has_budget, true);
+        for server in self
+            .all
+            .iter_mut()
+            .filter(|server| server.pod == Pod::Crashing)
+        {
+            (server.pod, has_helped) = (Pod::Running, true);
+        }
+        let differs = |server: &Server| {
+            server.responds() && self.master(server.group).is_some() && !self.follows(server)
+        };
+        let is_broken = |server: &&Server| {
+            matches!(server.pod, Pod::Stranded | Pod::Unreachable)
+                || server.is_claim_deleted
+                || differs(server)
+        };
+        self.all
+            .iter()
+            .filter(|_| !has_helped)
+            .filter(is_broken)
+            .map(|server| server.name.clone())
+            .collect()
+    }
+}

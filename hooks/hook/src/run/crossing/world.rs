@@ -1,0 +1,276 @@
+//! The engine's world for one stage of a simulated Job.
+
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use midships_engine::report::Report;
+use midships_engine::step::{Moment, Unanswered};
+use midships_engine::world::{
+    CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, Stored, World,
+};
+use midships_operations_members as members;
+use midships_operations_rocketmq::Broker;
+use midships_operations_rocketmq::restore_masters::vocabulary::{Answer, Command, Query, Unready};
+
+use super::release::{Accident, Release};
+use super::servers::{Pod, Server, Servers, declined};
+use crate::engine::succession::{Marks, Succession, Trigger};
+use crate::engine::tenure::Hold;
+
+/// One pod of a Job.
+pub struct Process<'a> {
+    pub release: &'a Release,
+    pub identity: String,
+    pub succession: Succession,
+    pub hold: Cell<Hold>,
+    pub is_killed: Cell<bool>,
+    /// Whether it returns instead of waiting, because the run that it would wait for is further up the stack.
+    pub is_impatient: Cell<bool>,
+}
+
+impl Process<'_> {
+    pub fn marks(&self) -> Marks {
+        let marks = self.release.marks.borrow();
+        Marks::read(|key| marks.get(key).map(String::as_str))
+    }
+
+    pub fn has_successor(&self) -> bool {
+        self.release.has_pre_upgrade_job.get() && self.succession.trigger != Trigger::PreUpgrade
+    }
+
+    pub fn write_lease(&self, lease: &LeaseRecord, has_succeeded: bool) -> LeaseRecord {
+        let (release, version) = (
+            self.release,
+            format!("{}", lease.version.parse::<u64>().unwrap() + 1),
+        );
+        let marks = self
+            .succession
+            .marks(lease.epoch, has_succeeded, release.clock.get());
+        release.marks.borrow_mut().extend(
+            marks
+                .into_iter()
+                .map(|(key, value)| (key.to_owned(), value)),
+        );
+        release.lease.replace(LeaseRecord {
+            renewal: version.clone(),
+            version,
+            ..lease.clone()
+        });
+        release.lease.borrow().clone()
+    }
+
+    /// Counts a request, after which an accident may be due.
+    fn request(&self) -> Result<(), Interrupted> {
+        let interrupted = Err(Interrupted {
+            why: "signal".to_owned(),
+        });
+        let mut accident = self.release.accident.borrow_mut();
+        match accident.take() {
+            _ if self.is_killed.get() => return interrupted,
+            Some((0, Accident::Kill)) => {
+                self.is_killed.set(true);
+                return interrupted;
+            }
+            Some((0, Accident::Terminate)) => return interrupted,
+            Some((0, Accident::Fail(pod))) => self.release.servers().stop(&pod),
+            later => *accident = later.map(|(requests, accident)| (requests - 1, accident)),
+        }
+        Ok(())
+    }
+}
+
+/// The queries and commands of some steps.
+pub trait Vocabulary {
+    type Query;
+    type Answer;
+    type Command;
+    const SECTION: &'static str;
+
+    fn ask(servers: &mut Servers, query: &Self::Query) -> Result<Self::Answer, Unanswered>;
+    fn perform(servers: &mut Servers, command: &Self::Command) -> Result<(), CommandFault>;
+}
+
+pub struct Members;
+
+impl Vocabulary for Members {
+    type Query = String;
+    type Answer = members::Group;
+    type Command = members::Command;
+    const SECTION: &'static str = "actions";
+
+    fn ask(servers: &mut Servers, group: &String) -> Result<members::Group, Unanswered> {
+        Ok(servers.observe(group))
+    }
+
+    fn perform(servers: &mut Servers, command: &members::Command) -> Result<(), CommandFault> {
+        servers.perform(command)
+    }
+}
+
+pub struct Stores;
+
+fn server<'a>(servers: &'a mut Servers, broker: &Broker) -> &'a mut Server {
+    servers.get(&format!("g0-{}", broker.id.unwrap()))
+}
+
+impl Vocabulary for Stores {
+    type Query = Query;
+    type Answer = Answer;
+    type Command = Command;
+    const SECTION: &'static str = "restore";
+
+    fn ask(servers: &mut Servers, query: &Query) -> Result<Answer, Unanswered> {
+        let (Query::LogEnd(broker)
+        | Query::IsEmpty(broker)
+        | Query::Parts(broker)
+        | Query::Staged(broker, _)
+        | Query::UnsyncedTopics(broker)) = query
+        else {
+            let master = servers.get("g0-0");
+            let unready = Unready {
+                pod: "r-broker-0-master-0".to_owned(),
+                has_new_volume: master.is_blank,
+            };
+            return Ok(Answer::Unready(Vec::from_iter(
+                (!master.responds()).then_some(unready),
+            )));
+        };
+        let server = server(servers, broker);
+        Ok(match query {
+            _ if server.pod != Pod::Running => {
+                return Err(declined("the container is not running"));
+            }
+            Query::IsEmpty(_) => Answer::IsEmpty(server.is_blank),
+            Query::LogEnd(_) if server.is_blank => return Err(declined("connection refused")),
+            Query::LogEnd(_) => Answer::LogEnd(server.log.len().try_into().unwrap()),
+            Query::UnsyncedTopics(_) => Answer::Topics(BTreeMap::new()),
+            _ => Answer::Parts(BTreeSet::new()),
+        })
+    }
+
+    fn perform(servers: &mut Servers, command: &Command) -> Result<(), CommandFault> {
+        match command {
+            Command::Copy { .. } => {}
+            Command::Activate { master, source, .. } => {
+                server(servers, master).log = server(servers, &source.replica).log.clone();
+                server(servers, master).is_blank = false;
+            }
+            Command::Clear(source) => server(servers, &source.replica).log.clear(),
+            Command::Release(master) => server(servers, master).is_blank = false,
+        }
+        Ok(())
+    }
+}
+
+pub struct Stage<'a, V> {
+    pub process: &'a Process<'a>,
+    pub section: &'static str,
+    /// Whether it cleans up after a failure, and so yields to no Job.
+    pub is_unranked: bool,
+    vocabulary: std::marker::PhantomData<V>,
+}
+
+impl<'a, V: Vocabulary> Stage<'a, V> {
+    pub fn new(process: &'a Process<'a>) -> Self {
+        Self {
+            process,
+            section: V::SECTION,
+            is_unranked: false,
+            vocabulary: std::marker::PhantomData,
+        }
+    }
+}
+
+impl<V: Vocabulary> World for Stage<'_, V> {
+    type Query = V::Query;
+    type Answer = V::Answer;
+    type Command = V::Command;
+
+    fn now(&mut self) -> Moment {
+        self.process.release.clock.get()
+    }
+
+    fn pause(&mut self, milliseconds: u64) -> Result<(), Interrupted> {
+        if self.process.is_impatient.get() {
+            return Err(Interrupted {
+                why: "waiting".to_owned(),
+            });
+        }
+        self.process.request()?;
+        self.process.release.pass(milliseconds);
+        Ok(())
+    }
+
+    fn ask(
+        &mut self,
+        queries: &[V::Query],
+    ) -> Result<Vec<Result<V::Answer, Unanswered>>, Interrupted> {
+        self.process.request()?;
+        Ok(queries
+            .iter()
+            .map(|query| V::ask(&mut self.process.release.servers(), query))
+            .collect())
+    }
+
+    fn perform(&mut self, command: &V::Command, permit: &Permit) -> Result<(), CommandFault> {
+        self.process.request().map_err(CommandFault::Interrupted)?;
+        assert_eq!(permit.epoch(), self.process.release.lease.borrow().epoch);
+        let mut servers = self.process.release.servers();
+        let performed = V::perform(&mut servers, command);
+        servers.check_writes();
+        performed
+    }
+
+    fn read_journal(&mut self) -> Result<Stored, StoreFault> {
+        Ok(self
+            .process
+            .release
+            .journal
+            .borrow()
+            .get(self.section)
+            .cloned()
+            .unwrap_or_default())
+    }
+
+    fn write_journal(&mut self, journal: &Stored) -> Result<String, StoreFault> {
+        self.process.request().map_err(StoreFault::Interrupted)?;
+        self.process
+            .release
+            .journal
+            .borrow_mut()
+            .insert(self.section, journal.clone());
+        Ok(journal.version.clone())
+    }
+
+    fn read_lease(&mut self) -> Result<LeaseRecord, StoreFault> {
+        Ok(self.process.release.lease.borrow().clone())
+    }
+
+    fn write_lease(&mut self, lease: &LeaseRecord) -> Result<LeaseRecord, StoreFault> {
+        if lease.version != self.process.release.lease.borrow().version {
+            return Err(StoreFault::Conflict);
+        }
+        if lease.holder.as_ref() == Some(&self.process.identity) {
+            self.process.hold.set(Hold::Held);
+        }
+        Ok(self.process.write_lease(lease, false))
+    }
+
+    fn keeps_lease(&self) -> bool {
+        true
+    }
+
+    fn priority(&mut self, lease: &LeaseRecord) -> Priority {
+        let process = self.process;
+        if process.hold.get().is_broken(lease, &process.identity) || self.has_successor() {
+            return Priority::Yield;
+        }
+        process.succession.rank(&process.marks(), lease, self.now())
+    }
+
+    fn has_successor(&mut self) -> bool {
+        !self.is_unranked && self.process.has_successor()
+    }
+
+    fn report(&mut self, _: &Report) {}
+}
