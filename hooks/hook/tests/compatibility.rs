@@ -1,14 +1,17 @@
-//! Journals, `desired.json` files and backups written by the released versions open without losing anything.
+//! Journals, `desired.json` files, backups, recordings and saved logs written by the released versions open without losing anything.
 //!
 //! The fixtures in `released/` were recorded at commit b7b359a, and those in its subdirectories at the commits that name them. Never regenerate them.
 #![cfg(test)]
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use midships_backup::continuous::{Archive, Chain};
 use midships_backup::manifest::Manifest;
+use midships_backup::store::Store;
 use midships_engine::journal::Journal;
 use midships_engine::step::Step;
 use midships_engine::world::Stored;
@@ -18,9 +21,15 @@ use midships_model::{
     rocketmq, rocketmq_topic_transfer,
 };
 use midships_operations_guards::rendering::Rendering;
+use midships_operations_guards::steps::GuardStep;
+use midships_operations_members::MemberStep;
 use midships_operations_rabbitmq::steps::RabbitmqStep;
 use midships_operations_redis::steps::RedisStep;
+use midships_operations_rocketmq::restore_masters::steps::RestoreStep;
 use midships_operations_rocketmq::steps::RocketmqStep;
+use midships_questions_releases::logs::Redactor;
+use midships_questions_releases::logs::saved::SavedLogs;
+use midships_questions_releases::{Api, Place, Refusal};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -104,6 +113,21 @@ fn released_rabbitmq_journals_open() {
 }
 
 #[test]
+fn released_guard_journals_open() {
+    assert_journals_open::<GuardStep>("journals/guards");
+}
+
+#[test]
+fn released_action_journals_open() {
+    assert_journals_open::<MemberStep>("journals/actions");
+}
+
+#[test]
+fn released_master_restore_journals_open() {
+    assert_journals_open::<RestoreStep>("journals/restore");
+}
+
+#[test]
 fn released_task_checkpoints_survive() {
     let data = read(Path::new("tests/released/2b5d7e4/journals/tasks.json"));
     let stored = Stored {
@@ -113,31 +137,145 @@ fn released_task_checkpoints_survive() {
     assert_eq!(Journal::verify(&stored).unwrap().stored().data, stored.data);
 }
 
-/// `verify` decrypts and decompresses each file, and parses it if it is an RDB.
+/// Runs `midships-hook backup` on a store, and returns its standard output and standard error.
+fn backup(arguments: &[&str], store: &Path) -> (String, String) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_midships-hook"));
+    let output = command
+        .arg("backup")
+        .args(arguments)
+        .arg("--store")
+        .arg(store)
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{}: {output:?}", store.display());
+    let text = |bytes| String::from_utf8(bytes).unwrap();
+    (text(output.stdout), text(output.stderr))
+}
+
+/// Checks a store with one backup. `verify` decrypts and decompresses each file, and parses it if it is an RDB.
+fn assert_verified(store: &Path, identity: &Path) {
+    backup(&["verify", "--identity", identity.to_str().unwrap()], store);
+    let path = fs::read_dir(store)
+        .unwrap()
+        .next()
+        .unwrap()
+        .unwrap()
+        .path()
+        .join("manifest.json");
+    let manifest = Manifest::parse(&fs::read(&path).unwrap(), "manifest").unwrap();
+    assert_preserved(
+        &read(&path),
+        &serde_json::json!(manifest),
+        &path.display().to_string(),
+    );
+}
+
+fn is_recording(path: &Path) -> bool {
+    path.extension().is_some_and(|end| end == "continuous")
+}
+
 #[test]
 fn released_backups_are_verified() {
-    for store in fixtures("backups").iter().filter(|path| path.is_dir()) {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_midships-hook"));
-        command.args(["backup", "verify", "--store"]).arg(store);
-        let output = command
-            .arg("--identity")
-            .arg(store.with_file_name("test-identity.txt"))
-            .output()
-            .unwrap();
-        assert!(output.status.success(), "{}: {output:?}", store.display());
-        let path = fs::read_dir(store)
-            .unwrap()
-            .next()
-            .unwrap()
-            .unwrap()
-            .path()
-            .join("manifest.json");
-        let manifest = Manifest::parse(&fs::read(&path).unwrap(), "manifest").unwrap();
-        assert_preserved(
-            &read(&path),
-            &serde_json::json!(manifest),
-            &path.display().to_string(),
+    for store in fixtures("backups") {
+        if store.is_dir() && !is_recording(&store) {
+            assert_verified(&store, &store.with_file_name("test-identity.txt"));
+        }
+    }
+}
+
+/// The stores that have a recording beside them.
+fn recorded_stores() -> Vec<PathBuf> {
+    let recordings = fixtures("backups")
+        .into_iter()
+        .filter(|path| is_recording(path));
+    let stores: Vec<_> = recordings.map(|path| path.with_extension("")).collect();
+    assert!(!stores.is_empty());
+    stores
+}
+
+/// `history` reads every segment. The expected outputs are those of the released binary.
+#[test]
+fn released_recordings_open() {
+    for store in recorded_stores() {
+        let archive = Archive::beside(&Store::directory(&store).unwrap()).unwrap();
+        let (timeline, directory) = (
+            archive.timeline().unwrap(),
+            store.with_extension("continuous"),
         );
+        assert!(timeline.problems.is_empty(), "{:?}", timeline.problems);
+        assert_eq!(
+            timeline.chains.len(),
+            fs::read_dir(&directory).unwrap().count()
+        );
+        for Chain { id, head, .. } in timeline.chains {
+            let chain = directory.join(&id);
+            assert_preserved(
+                &read(&chain.join("head.json")),
+                &serde_json::json!(head),
+                &id,
+            );
+            assert_verified(
+                &chain.join("bases"),
+                &store.with_file_name("test-identity.txt"),
+            );
+        }
+        for command in [&["list"][..], &["history", "--keys=*"]] {
+            let (output, _) = backup(&[command, &["--output=json"]].concat(), &store);
+            let expected = read(&store.with_extension(format!("{}.json", command[0])));
+            assert_preserved(
+                &expected,
+                &serde_json::from_str(&output).unwrap(),
+                command[0],
+            );
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs redis-server 7.0 or later"]
+fn released_recordings_are_replayed() {
+    for store in recorded_stores() {
+        let window = &read::<Value>(&store.with_extension("list.json"))["windows"][0];
+        let (end, keys) = (window["to"].as_str().unwrap(), &window["keys"]);
+        let log = <[String; 2]>::from(backup(&["drill"], &store)).concat();
+        assert!(
+            log.contains(&format!("the data of {end} restores {keys} key")),
+            "{log}"
+        );
+    }
+}
+
+/// An API server with one object.
+struct Holding(Value);
+
+impl Api for Holding {
+    fn ask<T: DeserializeOwned + Send>(
+        &self,
+        _: &str,
+        _: http::Request<Vec<u8>>,
+    ) -> impl Future<Output = Result<T, Refusal>> + Send {
+        std::future::ready(Ok(T::deserialize(&self.0).unwrap()))
+    }
+}
+
+#[tokio::test]
+async fn released_saved_logs_open() {
+    let place = Place {
+        namespace: "team".to_owned(),
+        full_name: "shop".to_owned(),
+    };
+    for path in fixtures("logs") {
+        let saved = SavedLogs::read(&Holding(read(&path)), &place)
+            .await
+            .unwrap();
+        let files = saved.config_map().binary_data.as_ref().unwrap();
+        assert_eq!(saved.list().len(), files.len(), "{}", path.display());
+        for log in saved.list() {
+            let mut stored = String::new();
+            let mut decoder = flate2::read::GzDecoder::new(files[&log.id].0.as_slice());
+            decoder.read_to_string(&mut stored).unwrap();
+            assert_eq!(saved.text(&log.id, &Redactor::default()).unwrap(), stored);
+        }
     }
 }
 
@@ -204,4 +342,40 @@ fn released_hook_inputs_open() {
             stored("connection.json", "connection")["data"]
         );
     }
+}
+
+/// `Rendering` cannot be serialized, so a field counts as read if removing it changes the result.
+#[test]
+fn every_field_of_a_released_rendering_is_read() {
+    let mut fields = 0;
+    for release in fixtures("releases") {
+        let path = release.join("input.json");
+        if !path.exists() {
+            continue;
+        }
+        let keys: BTreeMap<String, String> = read(&path);
+        let Some(text) = keys.get("rendering.json") else {
+            continue;
+        };
+        let opened = |fields: &serde_json::Map<String, Value>| {
+            let only = |key: &str| {
+                (key == "rendering.json").then(|| serde_json::json!(fields).to_string())
+            };
+            format!("{:?}", Rendering::read(only).unwrap())
+        };
+        let stored: serde_json::Map<String, Value> = serde_json::from_str(text).unwrap();
+        // Volume expansion reads `gitOps` from the ConfigMap itself.
+        for field in stored.keys().filter(|field| *field != "gitOps") {
+            let mut others = stored.clone();
+            others.remove(field);
+            assert_ne!(
+                opened(&others),
+                opened(&stored),
+                "{}: {field}",
+                path.display()
+            );
+            fields += 1;
+        }
+    }
+    assert!(fields > 0);
 }
