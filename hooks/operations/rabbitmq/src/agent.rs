@@ -3,6 +3,7 @@
 //! Agents and hooks of different chart versions meet during an upgrade, so unknown fields are ignored and missing ones have defaults.
 
 use midships_client_rabbitmq::Node;
+use midships_model::rabbitmq::version::Version;
 use serde::{Deserialize, Serialize};
 
 /// What a data volume holds.
@@ -167,6 +168,13 @@ impl Record {
             }
             Order::Abandon(volume) if *volume == self.volume => self.role = Role::Removed,
             Order::Enter(_) | Order::AdoptCookie(_) | Order::Abandon(_) => {}
+        }
+    }
+
+    /// Stores the series of a server that rejects the internal user. It has written to the data, but does not report its version.
+    pub fn remember_series(&mut self, image: Version) {
+        if Version::of(&self.version) != Some(image) {
+            image.name().clone_into(&mut self.version);
         }
     }
 

@@ -1,6 +1,7 @@
 //! Decides whether a pod's server may start, and whether it founds, joins or resumes a cluster.
 //!
-//! Silence is never evidence: founding needs a response from every pod, and joining needs one from a majority of the members.
+//! Silence is never evidence: founding needs a response from every pod, and joining needs one from a majority of the members,
+//! or from all of them if it rests on their records.
 
 use std::collections::BTreeMap;
 
@@ -90,6 +91,46 @@ impl Situation<'_> {
         (!self.is_listed()).then_some(peer)
     }
 
+    /// A locked-out member of this volume's cluster, if that has two members whose records show that it has removed this node.
+    ///
+    /// A locked-out agent cannot read its server's members, so its record may be out of date. That is safe for a volume that has been in
+    /// the cluster, because a join is verified only once a member's record lists the node. It is not safe for a blank one.
+    ///
+    /// Such a join is missing from the records, which a scale-in reads. It is therefore limited to a third node, without which neither
+    /// of two members can restart.
+    fn former_cluster(&self) -> Option<&Report> {
+        let own = &self.own.record;
+        let holders = || self.peers.values().filter(|peer| peer.has_data());
+        // A record whose two members are the two holders does not list this node.
+        let confirms = |peer: &Report| {
+            let record = &peer.record;
+            let is_holder = |node: &String| holders().any(|other| other.record.node == *node);
+            (peer.is_locked_out || peer.server.is_some())
+                && (record.role, record.mode, record.restart) == (Role::Member, Mode::Normal, false)
+                && record.cluster == own.cluster
+                && record.join_limit.is_none_or(|limit| self.ordinal < limit)
+                && record.members.len() == 2
+                && record.members.iter().all(is_holder)
+        };
+        let is_third = self.ordinal < 3 && holders().count() == 2;
+        let is_removed = is_third
+            && !own.cluster.is_empty()
+            && self.silent_peer().is_none()
+            && holders().all(confirms);
+        holders().find(|peer| is_removed && peer.is_locked_out)
+    }
+
+    /// Whether a node that this one counts as a member has a majority without it.
+    fn is_disowned(&self) -> bool {
+        let own = &self.own.record;
+        self.established().any(|(peer, server)| {
+            peer.record.cluster == own.cluster
+                && own.members.contains(&peer.record.node)
+                && server.has_majority()
+                && !server.lists(&own.node)
+        })
+    }
+
     fn without_data(&self) -> Decision {
         let hold = |why: &str| Decision::Hold(why.to_owned());
         let initialize = |role, cluster: &str, members| {
@@ -111,17 +152,20 @@ impl Situation<'_> {
         if self.is_barred() {
             return hold("a scale-in has removed this node");
         }
-        if let Some(peer) = self.cluster_without_this_node() {
+        let running = self.established().map(|(peer, _)| peer.record.node.clone());
+        let cluster = match self.cluster_without_this_node() {
+            Some(peer) => Some((peer, running.collect())),
+            None => self
+                .former_cluster()
+                .map(|peer| (peer, peer.record.members.clone())),
+        };
+        if let Some((peer, members)) = cluster {
             if peer.cookie != self.own.secret_cookie {
                 return hold(
                     "the cookie in the Secret differs from the cluster's; \
                      restore it, or run `helm upgrade` with cookie.allowRotation=true",
                 );
             }
-            let members = self
-                .established()
-                .map(|(peer, _)| peer.record.node.clone())
-                .collect();
             return initialize(Role::Joining, &peer.record.cluster, members);
         }
         if self.peers.values().any(Report::has_data) {
@@ -185,11 +229,16 @@ impl Situation<'_> {
             .server
             .as_ref()
             .is_some_and(|server| server.members.len() > 1 && server.has_majority());
-        if !is_clustered && let Some(peer) = self.cluster_without_this_node() {
+        if let Some(peer) = self.cluster_without_this_node() {
             if peer.record.cluster == record.cluster {
-                return Decision::Become(Role::Removed);
+                // A node that was unreachable when it was forgotten keeps its old view. Once it has stopped, newer reports decide.
+                return if is_clustered {
+                    Decision::Hold("the other nodes no longer list this node".to_owned())
+                } else {
+                    Decision::Become(Role::Removed)
+                };
             }
-            if 2 * self.established().count() > self.replicas as usize {
+            if !is_clustered && 2 * self.established().count() > self.replicas as usize {
                 return Decision::Hold(
                     "the volume holds the data of another cluster, which joining would erase; \
                      delete the PVC and the pod to join with an empty volume"
@@ -197,7 +246,13 @@ impl Situation<'_> {
                 );
             }
         }
+        if self.own.server.is_none() && self.former_cluster().is_some() {
+            return Decision::Become(Role::Removed);
+        }
         match record.mode {
+            Mode::Normal if self.is_disowned() => Decision::Run(
+                "another member does not list this node; if that lasts, delete the pods that the others do not list",
+            ),
             Mode::Normal => Decision::Serve,
             Mode::Leaving => Decision::Run("a scale-in is removing this node"),
             Mode::Recovering => Decision::Run("a forced recovery is in progress"),

@@ -38,7 +38,7 @@ use crate::output::exit::Exit;
 use crate::output::log;
 
 const TICK: Duration = Duration::from_secs(1);
-/// How often a healthy member looks at its own server.
+/// How often a healthy member looks at its own server and its peers.
 const IDLE_INTERVAL: Duration = Duration::from_secs(30);
 /// Shorter than the time that others wait for a report.
 const SERVER_TIMEOUT: Duration = Duration::from_secs(20);
@@ -269,9 +269,13 @@ impl Agent {
         }
         let server = response.and_then(Result::ok);
         // A full disk must not hide the report.
-        if let Some(server) = &server
-            && let Err(error) = self.update(|record| record.remember(server))
-        {
+        let image = is_locked_out.then(|| self.image()).flatten();
+        let stored = self.update(|record| match (&server, image) {
+            (Some(server), _) => record.remember(server),
+            (None, Some(image)) => record.remember_series(image),
+            (None, None) => {}
+        });
+        if let Err(error) = stored {
             self.announce(&format!("cannot write to the data volume: {error}"));
         }
         let state = self.state();
@@ -336,8 +340,9 @@ impl Agent {
             && own.established().is_some_and(Server::has_majority);
         let is_settled = is_healthy && self.state().is_ready;
         let peers = match role {
-            _ if is_settled || restart => BTreeMap::new(),
+            _ if restart => BTreeMap::new(),
             Role::Founding => BTreeMap::new(),
+            // Even a healthy member asks, because its server is not told if it was forgotten while it was unreachable.
             Role::Member => self.peers(MEMBER_TIMEOUT).await?,
             Role::Blank | Role::Joining | Role::Removed => self.peers(READ_TIMEOUT).await?,
         };
@@ -359,14 +364,22 @@ impl Agent {
         .decide();
         let decision = self.guard(decision, &own);
         self.state().is_ready = decision == Decision::Serve;
-        self.state().idle_until = is_settled.then(|| Instant::now() + IDLE_INTERVAL);
+        self.state().idle_until =
+            (is_settled && decision == Decision::Serve).then(|| Instant::now() + IDLE_INTERVAL);
         self.apply(decision, &own)
+    }
+
+    /// The series that the server container has reported.
+    fn image(&self) -> Option<Version> {
+        Version::of(&self.volume.image_version().ok()?)
     }
 
     fn guard(&self, decision: Decision, own: &Report) -> Decision {
         // The values stand in until the server container has reported its image's version.
-        let versions = [self.volume.image_version(), setting("version")];
-        let Some(image) = versions.iter().flatten().find_map(|text| Version::of(text)) else {
+        let Some(image) = self
+            .image()
+            .or_else(|| Version::of(&setting("version").ok()?))
+        else {
             return decision;
         };
         let flags = self.volume.feature_flags(&own.record).ok();

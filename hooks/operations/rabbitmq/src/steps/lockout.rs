@@ -7,10 +7,10 @@ use midships_operations_workloads::verdict::act;
 use serde::{Deserialize, Serialize};
 
 use super::condition::{Assessment, Condition, pause, require};
-use super::credentials::restore_user;
+use super::credentials::{grant_permissions, restore_user};
 use super::replicas::ReplicasAdded;
 use super::restart::stage;
-use crate::agent::Role;
+use crate::agent::{Role, Server};
 use crate::cli::Cli;
 use crate::cluster::{Cluster, Pending};
 use crate::{Inspection, Write};
@@ -23,6 +23,23 @@ const CONFIRMATION_SECONDS: i64 = 10;
 pub(crate) struct UnmanagedPodReplaced {
     pub(crate) ordinal: u32,
     pub(crate) growth: ReplicasAdded,
+}
+
+/// A node that is joining two running members, and that the hook may be able to manage. With replicas on it, neither member is
+/// quorum-critical.
+fn third_node(cluster: &Cluster<'_>, members: &[String], joining: &[u32]) -> Option<u32> {
+    let running = cluster.matching(|report| {
+        members.contains(&report.record.node) && (report.is_locked_out || report.server.is_some())
+    });
+    let is_usable = |ordinal: &u32| {
+        let is_alone = |server: &Server| server.members.len() == 1;
+        cluster.pod(*ordinal).is_some_and(|pod| pod.restarts == 0)
+            && cluster.report(*ordinal).is_ok_and(|report| {
+                !report.is_locked_out && !report.server.as_ref().is_some_and(is_alone)
+            })
+    };
+    let third = joining.iter().copied().find(is_usable);
+    third.filter(|_| members.len() == 2 && running.len() == 2)
 }
 
 impl Condition for UnmanagedPodReplaced {
@@ -43,8 +60,9 @@ impl Condition for UnmanagedPodReplaced {
         require!(restore_user(cluster)?);
         // Replacing a lost member and verifying a join need the management API, so waiting for a spare replica would never end.
         let joining = cluster.matching(|other| other.record.role == Role::Joining);
+        let third = third_node(cluster, members, &joining);
         let blocks_repair = members.iter().any(|node| cluster.is_blank(node))
-            || (!joining.is_empty() && cluster.entry().is_err());
+            || (!joining.is_empty() && cluster.entry().is_err() && third.is_none());
         if (pod.ready || report.is_locked_out)
             && !blocks_repair
             && let Some(count) = cluster
@@ -54,6 +72,10 @@ impl Condition for UnmanagedPodReplaced {
             // The lock-out may have interrupted a scale-out before the queues had their replicas.
             if cluster.entry().is_ok() {
                 require!(self.growth.assess(cluster)?);
+            } else if let Some(third) = third {
+                let broker = cluster.broker(third)?;
+                require!(grant_permissions(broker)?);
+                require!(self.growth.assess_through(cluster, broker)?);
             }
             let why = format!(
                 "is quorum-critical for {count} queues or Raft groups; start the other nodes, or delete the pod to accept an outage"

@@ -74,15 +74,9 @@ impl ReplicasAdded {
             target: target as usize,
         }
     }
-}
 
-impl Condition for ReplicasAdded {
-    fn name(&self) -> String {
-        "replicas_added".to_owned()
-    }
-
-    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
-        let entry = cluster.entry()?;
+    /// Evaluates the step through the management API of one server.
+    pub(super) fn assess_through(self, cluster: &Cluster<'_>, entry: Broker<'_>) -> Assessment {
         let queues = entry.queues()?;
         let mut load = tally(
             cluster,
@@ -119,6 +113,16 @@ impl Condition for ReplicasAdded {
             commands,
             format!("adding queue and stream replicas, {missing} left"),
         ))
+    }
+}
+
+impl Condition for ReplicasAdded {
+    fn name(&self) -> String {
+        "replicas_added".to_owned()
+    }
+
+    fn assess(&self, cluster: &Cluster<'_>) -> Assessment {
+        self.assess_through(cluster, cluster.entry()?)
     }
 
     fn seconds(&self, values: &Values) -> u32 {

@@ -168,6 +168,11 @@ impl Simulator {
         self.is_running(ordinal) && !self.critical(ordinal).is_empty() && !blocks_repair
     }
 
+    fn check_stop(&mut self, ordinal: u32, violation: &str) {
+        self.outages += u32::from(self.is_running(ordinal) && !self.critical(ordinal).is_empty());
+        self.forbid(self.is_needed(ordinal), violation);
+    }
+
     fn read(&mut self, ordinal: u32, read: &Read) -> Result<Answer, Unanswered> {
         ensure(
             self.is_running(ordinal) || (self.has_agent(ordinal) && *read == Read::Report),
@@ -291,10 +296,7 @@ impl Simulator {
     fn run_cli(&mut self, ordinal: u32, command: &Cli) -> Result<(), Unanswered> {
         match command {
             Cli::StopApp => {
-                self.forbid(
-                    self.is_needed(ordinal),
-                    "a quorum-critical node was stopped",
-                );
+                self.check_stop(ordinal, "a quorum-critical node was stopped");
                 self.pods.get_mut(&ordinal).unwrap().process = Process::AppStopped;
             }
             Cli::Forget(node) => {
@@ -303,10 +305,12 @@ impl Simulator {
                     self.has_quorum(ordinal) || self.disabled_flags.contains("khepri_db"),
                     "timeout",
                 )?;
+                let members = self.members.clone();
                 ensure(
                     !self.is_running(other) && self.members.remove(&other),
                     "still running, or not a member",
                 )?;
+                self.stale_views.insert(other, members);
                 for (name, queue) in self.queues.clone() {
                     if queue.replicas.contains_key(&other) {
                         self.forbid(
@@ -325,7 +329,10 @@ impl Simulator {
                 self.access_attempts += 1;
             }
             Cli::ForceMetadata if !self.disabled_flags.contains("khepri_db") => {
-                self.members = [ordinal].into();
+                let members = std::mem::replace(&mut self.members, [ordinal].into());
+                for other in &members {
+                    self.stale_views.insert(*other, members.clone());
+                }
             }
             Cli::ForceQueue(_, name) => self.force_queues(ordinal, Some(name)),
             Cli::ForceLocalQueues => self.force_queues(ordinal, None),
@@ -409,10 +416,7 @@ impl Simulator {
                     .iter()
                     .find(|(_, pod)| pod.uid.to_string() == evicted.uid)
                 {
-                    self.forbid(
-                        self.is_needed(ordinal),
-                        "a quorum-critical node was evicted",
-                    );
+                    self.check_stop(ordinal, "a quorum-critical node was evicted");
                     self.pods.remove(&ordinal);
                 }
             }

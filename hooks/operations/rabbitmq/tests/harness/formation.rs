@@ -85,3 +85,24 @@ fn a_joining_node_that_comes_up_alone_starts_over() {
     };
     assert_eq!(situation.decide(), Decision::Become(Role::Removed));
 }
+
+#[test]
+fn a_former_member_but_no_blank_pod_joins_two_locked_out_members() {
+    for is_blank in [false, true] {
+        let release = Release::running(3, V4_3);
+        release.edit(|cluster| {
+            cluster.queues.clear();
+            cluster.members.remove(&2);
+            cluster.pods.remove(&2);
+            cluster.unreachable.insert(2);
+        });
+        release.edit(|cluster| {
+            cluster.is_locked_out = true;
+            cluster.unreachable.clear();
+            if is_blank {
+                cluster.lose_disk(2);
+            }
+        });
+        assert_eq!(release.cluster().members.contains(&2), !is_blank);
+    }
+}

@@ -62,7 +62,8 @@ fn disturb(release: &mut Release, random: &mut Rng) {
     }
 }
 
-fn play(seed: u64) {
+/// Plays one seed, and asserts that no invariant was violated and that good values have restored the cluster.
+fn play(seed: u64) -> Release {
     println!("seed {seed}");
     let mut random = Rng::with_seed(seed);
     let mut release = Release::running(3, if random.bool() { V3_13 } else { V4_3 });
@@ -77,6 +78,7 @@ fn play(seed: u64) {
         release.upgrade().unwrap();
     }
     release.assert_healthy();
+    release
 }
 
 #[test]
@@ -87,4 +89,26 @@ fn good_values_recover_from_any_sequence_of_mistakes() {
         .filter(|seed| std::panic::catch_unwind(|| play(*seed)).is_err())
         .collect();
     assert!(failed.is_empty(), "failing seeds: {failed:?}");
+}
+
+/// Each seed interrupts a scale-in at two members, and then locks the hook out of both.
+#[test]
+fn a_lock_out_of_two_members_ends_without_an_outage() {
+    for seed in [638, 859, 919] {
+        assert_eq!(play(seed).cluster().outages, 0, "seed {seed}");
+    }
+}
+
+/// In each seed, a scale-in forgets an unreachable node and is interrupted, and then that node returns.
+#[test]
+fn a_forgotten_node_that_returns_gets_no_clients() {
+    for seed in [1222, 1878] {
+        play(seed);
+    }
+}
+
+/// Nodes join while they reject the hook, and are then reinstalled with another version.
+#[test]
+fn a_locked_out_node_keeps_its_data_from_another_version() {
+    play(1669);
 }

@@ -91,6 +91,8 @@ pub struct Simulator {
     /// Ordinals whose Kubernetes node is down.
     pub unreachable: BTreeSet<u32>,
     pub members: BTreeSet<u32>,
+    /// The members as each forgotten node last knew them. A node that was unreachable at the time is never told.
+    pub stale_views: BTreeMap<u32, BTreeSet<u32>>,
     pub queues: BTreeMap<String, Queue>,
     pub definitions: Definitions,
     pub disabled_flags: BTreeSet<&'static str>,
@@ -109,6 +111,8 @@ pub struct Simulator {
     pub deprecated: Vec<String>,
     /// The queues that the hook has reported as emptied.
     pub reported: BTreeSet<Id>,
+    /// How many quorum-critical nodes the hook has stopped, including those for which it could not have waited.
+    pub outages: u32,
     pub violation: Option<String>,
     /// Whether nothing changes until the next command or fault, which lets time pass cheaply.
     pub is_quiet: bool,
@@ -192,13 +196,17 @@ impl Simulator {
             ..Node::default()
         };
         let is_locked_out = self.rejects_hook(ordinal);
+        let stale = self.stale_views.get(&ordinal);
+        let view = stale.filter(|_| !self.members.contains(&ordinal));
         let server = (self.is_running(ordinal) && !is_locked_out).then(|| Server {
             version: format!("{}.1", pod.template.0.name()),
-            members: self.members.iter().map(node).collect(),
+            members: view.unwrap_or(&self.members).iter().map(node).collect(),
         });
         let disk = self.disks.get_mut(&ordinal).unwrap();
         if let Some(server) = &server {
             disk.record.remember(server);
+        } else if is_locked_out {
+            disk.record.remember_series(pod.template.0);
         }
         Report {
             ordinal,
