@@ -119,8 +119,10 @@ impl Client {
     /// Whether [`Client::connect`] uses the token of the pod that this process runs in.
     #[must_use]
     pub fn is_in_cluster() -> bool {
+        let selection = Selection::current();
         std::env::var_os("KUBECONFIG").is_none_or(|path| path.is_empty())
-            && Selection::current() == Selection::default()
+            && selection.kubeconfig.is_none()
+            && selection.context.is_none()
             && std::env::var_os("KUBERNETES_SERVICE_HOST").is_some()
     }
 

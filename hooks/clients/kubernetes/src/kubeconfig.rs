@@ -8,7 +8,7 @@ use http::Uri;
 use hyper_util::client::proxy::matcher::Matcher;
 use kube::config::{Config, KubeConfigOptions, Kubeconfig, KubeconfigError};
 
-/// The values of kubectl's `--kubeconfig` and `--context` flags.
+/// The values of the flags that select a cluster, such as kubectl's `--kubeconfig` and `--context`.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Selection {
@@ -16,6 +16,8 @@ pub struct Selection {
     pub kubeconfig: Option<PathBuf>,
     /// The context to use instead of the current one.
     pub context: Option<String>,
+    /// Whether the user has confirmed that this machine's route to pod IPs leads to the selected cluster.
+    pub trusts_pod_ips: bool,
 }
 
 static CURRENT: OnceLock<Selection> = OnceLock::new();

@@ -57,6 +57,10 @@ impl Api for Member {
         Client::is_in_cluster()
     }
 
+    fn trusts_pod_ips(&self) -> bool {
+        Selection::current().trusts_pod_ips
+    }
+
     fn is_remote(&self) -> bool {
         self.context.is_some()
     }

@@ -45,6 +45,9 @@ struct Arguments {
     /// Kubeconfig file to use
     #[arg(long, global = true, value_name = "FILE", help_heading = CLUSTER)]
     kubeconfig: Option<PathBuf>,
+    /// If port-forwarding fails, send credentials to pod IPs even if they cannot be verified to belong to the cluster
+    #[arg(long, global = true, help_heading = CLUSTER)]
+    trust_pod_ips: bool,
     /// Namespace of the release [default: from the current kubeconfig context]
     // Subcommands declare this flag too. Here it allows the position before the subcommand, as kubectl does.
     #[arg(long, short, global = true, value_name = "NAMESPACE", help_heading = CLUSTER)]
@@ -159,6 +162,7 @@ pub fn dispatch() -> Result<Exit, clap::Error> {
     }
     selection.context = contexts.first().cloned();
     selection.kubeconfig = matches.get_one("kubeconfig").cloned();
+    selection.trusts_pod_ips = matches.get_flag("trust_pod_ips");
     selection.make_current();
     if is_offline() {
         Deployment::by(Deployer::ArgoCd).make_current();
@@ -229,7 +233,7 @@ mod tests {
             "rabbitmq queues r",
             "rabbitmq status --release r",
         ];
-        let flags = "-n shop --context east --kubeconfig file";
+        let flags = "-n shop --context east --kubeconfig file --trust-pod-ips";
         for line in commands.into_iter().flat_map(|command| {
             [
                 format!("x {command} {flags}"),

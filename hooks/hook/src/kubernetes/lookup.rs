@@ -1,6 +1,6 @@
 //! Finds the clusters of a Helm release by their journals, and reads what queries need of them.
 
-use midships_client_kubernetes::{Client, Error, Store};
+use midships_client_kubernetes::{Client, Error, Selection, Store};
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::world::{LeaseRecord, StoreFault, Stored};
 use midships_questions_releases::access::Access;
@@ -112,6 +112,10 @@ impl Api for Person {
 
     fn is_in_cluster(&self) -> bool {
         Client::is_in_cluster()
+    }
+
+    fn trusts_pod_ips(&self) -> bool {
+        Selection::current().trusts_pod_ips
     }
 }
 

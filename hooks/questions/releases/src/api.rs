@@ -31,6 +31,11 @@ pub trait Api: Sync {
         false
     }
 
+    /// Whether the user has confirmed that pod IPs lead to this cluster. [`Api::is_remote`] takes precedence.
+    fn trusts_pod_ips(&self) -> bool {
+        false
+    }
+
     /// The cluster's name, if it is one of several. Printed commands use it as the kubeconfig context.
     fn context(&self) -> Option<&str> {
         None

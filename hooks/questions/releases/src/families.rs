@@ -74,7 +74,7 @@ pub(crate) async fn reach(
             .unwrap_or_default();
     }
     let mut places = Places::of(&pods, &services);
-    places.choose_route(api, &pods, entrance).await?;
+    places.choose_route(api, &desired, &pods, entrance).await?;
     let secrets = (family.secrets)(&desired);
     Ok((
         family,

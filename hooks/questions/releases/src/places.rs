@@ -2,6 +2,10 @@
 //!
 //! Only pods that the API server reports are ever contacted, whatever a server advertises.
 
+mod identity;
+#[cfg(test)]
+mod route_tests;
+
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::io;
@@ -15,6 +19,8 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::ResourceExt;
 use midships_client_kubernetes::Client;
 use midships_client_kubernetes::forward::Forward;
+use midships_model::desired::Desired;
+use serde_json::Value;
 use tokio::net::TcpStream;
 
 use crate::api::{Api, Refusal, Result};
@@ -64,10 +70,11 @@ impl Places {
     /// Chooses between direct connections and port-forwarding by trying the pods of a component.
     ///
     /// Outside the cluster, a pod IP may belong to an unrelated host, which must not receive the password. Port-forwarding therefore
-    /// comes first there.
+    /// comes first there, and pod IPs are used only if they are verified or the user trusts them.
     pub(crate) async fn choose_route(
         &mut self,
         api: &impl Api,
+        desired: &Desired<Value>,
         pods: &[Pod],
         (component, port): (&str, u16),
     ) -> Result<()> {
@@ -80,43 +87,55 @@ impl Places {
             .iter()
             .filter_map(|pod| self.pods.get_key_value(&pod.name_any()));
         let located: Vec<_> = located.take(PROBED).collect();
-        if api.is_remote() && located.is_empty() {
-            // The pods of other components must not be contacted directly either.
-            self.pods.clear();
-            return Ok(());
-        }
-        let Some(client) = located
-            .first()
-            .and_then(|(_, (namespace, _))| api.client(namespace))
-        else {
-            return Ok(());
-        };
-        let is_direct = || async {
-            let attempts = located
-                .iter()
-                .map(|(_, (_, ip))| Box::pin(TcpStream::connect((*ip, port))));
-            matches!(
-                tokio::time::timeout(DIRECT, select_ok(attempts)).await,
-                Ok(Ok(_))
-            )
-        };
         let is_local = api.is_in_cluster() && !api.is_remote();
-        if is_local && is_direct().await {
+        let Some((_, (namespace, _))) = located.first() else {
+            // The pods of other components must not be contacted directly either.
+            if api.is_remote() {
+                self.pods.clear();
+            } else if !is_local {
+                self.tunnel = api.client(&desired.namespace);
+            }
+            return Ok(());
+        };
+        let Some(client) = api.client(namespace) else {
+            return Ok(());
+        };
+        let addresses: Vec<_> = located
+            .iter()
+            .map(|(_, (_, ip))| SocketAddr::new(*ip, port))
+            .collect();
+        if is_local && accepts_connections(&addresses).await {
             return Ok(());
         }
         let attempts = located
             .iter()
             .map(|(pod, _)| Box::pin(client.check_forward(pod, port)));
         if let Some(refusal) = select_ok(attempts).await.err().map(Refusal::from) {
-            if is_local || (!api.is_remote() && is_direct().await) {
+            if is_local {
                 return Ok(());
             }
-            if refusal.status == 403 {
+            let is_denied = refusal.status == 403;
+            let cause = if is_denied {
+                format!(
+                    "port-forwarding needs the RBAC verbs get and create on pods/portforward in namespace {namespace}: {refusal}"
+                )
+            } else {
+                format!("port-forwarding failed: {refusal}")
+            };
+            if !api.is_remote() && accepts_connections(&addresses).await {
+                if api.trusts_pod_ips()
+                    || Box::pin(identity::is_verified(api, desired, &addresses)).await
+                {
+                    return Ok(());
+                }
                 let detail = format!(
-                    "the pods cannot be reached directly, and port-forwarding needs the RBAC verbs get and create on pods/portforward \
-                     in namespace {}: {refusal}",
-                    client.namespace()
+                    "{cause}. A host responds on the pod IPs, but it may belong to another cluster, so no credentials were sent; \
+                     if this machine's route to the pod IPs leads to this cluster, pass --trust-pod-ips"
                 );
+                return Err(Refusal { detail, ..refusal });
+            }
+            if is_denied {
+                let detail = format!("the pods cannot be reached directly, and {cause}");
                 return Err(Refusal { detail, ..refusal });
             }
         }
@@ -183,6 +202,17 @@ impl Places {
             .failure()
             .map(io::Error::other)
     }
+}
+
+/// Whether anything listens at one of the addresses, of which there must be at least one. No data is sent.
+async fn accepts_connections(addresses: &[SocketAddr]) -> bool {
+    let attempts = addresses
+        .iter()
+        .map(|address| Box::pin(TcpStream::connect(*address)));
+    matches!(
+        tokio::time::timeout(DIRECT, select_ok(attempts)).await,
+        Ok(Ok(_))
+    )
 }
 
 /// The external addresses of a Service, if it selects exactly one pod.

@@ -1,0 +1,94 @@
+//! Verifies that pod IPs lead to the selected cluster, and not to another one with the same pod range.
+//!
+//! Each check is a TLS handshake without a client certificate, so an unrelated host receives no credential.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use futures::future::join_all;
+use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
+use midships_client_tls::{Authorities, Encryption};
+use midships_model::desired::Desired;
+use midships_model::fields::certificates::AUTHORITIES_KEY;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use tokio::net::{TcpStream, ToSocketAddrs};
+
+use crate::api::{Api, get, path};
+
+/// The limit for a name lookup, a connection and a handshake together.
+const TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Whether `addresses`, which are pod IPs of the release, can be verified to lead to its cluster.
+pub(super) async fn is_verified(
+    api: &impl Api,
+    desired: &Desired<Value>,
+    addresses: &[SocketAddr],
+) -> bool {
+    presents_release_certificate(api, desired, addresses).await == Some(true)
+        || is_on_cluster_network(api, desired).await == Some(true)
+}
+
+/// The certificate itself is compared, because one CA often issues those of several clusters.
+async fn presents_release_certificate(
+    api: &impl Api,
+    desired: &Desired<Value>,
+    addresses: &[SocketAddr],
+) -> Option<bool> {
+    let name = desired.values["tls"]["secretName"].as_str();
+    let name = name.filter(|name| !name.is_empty())?;
+    let secret: Secret = read(api, &desired.namespace, "secrets", name).await?;
+    let data = secret.data?;
+    let expected = CertificateDer::from_pem_slice(&data.get("tls.crt")?.0).ok()?;
+    let encryption = trusting(&data.get(AUTHORITIES_KEY)?.0)?;
+    let handshakes = addresses
+        .iter()
+        .map(|address| handshake(&encryption, address));
+    Some(join_all(handshakes).await.contains(&Some(expected)))
+}
+
+/// A Service IP is routed only within its cluster's network. If that of `kubernetes` leads to this cluster's API server, this host is
+/// on that network.
+async fn is_on_cluster_network(api: &impl Api, desired: &Desired<Value>) -> Option<bool> {
+    // The kubeconfig's CA may be that of a proxy in front of several clusters.
+    let root: ConfigMap = read(api, &desired.namespace, "configmaps", "kube-root-ca.crt").await?;
+    let encryption = trusting(root.data?.get(AUTHORITIES_KEY)?.as_bytes())?;
+    let service: Option<Service> = read(api, "default", "services", "kubernetes").await;
+    let (host, port) = if let Some(service) = service {
+        let spec = service.spec?;
+        (spec.cluster_ip?, spec.ports?.first()?.port.try_into().ok()?)
+    } else {
+        // Most users may read only their own namespace.
+        let domain = desired.values["clusterDomain"].as_str();
+        let domain = domain.unwrap_or("cluster.local");
+        (format!("kubernetes.default.svc.{domain}"), 443)
+    };
+    Some(handshake(&encryption, (host, port)).await.is_some())
+}
+
+async fn read<T: DeserializeOwned + Send>(
+    api: &impl Api,
+    namespace: &str,
+    kind: &str,
+    name: &str,
+) -> Option<T> {
+    let request = get(&path("/api/v1", Some(namespace), kind), name).ok()?;
+    api.ask(name, request).await.ok()
+}
+
+fn trusting(pem: &[u8]) -> Option<Encryption> {
+    let certificates = CertificateDer::pem_slice_iter(pem).flatten().collect();
+    Encryption::trusting(&Authorities::new(certificates).ok()?, None).ok()
+}
+
+/// The certificate of a server that completes a handshake.
+async fn handshake(
+    encryption: &Encryption,
+    address: impl ToSocketAddrs,
+) -> Option<CertificateDer<'static>> {
+    let connecting = async { encryption.over(TcpStream::connect(address).await?).await };
+    let stream = tokio::time::timeout(TIMEOUT, connecting).await.ok()?.ok()?;
+    stream.get_ref().1.peer_certificates()?.first().cloned()
+}
