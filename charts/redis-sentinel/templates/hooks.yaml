@@ -448,6 +448,13 @@ rules:
     resourceNames: ["{{ $name }}-probe"]
     verbs: [get, create, patch, delete]
   {{- end }}
+  {{- if and $.Values.stopped $.midships.isLive }}
+  {{- range (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace "").items }}
+  {{- if and (eq (dig "metadata" "labels" "midships/cluster" "" .) $name) .metadata.deletionTimestamp }}
+  {{- fail (printf "stopped: PVC %s is being deleted, so a stop would lose its data. Run `rebuild` for its pod first." .metadata.name) }}
+  {{- end }}
+  {{- end }}
+  {{- end }}
   {{- if not $.midships.installed }}
   {{- $_ := set $rendering "hasInstallStore" true }}
   # The journal and the lease under which PVCs are deleted before a first install.

@@ -9,7 +9,7 @@ use midships_engine::runner;
 use midships_engine::step::{Planning, Problem};
 use midships_engine::world::{StoreFault, World};
 use midships_model::desired::Desired;
-use midships_operations_members::{Group, MemberOperation, MemberStep, Request};
+use midships_operations_members::{Group, MemberOperation, MemberStep, Request, Role};
 use midships_questions_releases::actions::{ACTION_JOURNAL, open_plan};
 use serde_json::Value;
 
@@ -94,6 +94,25 @@ impl Actions<'_> {
             self.run(&Request::Reopen)?;
         }
         Ok(())
+    }
+
+    /// Whether a pod's server replicates from a master, or tries to.
+    pub fn is_replica(&self, pod: &str) -> Result<bool, Failure> {
+        let groups = self
+            .servers
+            .groups()
+            .into_iter()
+            .filter(|group| group.member(pod).is_some());
+        let names: Vec<_> = groups.map(|group| group.name).collect();
+        let observed = self
+            .world(&Request::Reopen)?
+            .ask(&names)
+            .map_err(|interrupted| Failure::Crash(interrupted.why))?;
+        let mut members = observed
+            .iter()
+            .flatten()
+            .filter_map(|group| group.member(pod));
+        Ok(members.any(|member| matches!(member.role, Role::Replica { .. })))
     }
 
     /// The members that are not ready.

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
-use midships_client_kubernetes::objects::CLUSTER_LABEL;
-use midships_client_kubernetes::{Client, Store, nodes};
+use midships_client_kubernetes::objects::{CLUSTER_LABEL, RESTART_ANNOTATION};
+use midships_client_kubernetes::{Client, Store};
 use midships_engine::journal::hash;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::remedy::{Deployer, Deployment};
@@ -16,6 +16,7 @@ use midships_model::desired::Desired;
 use midships_model::model::Model;
 use midships_operations_guards::objects::Object;
 use midships_operations_guards::{Applied, Rollout, Snapshot, assume_relabeled};
+use midships_questions_releases::actions::{doomed_pod, doomed_volume};
 use serde_json::{Value, json};
 
 use super::consent::Origin;
@@ -59,26 +60,6 @@ fn overlay(defaults: &mut Value, values: &Value) {
         }
         None => defaults.clone_from(values),
     }
-}
-
-fn is_serving(pod: &Pod) -> bool {
-    let mut conditions = pod
-        .status
-        .iter()
-        .flat_map(|status| status.conditions.iter().flatten());
-    !pod.is_terminating()
-        && conditions.any(|condition| condition.type_ == "Ready" && condition.status == "True")
-}
-
-/// The refusal that a serving pod causes whose PVC is being deleted.
-pub fn doomed_volume(pod: &str) -> Problem {
-    Problem::new(
-        format!("pod {pod}"),
-        "its PVC is being deleted, so it loses its data at its next restart, and must not become a master",
-        format!(
-            "run `rebuild` for it. If it has the only copy, back that up, then run `kubectl delete pod {pod}`"
-        ),
-    )
 }
 
 impl Installation {
@@ -203,17 +184,31 @@ impl Installation {
 
     /// The refusal to restart or stop servers, if one of them serves from a PVC that is being deleted.
     pub fn doomed_volume(&self) -> Option<Problem> {
-        let is_doomed = |pod: &&Pod| {
-            is_serving(pod)
-                && nodes::data_claim(pod.name(), &self.live.claims)
-                    .is_some_and(Object::is_terminating)
-        };
-        Some(doomed_volume(self.live.pods.iter().find(is_doomed)?.name()))
+        doomed_pod(&self.live.pods, &self.live.claims).map(doomed_volume)
     }
 
     /// Whether every server pod is ready.
     pub fn is_serving(&self) -> bool {
-        self.live.pods.iter().all(is_serving)
+        let is_ready = |pod: &Pod| midships_client_kubernetes::Pod::from(pod.clone()).ready;
+        self.live.pods.iter().all(is_ready)
+    }
+
+    /// Whether a server pod is outdated or marked for a restart.
+    pub fn has_pending_restart(&self) -> bool {
+        self.live.outdated().next().is_some()
+            || self
+                .live
+                .pods
+                .iter()
+                .any(|pod| !pod.annotation(RESTART_ANNOTATION).is_empty())
+    }
+
+    /// Whether this upgrade raises a number of replicas.
+    pub fn adds_replicas(&self) -> bool {
+        let adds = |change: &Change| {
+            change.path.contains("replicas") && change.new.as_u64() > change.old.as_u64()
+        };
+        self.changes().is_ok_and(|changes| changes.iter().any(adds))
     }
 
     /// Whether nothing was applied yet: a first install or sync, or the upgrade after a refused install.

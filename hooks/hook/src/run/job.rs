@@ -551,16 +551,27 @@ fn require_no_plan(run: &Run<'_>) -> Result<(), Failure> {
     )
 }
 
-/// Before the apply it refuses only while all pods are ready: otherwise the new values may be what a rebuild needs first.
+/// Refuses what would restart or stop servers while a PVC is being deleted. An upgrade passes if a rebuild may need it first.
 fn check_volumes(run: &Run<'_>) -> Result<(), Failure> {
-    let applies = |it: &Installation| {
-        run.phase == Phase::After
-            || run.file.rendering.is_stopped()
-            || (it.is_serving() && !it.is_rollback())
+    let Some((it, problem)) = run
+        .installation
+        .as_ref()
+        .and_then(|it| Some((it, it.doomed_volume()?)))
+    else {
+        return Ok(());
     };
-    run.when(applies)
-        .and_then(Installation::doomed_volume)
-        .map_or(Ok(()), |problem| Err(problem.into()))
+    let is_refused = match run.phase {
+        Phase::After => it.has_pending_restart(),
+        _ => {
+            run.file.rendering.is_stopped()
+                || (it.is_serving() && !it.is_rollback() && !it.adds_replicas())
+        }
+    };
+    if is_refused {
+        return Err(problem.into());
+    }
+    run.warn(&[told(&problem)]);
+    Ok(())
 }
 
 fn discard(run: &Run<'_>) -> Result<(), Failure> {

@@ -18,6 +18,8 @@ use crate::output::log::{self, told};
 
 /// How long the repairs may take to refill the members.
 const LIMIT: Duration = Duration::from_mins(30);
+/// How many times the repairs may run before the copy has begun. After that it depends on the other pods that are down.
+const IDLE_ROUNDS: u32 = 12;
 const POLL: Duration = Duration::from_secs(5);
 
 /// The members whose volumes are on a node that is down, whether or not their pods have left it.
@@ -113,12 +115,16 @@ pub fn refill(
     repair: impl Fn() -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let desired = actions.desired;
-    let is_whole = actions.unready()?.iter().all(|pod| pods.contains(pod));
+    let others: Vec<_> = actions
+        .unready()?
+        .into_iter()
+        .filter(|pod| !pods.contains(pod))
+        .collect();
     let has_open_plan = with_client(&desired.namespace, async |client| {
         unfinished(client, &desired.full_name, None).await
     })?
     .is_some();
-    if !actions.execution.is_scheduled && (is_whole || has_open_plan) {
+    if !actions.execution.is_scheduled && (others.is_empty() || has_open_plan) {
         operate()?;
         return pods
             .iter()
@@ -126,7 +132,7 @@ pub fn refill(
     }
     let started = Instant::now();
     for pod in pods {
-        loop {
+        for round in 0.. {
             let is_refilled = matches!(
                 actions.preview(&Request::Refill(pod.clone()))?,
                 Planning::Nothing { .. }
@@ -135,6 +141,15 @@ pub fn refill(
             repair()?;
             if is_refilled {
                 break;
+            }
+            if round >= IDLE_ROUNDS && !others.is_empty() && !actions.is_replica(pod)? {
+                // The lease must be free for their rebuild.
+                return Err(Problem::new(
+                    format!("pod {pod}"),
+                    format!("it has a new volume, but cannot get its data while other pods are down: {}", others.join(", ")),
+                    "rebuild those pods, which finishes this one too, or start them and run `reconcile`",
+                )
+                .into());
             }
             if started.elapsed() > LIMIT {
                 return Err(Problem::new(

@@ -36,16 +36,23 @@ impl Objection {
 
 const START_OTHERS: &str = "get the other pods ready first; `doctor` shows why they are not";
 
+/// Whether a member can keep the data of one that is `discarded`. If both PVCs are being deleted, replacing one of them is the way out.
+fn can_hold(holder: &Member, discarded: &Member) -> bool {
+    holder.is_durable() || (holder.is_ready && discarded.is_claim_deleted)
+}
+
 /// Checks that a member's data and vote are dispensable. A master passes if a replica could take its place or refill it.
 pub(crate) fn check(group: &Group, member: &Member, now: Moment) -> Result<(), Objection> {
     let (name, size) = (&group.name, group.members.len());
-    let serving = || group.others(member).filter(|other| other.is_durable());
+    let serving = || group.others(member).filter(|other| can_hold(other, member));
     if size == 1 {
-        return Err(Objection::new(
-            "it holds the only copy of its data",
-            "add a replica first, or keep this volume",
-        )
-        .acceptable_if(!member.is_ready));
+        let remedy = if member.is_claim_deleted {
+            "its PVC goes with the pod, so add a replica if the chart has them, or back it up, delete the pod and restore the backup"
+        } else {
+            "keep this volume, or add a replica first if the chart has them"
+        };
+        return Err(Objection::new("it holds the only copy of its data", remedy)
+            .acceptable_if(!member.is_ready));
     }
     let ready = serving().count();
     match group.kind {
@@ -100,9 +107,18 @@ fn compare(member: &Member, holder: &Member, remedy: &str) -> Result<(), Objecti
 }
 
 fn check_master(group: &Group, master: &Member) -> Result<(), Objection> {
-    let successor = group
-        .successor()
-        .map_err(|why| Objection::new(why, START_OTHERS))?;
+    let successor = group.successor().map_err(|why| {
+        match group
+            .others(master)
+            .find(|other| other.is_ready && other.is_claim_deleted)
+        {
+            Some(replica) => Objection::new(
+                format!("the PVC of replica {} is being deleted", replica.pod),
+                "rebuild a replica first",
+            ),
+            None => Objection::new(why, START_OTHERS),
+        }
+    })?;
     // The restore needs a response from every replica, and copies the most advanced one.
     for replica in group.others(master).filter(|_| group.kind == Kind::Fixed) {
         if replica.offset.is_none() {
@@ -133,7 +149,7 @@ fn check_master(group: &Group, master: &Member) -> Result<(), Objection> {
 }
 
 fn check_replica(group: &Group, member: &Member, master: &Member) -> Result<(), Objection> {
-    if !master.is_durable() {
+    if !can_hold(master, member) {
         return Err(Objection::new(
             format!(
                 "the master {} is not ready or is losing its PVC, so this pod may hold the only copy",

@@ -108,7 +108,7 @@ pub(crate) fn replica_ahead(
     let Ok(end @ 1..) = view.log_end(&replica.address) else {
         return Ok(None);
     };
-    let extent = |end: i64| Extent::new(0, end.unsigned_abs());
+    let extent = |end: i64| Extent::new(0, end.max(0).unsigned_abs());
     // The Job has compared the contents of the logs before it runs the operations.
     let checked = discard::check(
         extent(end),

@@ -84,7 +84,12 @@ impl Operation for Recovery {
     }
 
     fn limits(&self) -> Limits {
-        survey::limits(&self.desired, self.phase)
+        let usual = survey::limits(&self.desired, self.phase);
+        Limits {
+            // A leftover replica is asked for its log end before its master.
+            rounds: usual.rounds + 2,
+            ..usual
+        }
     }
 
     fn observe(&self, seen: &Seen<Query, Answer>) -> Vec<Query> {

@@ -7,8 +7,8 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
 use kube::{Resource, ResourceExt};
 use midships_client_kubernetes::dynamic::Kind;
-use midships_client_kubernetes::objects::RESTART_ANNOTATION;
-use midships_client_kubernetes::{Client, Store};
+use midships_client_kubernetes::objects::{CLUSTER_LABEL, RESTART_ANNOTATION};
+use midships_client_kubernetes::{Client, Store, nodes};
 use midships_engine::journal::Journal;
 use midships_engine::step::Problem;
 use midships_engine::world::Stored;
@@ -19,8 +19,8 @@ use serde_json::{Value, json};
 
 use crate::api::{Api, Place, Refusal, Result};
 use crate::details::{
-    component_of, desired_of, has_current_hook, has_hook_since, maps_of, pods_of, says_stopped,
-    standing,
+    component_of, desired_of, has_condition, has_current_hook, has_hook_since, maps_of, pods_of,
+    says_stopped, standing,
 };
 use crate::families;
 
@@ -75,6 +75,28 @@ pub fn open_plan(journal: &Stored, own: Option<&str>) -> Option<Problem> {
             "wait for its Job, or run `reconcile` first",
         )
     })
+}
+
+/// The first pod that serves from a PVC which is being deleted.
+#[must_use]
+pub fn doomed_pod<'a>(pods: &'a [Pod], claims: &[PersistentVolumeClaim]) -> Option<&'a str> {
+    let serving = pods
+        .iter()
+        .filter(|pod| has_condition(pod, "Ready") && pod.metadata.deletion_timestamp.is_none());
+    let is_deleted = |claim: &PersistentVolumeClaim| claim.metadata.deletion_timestamp.is_some();
+    serving
+        .filter_map(|pod| pod.metadata.name.as_deref())
+        .find(|pod| nodes::data_claim(pod, claims).is_some_and(is_deleted))
+}
+
+/// The refusal to restart or stop servers while there is a [`doomed_pod`].
+#[must_use]
+pub fn doomed_volume(pod: &str) -> Problem {
+    Problem::new(
+        format!("pod {pod}"),
+        "its PVC is being deleted, so it loses its data at its next restart, and must not become a master",
+        "run `rebuild` for it first",
+    )
 }
 
 /// Starts an action, and returns the name of its Job.
@@ -162,7 +184,7 @@ async fn launch(
             arguments.extend(has_current_hook(&release).then(|| format!("{FLAG}reconcile")));
         }
         (Action::Restart, _) => {
-            require_no_plan(&client, place).await?;
+            check_restart(&client, place, &pods).await?;
             pods.retain(|pod| targets.is_empty() || targets.contains(&pod.name_any()));
             request_restart(&client, &release, &pods).await?;
             arguments = Vec::from_iter(takes_turns.then(|| format!("{FLAG}restart")));
@@ -231,7 +253,14 @@ fn refusal(problem: &Problem) -> Refusal {
 }
 
 /// The Job checks this too, but a refused restart must not leave pods marked.
-async fn require_no_plan(client: &Client, place: &Place) -> Result<()> {
+async fn check_restart(client: &Client, place: &Place, pods: &[Pod]) -> Result<()> {
+    let claims = client
+        .list(&format!("{CLUSTER_LABEL}={}", place.full_name))
+        .await
+        .unwrap_or_default();
+    if let Some(pod) = doomed_pod(pods, &claims) {
+        return Err(refusal(&doomed_volume(pod)));
+    }
     let journal = Store::new(client.clone(), &place.full_name)
         .read_journal()
         .await

@@ -311,8 +311,7 @@ fn worst(jobs: &[Job]) -> BTreeMap<Key, Health> {
 /// Self-healing Jobs also run on healthy releases, so a running one is ignored. Kubernetes keeps a failed one after later runs succeed,
 /// so it counts only while it is the latest result.
 pub(crate) fn job_health(full_name: &str, jobs: &[&Job]) -> Option<Health> {
-    // A refused action has changed nothing, and an unfinished one shows as an open plan.
-    let is_action = |job: &Job| {
+    let action = |job: &Job| {
         let containers = job
             .spec
             .iter()
@@ -320,17 +319,21 @@ pub(crate) fn job_health(full_name: &str, jobs: &[&Job]) -> Option<Health> {
             .flat_map(|pod| &pod.containers);
         containers
             .flat_map(|container| container.args.iter().flatten())
-            .any(|argument| argument.starts_with("--action=") && argument != "--action=reconcile")
+            .find_map(|argument| argument.strip_prefix("--action=").map(str::to_owned))
     };
+    // Any other action that was refused has changed nothing, and an unfinished one shows as an open plan.
+    let reconciles =
+        |job: &Job| action(job).is_none_or(|action| action == "reconcile" || action == "restart");
     let jobs: Vec<_> = jobs
         .iter()
-        .filter(|job| state_of(job) == JobState::Running || !is_action(job))
+        .filter(|job| state_of(job) == JobState::Running || reconciles(job))
         .collect();
-    let has_unscheduled = |state| {
-        jobs.iter()
-            .any(|job| state_of(job) == state && !is_scheduled_job(full_name, job_name(job)))
+    let unscheduled = |state| {
+        jobs.iter().filter(move |job| {
+            state_of(job) == state && !is_scheduled_job(full_name, job_name(job))
+        })
     };
-    if has_unscheduled(JobState::Running) {
+    if unscheduled(JobState::Running).next().is_some() {
         return Some(Health::Operating);
     }
     let latest_failed = jobs
@@ -338,7 +341,9 @@ pub(crate) fn job_health(full_name: &str, jobs: &[&Job]) -> Option<Health> {
         .filter(|job| state_of(job) != JobState::Running && !job_name(job).ends_with(TRANSFER))
         .max_by_key(|job| job.metadata.creation_timestamp.as_ref().map(|time| time.0))
         .is_some_and(|job| state_of(job) == JobState::Failed);
-    (latest_failed || has_unscheduled(JobState::Failed)).then_some(Health::Failed)
+    // Nothing replaces the Job of a failed action, so a later success supersedes it.
+    (latest_failed || unscheduled(JobState::Failed).any(|job| action(job).is_none()))
+        .then_some(Health::Failed)
 }
 
 fn job_name(job: &Job) -> &str {
@@ -360,6 +365,26 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_failed_reconcile_counts_until_a_later_job_succeeds() {
+        let job = |minute: u32, action: &str, state: &str| -> Job {
+            let metadata = json!({"name": format!("r-after-x{minute}"), "creationTimestamp": format!("2030-01-01T00:0{minute}:00Z")});
+            let pod =
+                json!({"containers": [{"name": "hook", "args": [format!("--action={action}")]}]});
+            let status = json!({"conditions": [{"type": state, "status": "True"}]});
+            serde_json::from_value(json!({"metadata": metadata, "spec": {"template": {"spec": pod}}, "status": status})).unwrap()
+        };
+        for action in ["reconcile", "restart"] {
+            let failed = job(1, action, "Failed");
+            assert_eq!(job_health("r", &[&failed]), Some(Health::Failed));
+            assert_eq!(
+                job_health("r", &[&failed, &job(2, "reconcile", "Complete")]),
+                None
+            );
+        }
+        assert_eq!(job_health("r", &[&job(1, "rebuild", "Failed")]), None);
+    }
 
     #[test]
     fn pods_are_counted_by_the_column_that_kubectl_prints() {

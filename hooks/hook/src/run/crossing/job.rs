@@ -10,7 +10,9 @@ use midships_engine::world::{Interrupted, LeaseRecord};
 use midships_operations_members::{Kind, MemberOperation, Request};
 use midships_operations_rocketmq::restore_masters::RestoreMasters;
 use midships_operations_rocketmq::{Desired, Phase as Hook};
-use midships_questions_releases::actions::{RESTARTS, open_plan, upgrade_in_progress};
+use midships_questions_releases::actions::{
+    RESTARTS, doomed_volume, open_plan, upgrade_in_progress,
+};
 use serde_json::{Value, json};
 
 use super::release::{Ask, Ending, Other, Release};
@@ -21,7 +23,6 @@ use crate::engine::tenure::Hold;
 use crate::input::arguments::{Action, Phase};
 use crate::output::failure::Failure;
 use crate::run::consent::{self, Consent, Origin};
-use crate::run::installation::doomed_volume;
 use crate::run::rebuild::dispensable;
 use crate::run::stages::{self, Situation, Stage, State};
 

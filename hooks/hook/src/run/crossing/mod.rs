@@ -68,12 +68,15 @@ fn take_way_out(release: &Release, ask: &Ask, problem: &Problem) -> Option<Ask> 
     } else if says(&["use `restart` for others"]) {
         return Some(Ask::Action(Action::Restart));
     } else if says(&["run `rebuild` for it"]) {
-        let pod = problem.object.trim_start_matches("pod ");
-        if release.family.size == 1 {
-            release.servers().back_up_and_delete(pod);
-        } else {
-            rebuild(pod.to_owned());
-        }
+        rebuild(problem.object.trim_start_matches("pod ").to_owned());
+    } else if says(&["back it up"]) {
+        release
+            .servers()
+            .back_up_and_delete(problem.object.trim_start_matches("pod "));
+        return None;
+    } else if says(&["rebuild a replica first"]) {
+        let replica = problem.why.split(' ').nth(4).unwrap();
+        rebuild(replica.to_owned());
     } else if says(&["consume and delete its classic queues"]) && !says(&["--accept-data-loss"]) {
         release.servers().acknowledged.clear();
         release

@@ -25,6 +25,7 @@ pub enum State {
     MasterEmpty,
     EvictionRefused,
     VolumeTerminating,
+    AllVolumesTerminating,
     NodeUnreachable,
     ReplicaStranded,
     MasterStranded,
@@ -32,7 +33,7 @@ pub enum State {
     ScaleInSkipped,
 }
 
-pub const STATES: [State; 14] = [
+pub const STATES: [State; 15] = [
     State::Healthy,
     State::ReplicaDown,
     State::MasterDown,
@@ -42,6 +43,7 @@ pub const STATES: [State; 14] = [
     State::MasterEmpty,
     State::EvictionRefused,
     State::VolumeTerminating,
+    State::AllVolumesTerminating,
     State::NodeUnreachable,
     State::ReplicaStranded,
     State::MasterStranded,
@@ -232,6 +234,10 @@ impl Release {
             State::VolumeTerminating => {
                 servers.get(replica.unwrap_or("g0-0")).is_claim_deleted = true;
             }
+            State::AllVolumesTerminating => servers
+                .all
+                .iter_mut()
+                .for_each(|server| server.is_claim_deleted = true),
             State::ScaleInSkipped => {
                 consent::fields(self.family.chart).find(|field| field.covers_scale_in)?;
                 servers.surplus = vec![servers.write()];

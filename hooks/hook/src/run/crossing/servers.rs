@@ -214,7 +214,9 @@ impl Servers {
             .collect::<Vec<_>>()
         {
             let candidates = self.all.iter().filter(|server| {
-                server.group == group && server.responds() && !server.is_claim_deleted
+                // A Raft election knows nothing about PVCs.
+                let is_eligible = self.kind == Kind::Voters || !server.is_claim_deleted;
+                server.group == group && server.responds() && is_eligible
             });
             if let Some(name) = candidates
                 .max_by_key(|server| server.log.len())

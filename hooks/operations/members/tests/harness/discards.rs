@@ -157,7 +157,7 @@ fn consent_does_not_override_what_waiting_or_another_rebuild_would_solve() {
             2,
             "a",
             |it| it.member("b").is_claim_deleted = true,
-            "no ready replica",
+            "is being deleted",
         ),
         (
             Kind::Monitored,
@@ -248,5 +248,18 @@ fn a_replica_that_outlives_the_deletion_of_its_pvc_is_never_promoted() {
     assert!(end.member("b").is_claim_deleted && end.member("b").is_excluded);
     for to in [None, Some("b".to_owned())] {
         assert!(refusal(Request::Switchover(to), end.clone(), None).is_some());
+    }
+}
+
+#[test]
+fn when_every_pvc_is_being_deleted_a_replica_or_a_voter_can_still_be_rebuilt() {
+    for kind in [Kind::Monitored, Kind::Fixed, Kind::Voters, Kind::Peers] {
+        let start = servers(kind, 3, |it| {
+            it.group
+                .members
+                .iter_mut()
+                .for_each(|member| member.is_claim_deleted = true)
+        });
+        assert_eq!(refusal(discard("b"), start, None), None, "{kind:?}");
     }
 }

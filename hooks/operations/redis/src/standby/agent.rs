@@ -250,7 +250,7 @@ mod tests {
             (990, "aof_enabled:1 rdb_last_load_keys_loaded:0", true),
             (
                 1000,
-                "aof_enabled:0 master_replid2:old second_repl_offset:51",
+                "aof_enabled:0 master_replid2:old second_repl_offset:51 master_repl_offset:50",
                 true,
             ),
             // A failover to a replica that was slightly behind.

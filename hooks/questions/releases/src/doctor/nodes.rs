@@ -11,11 +11,7 @@ use super::observation::Observation;
 use crate::details::{component_of, has_condition};
 
 /// Examines the nodes and the PVCs, and returns the pods whose state that explains.
-pub(super) fn examine(
-    seen: &Observation,
-    is_operating: bool,
-    found: &mut Diagnosis,
-) -> Vec<String> {
+pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> Vec<String> {
     let mut explained = Vec::new();
     for pod in &seen.pods {
         let name = pod.name_any();
@@ -43,7 +39,7 @@ pub(super) fn examine(
         } else {
             let is_deleted = nodes::data_claim(&name, &seen.claims)
                 .is_some_and(|claim| claim.metadata.deletion_timestamp.is_some());
-            if is_deleted && !is_operating && pod.metadata.deletion_timestamp.is_none() {
+            if is_deleted && pod.metadata.deletion_timestamp.is_none() {
                 found.add(
                     Kind::VolumeTerminating,
                     format!(

@@ -16,7 +16,7 @@ use crate::details::{component_of, has_condition};
 
 /// Examines the pods. While an operation runs, it replaces pods and changes their number on purpose.
 pub(super) fn examine(seen: &Observation, is_operating: bool, found: &mut Diagnosis) {
-    let explained = nodes::examine(seen, is_operating, found);
+    let explained = nodes::examine(seen, found);
     let is_explained = |blocker: &&diagnosis::Finding| {
         blocker.reason == "NodeNotReady"
             || explained
