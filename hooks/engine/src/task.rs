@@ -145,10 +145,13 @@ fn supervise(control: &Control, work: Work, tick: Tick) -> Result<(Outcome, Stri
         });
         let watched = watch(control, tick);
         control.update(|state| state.is_cancelled = true);
+        if let Ok(Some(stall)) = &watched {
+            abandon_if_deaf(control, stall, tick);
+        }
         let result = worker
             .join()
             .unwrap_or_else(|panic| std::panic::resume_unwind(panic));
-        watched.map(|()| result)
+        watched.map(|stall| stall.map_or(result, Err))
     })?;
     let outcome = match result {
         Ok(summary) => {
@@ -162,15 +165,40 @@ fn supervise(control: &Control, work: Work, tick: Tick) -> Result<(Outcome, Stri
     Ok((outcome, summary))
 }
 
-fn watch(control: &Control, tick: Tick) -> Result<(), Stop> {
-    let mut reported = Instant::now();
+/// Ends the process, with the reason in the journal, if the cancelled work does not return.
+fn abandon_if_deaf(control: &Control, stall: &Problem, tick: Tick) {
+    thread::sleep(TICK);
+    let state = control.state();
+    if let Some(watchdog) = state.watchdog.filter(|_| !state.is_finished) {
+        drop(state);
+        let _ = tick(Some(Outcome::Stuck(stall.clone()).to_string()));
+        (watchdog.abandon)(stall);
+    }
+}
+
+/// Returns when the work has finished, or with a problem when it has stalled.
+fn watch(control: &Control, tick: Tick) -> Result<Option<Problem>, Stop> {
+    let (mut reported, mut reports, mut silence) = (Instant::now(), 0, Duration::ZERO);
     loop {
+        // Only this wait counts as silence, because the work may itself be waiting for a slow `tick`.
+        let began = Instant::now();
         control.wait(TICK, |state| {
             state.is_finished || state.submitted > state.saved
         });
         let state = control.state();
         if state.is_finished {
-            return Ok(());
+            return Ok(None);
+        }
+        silence += began.elapsed();
+        if std::mem::replace(&mut reports, state.reports) != state.reports {
+            silence = Duration::ZERO;
+        }
+        if let Some(watchdog) = state.watchdog.filter(|it| silence > it.timeout) {
+            return Ok(Some(Problem::new(
+                state.status(),
+                format!("no progress for {} seconds", watchdog.timeout.as_secs()),
+                "check the storage and the servers, then retry; if it happens again, report this midships bug",
+            )));
         }
         let (status, submitted, saved) = (state.status(), state.submitted, state.saved);
         drop(state);

@@ -24,6 +24,15 @@ pub(super) struct State {
     pub permit: Option<Instant>,
     pub is_cancelled: bool,
     pub is_finished: bool,
+    /// How often the work has reported anything.
+    pub reports: u64,
+    pub watchdog: Option<Watchdog>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Watchdog {
+    pub timeout: Duration,
+    pub abandon: fn(&Problem),
 }
 
 impl State {
@@ -104,6 +113,12 @@ impl Control {
         (state.activity, state.done, state.total) = (activity.to_owned(), 0, total);
     }
 
+    /// Fails the task if its work neither advances nor pauses for `timeout`. The lease is then no longer renewed. A thread cannot
+    /// be killed, so `abandon` is called to end the process if the work also ignores the cancellation.
+    pub fn expect_progress(&self, timeout: Duration, abandon: fn(&Problem)) {
+        self.state().watchdog = Some(Watchdog { timeout, abandon });
+    }
+
     /// Adds bytes to the progress.
     ///
     /// # Errors
@@ -111,6 +126,7 @@ impl Control {
     pub fn advance(&self, bytes: u64) -> Result<(), Problem> {
         let mut state = self.state();
         state.done += bytes;
+        state.reports += 1;
         if state.is_cancelled {
             return Err(Problem::new("task", "cancelled", "run it again"));
         }

@@ -1,6 +1,8 @@
 //! Long tasks: checkpoints, fencing, and coexistence with plans.
 
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use midships_engine::journal::{Record, describe};
 use midships_engine::report::Outcome;
@@ -95,4 +97,24 @@ fn a_failed_task_does_not_block_an_upgrade_and_keeps_its_checkpoint() {
         Record::checkpoint(&locked(&ground).journal, "copy"),
         Some(7)
     );
+}
+
+#[test]
+fn a_task_without_progress_is_abandoned_and_gets_no_more_permits() {
+    static IS_ABANDONED: AtomicBool = AtomicBool::new(false);
+    let ground = ground();
+    let outcome = COPY.run(&mut SimulatedWorld::new(&ground, "a"), "a", &|control| {
+        control.expect_progress(Duration::from_millis(500), |_| {
+            IS_ABANDONED.store(true, Ordering::Relaxed)
+        });
+        // A wait that reports itself is no stall.
+        (0..12).try_for_each(|_| control.pause(Duration::from_millis(100)))?;
+        control.save(&1)?;
+        for _ in (0..1_000).take_while(|_| !IS_ABANDONED.load(Ordering::Relaxed)) {
+            std::thread::sleep(Duration::from_millis(10));
+        }
+        control.permit().map(|()| "wrote".to_owned())
+    });
+    assert!(matches!(outcome, Ok(Outcome::Stuck(problem)) if problem.why.contains("no progress")));
+    assert!(IS_ABANDONED.load(Ordering::Relaxed));
 }
