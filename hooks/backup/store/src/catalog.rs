@@ -7,7 +7,8 @@ use midships_engine::step::Problem;
 
 use crate::Result;
 use crate::codec::damaged;
-use crate::manifest::{BEFORE_RESTORE, DURING_RESTORE, FILE, Manifest, time_of};
+use crate::latest::State;
+use crate::manifest::{BEFORE_RESTORE, FILE, Manifest, time_of};
 use crate::store::Store;
 
 const MAX_MANIFEST: u64 = 4 << 20;
@@ -83,44 +84,20 @@ impl<'a> Catalog<'a> {
     /// Checks that `latest` is worth restoring. A release that lost its data keeps taking backups, which are nearly empty.
     ///
     /// # Errors
-    /// When the newest backup has less than half the items of an older one, or when it may hold a half-restored release.
+    /// When the newest backup has less than half the items of an older one, may hold a half-restored release, or holds the data
+    /// that a restore replaced.
     pub fn check_latest(&self) -> Result<()> {
-        let newest = self.find("latest")?;
-        if newest.trigger == DURING_RESTORE {
-            let why = format!(
-                "the newest backup, {}, was taken during an unfinished restore",
-                newest.id
-            );
-            return Err(Problem::new(
-                self.store,
-                why,
-                "name a backup ID instead of latest",
-            ));
-        }
-        let Some(items) = newest.items() else {
-            return Ok(());
-        };
-        let is_far_larger = |it: &Manifest| {
-            it.trigger != BEFORE_RESTORE
-                && it
-                    .items()
-                    .map_or(items == 0, |count| count.div_ceil(2) > items)
-        };
-        let Some(older) = self.backups().flatten().find(is_far_larger) else {
-            return Ok(());
-        };
-        let contrast = match older.items() {
-            Some(count) if items > 0 => format!(
-                "has only {items} of the {count} keys or definitions of {}",
-                older.id
-            ),
-            _ => format!("is empty, but {} is not", older.id),
-        };
-        Err(Problem::new(
-            self.store,
-            format!("the newest backup, {}, {contrast}", newest.id),
-            "name one of them instead of latest",
-        ))
+        self.check_latest_among(std::iter::empty())
+    }
+
+    /// Also compares `latest` with other known states of the release.
+    pub(crate) fn check_latest_among(&self, others: impl Iterator<Item = State>) -> Result<()> {
+        State::from(&self.find("latest")?).check_as_latest(self.store, self.states().chain(others))
+    }
+
+    /// The readable backups, newest first.
+    pub(crate) fn states(&self) -> impl Iterator<Item = State> {
+        self.backups().flatten().map(|it| State::from(&it))
     }
 
     fn manifest(&self, id: &str) -> Result<Manifest> {

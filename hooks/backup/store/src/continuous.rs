@@ -11,6 +11,7 @@
 //!
 //! Times are Unix microseconds on the recorder's clock.
 
+mod latest;
 mod retention;
 mod segment;
 
@@ -82,6 +83,23 @@ pub struct Head {
     pub cursors: Vec<Cursor>,
     /// Why the chain cannot continue; empty while it can.
     pub ended: String,
+    /// The time and the value of the highest recent key count.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    peak: Option<(i64, u64)>,
+}
+
+impl Head {
+    /// Records that the log has every write from before `time`, when there were this many keys. A peak from before `cutoff` is
+    /// forgotten.
+    pub fn confirm(&mut self, time: i64, keys: u64, cutoff: i64) {
+        (self.through, self.keys) = (time, keys);
+        if self
+            .peak
+            .is_none_or(|(when, most)| keys >= most || when < cutoff)
+        {
+            self.peak = Some((time, keys));
+        }
+    }
 }
 
 /// A backup from which the log can be replayed.

@@ -8,6 +8,7 @@ pub mod codec;
 pub mod continuous;
 pub mod credentials;
 pub mod draft;
+mod latest;
 pub mod manifest;
 pub mod metadata;
 pub mod retention;

@@ -90,6 +90,15 @@ impl Store {
         Self::new(Arc::new(backend), name, None)
     }
 
+    /// Limits the upload parts in flight, over all objects of the returned store. Each holds 5 MiB or more.
+    #[must_use]
+    pub fn uploading_at_most(self, parts: usize) -> Self {
+        Self {
+            upload_slots: Arc::new(Semaphore::new(parts.max(1))),
+            ..self
+        }
+    }
+
     fn new(backend: Arc<dyn ObjectStore>, name: String, volume: Option<PathBuf>) -> Result<Self> {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)

@@ -3,6 +3,7 @@
 use super::segment::PER_DIRECTORY;
 use super::{Archive, Chain, HEAD, Head};
 use crate::Result;
+use crate::latest::has_collapsed;
 use crate::manifest::FILE;
 
 impl Archive {
@@ -23,7 +24,7 @@ impl Archive {
         // Servers that come back empty after a long outage must not displace the last chain with their data.
         let is_far_larger = |head: &Head| {
             head.installation == current.head.installation
-                && head.keys.div_ceil(2) > current.head.keys
+                && has_collapsed(current.head.keys, head.keys)
         };
         let last_good = timeline
             .windows()

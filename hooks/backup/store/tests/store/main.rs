@@ -338,3 +338,12 @@ fn unreadable_backups_never_displace_readable_ones() {
         .collect();
     assert_eq!(kept, [true, true, false, true, true]);
 }
+
+#[test]
+fn latest_is_never_the_data_that_a_restore_replaced() {
+    let directory = tempfile::tempdir().unwrap();
+    let backups = series(directory.path(), &[("before-restore", Some(3))]);
+    let store = destination(directory.path()).store;
+    let refusal = Catalog::read(&store).unwrap().check_latest().unwrap_err();
+    assert!(refusal.why.contains(&backups[0].id) && refusal.why.contains("a restore replaced"));
+}
