@@ -40,9 +40,14 @@ pub fn create(
         } else {
             let shards = servers.shards(control)?;
             destination.create(control, &|draft| {
-                capture(control, servers, &shards, draft, write_pause, &|shard| {
-                    request(control, servers, shard)
-                })
+                capture(
+                    control,
+                    servers,
+                    &shards,
+                    draft,
+                    (write_pause, STREAMS),
+                    &|shard| request(control, servers, shard),
+                )
             })
         };
         match created {
@@ -58,18 +63,19 @@ pub fn create(
     }
 }
 
+/// Without a write pause, `streams` shards are read at a time.
 pub(crate) fn capture(
     control: &Control,
     servers: &Servers,
     shards: &[Shard],
     draft: &Draft,
-    write_pause: Duration,
+    (write_pause, streams): (Duration, usize),
     request: &(dyn Fn(&Shard) -> Result<Request> + Sync),
 ) -> Result<Contents> {
     control.begin("streaming snapshots", 0);
     let store = |index: usize, snapshot| store(control, draft, index, &shards[index], snapshot);
     let (objects, consistent) = if write_pause.is_zero() || shards.len() == 1 {
-        let objects = threads::map(shards, STREAMS, |index, shard| {
+        let objects = threads::map(shards, streams, |index, shard| {
             store(index, request(shard)?.start(control)?)
         })?;
         (objects, shards.len() == 1)

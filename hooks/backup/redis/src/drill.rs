@@ -10,14 +10,14 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use crate::restore::{Overwrite, Restore, Restored};
-use crate::temporary::Temporary;
+use crate::temporary::{Host, Temporary};
 use crate::usage::{Usage, detail};
 
 /// Where the official Redis 8 image keeps its modules.
 const MODULES: &str = "/usr/local/lib/redis/modules";
 
 /// The prefixes of the settings that decide what a server accepts, and how much memory it takes.
-const LIMITS: [&str; 11] = [
+const LIMITS: [&str; 12] = [
     "maxmemory",
     "databases ",
     "proto-max-bulk-len ",
@@ -25,6 +25,7 @@ const LIMITS: [&str; 11] = [
     "rename-command ",
     "sanitize-dump-payload ",
     "hash-",
+    "hll-",
     "list-",
     "set-max-",
     "zset-max-",
@@ -150,7 +151,7 @@ pub fn run_for(
     let mut total = 0;
     for object in &source.objects {
         let settings = release.map_or_else(|| recorded_settings(object), Release::settings);
-        let server = Temporary::start(control, program, &settings)?;
+        let server = Temporary::start(control, Host::Program(program), &settings)?;
         if let Some(release) = release {
             release.require_room(
                 source,
@@ -172,7 +173,9 @@ pub fn run_for(
             expired,
             found,
             ..
-        } = restore.run(None)?;
+        } = restore
+            .run(None)
+            .or_else(|problem| server.require_running().and(Err(problem)))?;
         let counts =
             format!("{keys} live and {expired} expired keys in the backup, {found} in the server");
         if found > keys {

@@ -3,6 +3,7 @@
 //! A backup streams one RDB file per shard over the replication protocol. A restore replays RDB files key by key, routed by slot,
 //! so the target's topology need not match. All calls block; they are meant for the threads of a [`midships_engine::task`].
 
+mod backlog;
 pub mod backup;
 pub mod connection;
 pub mod continuous;
@@ -12,6 +13,7 @@ pub mod live;
 mod pattern;
 mod pause;
 pub mod restore;
+pub mod sandbox;
 mod scan;
 mod snapshot;
 mod temporary;

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::backup;
 use crate::snapshot::Request;
+use crate::threads::STREAMS;
 use crate::topology::{Server, Servers, Shard};
 
 /// Running servers to copy.
@@ -115,9 +116,14 @@ impl Live {
             trigger: "manual",
         };
         let manifest = destination.create(control, &|draft| {
-            backup::capture(control, &self.0, &shards, draft, Duration::ZERO, &|shard| {
-                Request::read_only(&self.0, &shard.head)
-            })
+            backup::capture(
+                control,
+                &self.0,
+                &shards,
+                draft,
+                (Duration::ZERO, STREAMS),
+                &|shard| Request::read_only(&self.0, &shard.head),
+            )
         })?;
         Source::backup(scratch, &manifest.id, Identities::default())
     }

@@ -1,5 +1,10 @@
 //! Key patterns, with the syntax of the `KEYS` command.
 
+/// The start of a key's name, quoted for a message.
+pub(crate) fn shown(name: &[u8]) -> String {
+    format!("\"{}\"", name[..name.len().min(80)].escape_ascii())
+}
+
 /// Whether a key matches one of the patterns.
 pub(crate) fn matches_any(patterns: &[String], key: &[u8]) -> bool {
     patterns

@@ -23,6 +23,7 @@ use serde::{Deserialize, Serialize};
 
 use self::inspection::Inspection;
 use self::memory::{Budget, Raise};
+pub(crate) use self::pieces::TEMPORARY_PREFIX;
 pub use self::target::KEEP_DATA;
 use self::target::{MORE_MEMORY, Target};
 use crate::threads::{self, STREAMS, locked};
@@ -79,6 +80,16 @@ pub struct Position {
     checksums: Vec<u64>,
 }
 
+impl Position {
+    /// Resets the limits that the restore had raised when it was killed. A run that resumes it does this by itself, at its end.
+    ///
+    /// # Errors
+    /// When a server rejects the change.
+    pub fn reset_limits(&self, control: &Control, servers: &Servers) -> Result<()> {
+        memory::reset_all(control, servers, &self.raised)
+    }
+}
+
 /// Further choices for a restore.
 #[derive(Clone, Copy, Default)]
 #[non_exhaustive]
@@ -115,6 +126,15 @@ pub struct Report {
     pub restored: Restored,
     /// When the oldest file was saved, if the files record that.
     pub created: Option<Timestamp>,
+    evicted: u64,
+}
+
+impl Report {
+    /// The keys that full servers evicted by their policy when their `maxmemory` was reset.
+    #[must_use]
+    pub fn evicted(&self) -> u64 {
+        self.evicted
+    }
 }
 
 /// A restore request.
@@ -156,8 +176,16 @@ impl Restore<'_> {
                 // The servers may be the reason for the failure. The next run cleans up too.
                 let _ = self.clean_up(&target, &inspection, problem, &mut locked(&position));
             }
-            let reset = budget.reset(self.control, &target);
-            match written.and_then(|restored| reset.map(|()| restored)) {
+            let reset = budget.reset(self.control, &target).and_then(|evicted| {
+                if written.is_ok() || evicted == 0 {
+                    return Ok(evicted);
+                }
+                // The next run must write the evicted keys again.
+                let mut position = locked(&position);
+                position.keys.fill(0);
+                (self.save)(&position).map(|()| evicted)
+            });
+            match written.and_then(|restored| reset.map(|evicted| (restored, evicted))) {
                 // Another attempt on a full server would only evict more keys.
                 Err(Problem {
                     object,
@@ -172,7 +200,8 @@ impl Restore<'_> {
                     attempt += 1;
                 }
                 result => {
-                    return result.map(|restored| Report {
+                    return result.map(|(restored, evicted)| Report {
+                        evicted,
                         restored,
                         created: inspection.created,
                     });
@@ -284,6 +313,7 @@ impl Restore<'_> {
             position.keys.fill(0);
             (self.save)(&position).and(Err(problem))
         })?;
+        budget.confirm(self.control, target)?;
         target.persist()?;
         let tally = &inspection.tally;
         Ok(Restored {

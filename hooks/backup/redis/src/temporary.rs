@@ -1,10 +1,12 @@
 //! The server that a drill or a replay starts for itself.
 
-use std::fs::File;
-use std::io::{self, Read, Seek, Write};
-use std::net::TcpListener;
+use std::collections::VecDeque;
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::net::{Shutdown, TcpListener};
+use std::os::unix::net::UnixStream;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::sync::{Arc, Mutex};
+use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use midships_backup::Result;
@@ -13,96 +15,195 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use crate::connection::{Connection, random_word};
-use crate::{Servers, threads};
+use crate::threads::{self, locked};
+use crate::{Servers, sandbox};
 
 const START_TIMEOUT: Duration = Duration::from_mins(1);
+const MAX_LINE: u64 = 1 << 10;
+const KEPT_WARNINGS: usize = 2;
+const OBJECT: &str = "replay or drill";
+const CHECK_PROGRAM: &str = "check that the server program is installed, or pass --server-program";
+const SAME_SERVER: &str = "use a target or a --server-program with the recorded product and modules, in the same or a newer version";
+
+/// Where a temporary server runs.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Host<'a> {
+    /// As a child of this process, from this program.
+    Program(&'a Path),
+    /// Behind this socket of [`sandbox::serve`].
+    Sandbox(&'a Path),
+}
+
+impl Host<'_> {
+    fn connect(self, control: &Control) -> Result<UnixStream> {
+        match self {
+            Self::Program(program) => {
+                let (near, far) = UnixStream::pair()
+                    .map_err(|error| Problem::new(program.display(), error, "retry"))?;
+                let program = program.to_owned();
+                thread::spawn(move || sandbox::attend(&far, &program));
+                Ok(near)
+            }
+            Self::Sandbox(socket) => {
+                let mut connected = Err(io::ErrorKind::TimedOut.into());
+                threads::poll(control, Instant::now() + START_TIMEOUT, &mut || {
+                    connected = UnixStream::connect(socket);
+                    Ok(connected.is_ok())
+                })?;
+                connected.map_err(|error| {
+                    Problem::new(
+                        socket.display(),
+                        error,
+                        "read the log of the Job's container `server`, then retry",
+                    )
+                })
+            }
+        }
+    }
+}
+
+/// What the log has shown so far.
+#[derive(Default)]
+struct Log {
+    process: Option<u32>,
+    end: Option<String>,
+    warnings: VecDeque<String>,
+}
+
+impl Log {
+    fn follow(shared: &Mutex<Self>, stream: UnixStream) {
+        let (mut stream, mut line) = (BufReader::new(stream), Vec::new());
+        while let Ok(1..) = (&mut stream).take(MAX_LINE).read_until(b'\n', &mut line) {
+            locked(shared).add(String::from_utf8_lossy(&line).trim_end());
+            line.clear();
+        }
+        // With cgroup v2, running out of memory kills the whole container.
+        locked(shared)
+            .end
+            .get_or_insert_with(|| "stopped with its container (SIGKILL)".to_owned());
+    }
+
+    fn add(&mut self, line: &str) {
+        if let Some(process) = line.strip_prefix(sandbox::STARTED) {
+            self.process = process.parse().ok();
+        } else if let Some(end) = line.strip_prefix(sandbox::ENDED) {
+            self.end = Some(end.to_owned());
+        } else if let Some((_, warning)) = line.split_once(" # ")
+            // The first are about the kernel's settings. The others, and any quoted text, could show data.
+            && !["WARNING", "== CRITICAL", "Latest backlog"].iter().any(|it| warning.starts_with(it))
+        {
+            self.warnings
+                .push_back(warning.split('"').next().unwrap_or_default().to_owned());
+            if self.warnings.len() > KEPT_WARNINGS {
+                self.warnings.pop_front();
+            }
+        }
+    }
+
+    fn problem(&self, what: &str) -> Problem {
+        let what = format!(
+            "the temporary server {}",
+            self.end.as_deref().unwrap_or(what)
+        );
+        if what.contains("SIGKILL") {
+            return Problem::new(
+                OBJECT,
+                format!("{what}, probably because it ran out of memory (OOMKilled)"),
+                "raise server.resources.limits.memory until it holds a whole shard of the source, then retry",
+            );
+        }
+        let parts = [&what].into_iter().chain(&self.warnings);
+        let why = parts.map(String::as_str).collect::<Vec<_>>().join(": ");
+        Problem::new(
+            OBJECT,
+            why,
+            if self.process.is_some() {
+                SAME_SERVER
+            } else {
+                CHECK_PROGRAM
+            },
+        )
+    }
+}
 
 /// A server on loopback with a random password, which is killed on drop.
 pub(crate) struct Temporary {
-    process: Child,
-    log: Option<File>,
+    host: UnixStream,
+    log: Arc<Mutex<Log>>,
+    reader: Option<JoinHandle<()>>,
     pub servers: Servers,
 }
 
 impl Temporary {
-    /// Returns when the server has loaded its data.
-    pub fn start(control: &Control, program: &Path, settings: &[String]) -> Result<Self> {
-        let failed = |why: String| {
-            Problem::new(
-                program.display(),
-                why,
-                "check that the server program is installed, or pass --server-program",
-            )
-        };
-        let mut server =
-            Self::spawn(program, settings).map_err(|error| failed(error.to_string()))?;
-        let mut deadline = Instant::now() + START_TIMEOUT;
-        while Instant::now() < deadline {
-            let mut is_loading = false;
-            let is_ready = threads::poll(control, deadline, &mut || {
-                if let Ok(Some(status)) = server.process.try_wait() {
-                    return Err(failed(format!(
-                        "the temporary server stopped with {status}{}",
-                        server.last_warning()
-                    )));
-                }
-                let Servers {
-                    client, addresses, ..
-                } = &server.servers;
-                let info = Connection::open(client, &addresses[0]).and_then(|mut it| it.info());
-                // Another process may have taken the port.
-                let info = info
-                    .ok()
-                    .filter(|info| info.value("process_id") == Some(server.process.id()));
-                is_loading |= info.is_some();
-                Ok(info.is_some_and(|info| info.truth("loading") != Some(true)))
-            })?;
-            if is_ready {
-                return Ok(server);
-            }
-            if is_loading {
-                deadline = Instant::now() + START_TIMEOUT;
-            }
-        }
-        Err(failed("the temporary server did not start".to_owned()))
+    /// Returns when the server responds.
+    pub fn start(control: &Control, host: Host, settings: &[String]) -> Result<Self> {
+        let attempt = || Self::try_start(control, host, settings);
+        // Any connection on this machine can take the free port before the server does.
+        (0..3).fold(attempt(), |started, _| match started {
+            Err(problem) if problem.why.contains("already in use") => attempt(),
+            started => started,
+        })
     }
 
-    /// The server's last log line, up to any quoted text, which could be data.
-    fn last_warning(&mut self) -> String {
-        let mut text = String::new();
-        if let Some(log) = &mut self.log {
-            let _ = log
-                .rewind()
-                .and_then(|()| log.take(1 << 20).read_to_string(&mut text));
+    fn try_start(control: &Control, host: Host, settings: &[String]) -> Result<Self> {
+        let server = Self::spawn(host.connect(control)?, settings)
+            .map_err(|error| Problem::new(OBJECT, error, "retry"))?;
+        let is_ready = threads::poll(control, Instant::now() + START_TIMEOUT, &mut || {
+            server.require_running()?;
+            let Servers {
+                client, addresses, ..
+            } = &server.servers;
+            let info = Connection::open(client, &addresses[0]).and_then(|mut it| it.info());
+            // Another process may have taken the port.
+            let process = info.ok().and_then(|info| info.value("process_id"));
+            Ok(process.is_some() && process == locked(&server.log).process)
+        })?;
+        if is_ready {
+            Ok(server)
+        } else {
+            Err(locked(&server.log).problem("did not start"))
         }
-        let line = text.lines().rev().find_map(|line| line.split_once(" # "));
-        line.map(|(_, warning)| format!(": {}", warning.split('"').next().unwrap_or_default()))
-            .unwrap_or_default()
     }
 
-    fn spawn(program: &Path, settings: &[String]) -> io::Result<Self> {
+    pub fn require_running(&self) -> Result<()> {
+        let log = locked(&self.log);
+        log.end.as_ref().map_or(Ok(()), |end| Err(log.problem(end)))
+    }
+
+    /// Explains a lost connection to this server, by its exit status or its last warnings.
+    pub fn explain(&self, control: &Control, problem: &Problem) -> Problem {
+        let mut has_ended = || Ok(self.require_running().is_err());
+        match threads::poll(
+            control,
+            Instant::now() + Duration::from_secs(1),
+            &mut has_ended,
+        ) {
+            Ok(_) => locked(&self.log).problem(&format!("stopped with an error ({})", problem.why)),
+            Err(cancelled) => cancelled,
+        }
+    }
+
+    fn spawn(mut host: UnixStream, settings: &[String]) -> io::Result<Self> {
         let address = TcpListener::bind("127.0.0.1:0")?.local_addr()?;
         let (password, file) = (random_word()?, random_word()?);
         let lines = [
             settings.join("\n"),
             format!("bind 127.0.0.1\nport {}", address.port()),
             format!("requirepass {password}"),
-            format!("save \"\"\ndbfilename {file}.rdb"),
+            format!("save \"\"\ndbfilename {file}.rdb\nloglevel warning\n\0"),
         ];
+        host.write_all(lines.join("\n").as_bytes())?;
+        let (log, stream) = (Arc::<Mutex<Log>>::default(), host.try_clone()?);
+        let shared = log.clone();
         let credentials = Some(Credentials {
             user: None,
             password: password.into(),
             previous: None,
         });
-        let log = tempfile::tempfile().ok();
-        let output = log.as_ref().and_then(|log| log.try_clone().ok());
-        let mut server = Self {
+        Ok(Self {
+            host,
             log,
-            process: Command::new(program)
-                .arg("-")
-                .stdin(Stdio::piped())
-                .stdout(output.map_or_else(Stdio::null, Stdio::from))
-                .spawn()?,
+            reader: Some(thread::spawn(move || Log::follow(&shared, stream))),
             servers: Servers {
                 client: Client {
                     credentials,
@@ -111,17 +212,14 @@ impl Temporary {
                 addresses: vec![address.to_string()],
                 patience: Duration::ZERO,
             },
-        };
-        if let Some(mut input) = server.process.stdin.take() {
-            writeln!(input, "{}", lines.join("\n"))?;
-        }
-        Ok(server)
+        })
     }
 }
 
 impl Drop for Temporary {
+    /// Waits until the server's memory is free for the next one.
     fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
+        let _ = self.host.shutdown(Shutdown::Write);
+        let _ = self.reader.take().map(JoinHandle::join);
     }
 }

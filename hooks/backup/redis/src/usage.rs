@@ -50,6 +50,15 @@ impl Usage {
     }
 }
 
+/// Gives replayed data the limit under which the recorded server held it. Data far beyond the limit of its base shows that the
+/// limit was raised later.
+pub(crate) fn inherit_limit(replayed: &mut Object, base: &Object) {
+    if let (Some(usage), Some(limit @ 1..)) = (Usage::recorded(replayed), detail(base, LIMIT)) {
+        let limit = limit.max(usage.data - usage.data / 10);
+        replayed.details.insert(LIMIT.to_owned(), limit.to_string());
+    }
+}
+
 /// A number from the manifest. The bound keeps sums from overflowing.
 pub(crate) fn detail(object: &Object, key: &str) -> Option<u64> {
     object

@@ -8,24 +8,22 @@ use midships_backup::continuous::shown;
 use midships_engine::task::Control;
 
 use super::Recording;
-use super::commands::{self, Command, Visitor};
+use super::commands::{self, Visitor};
+pub use super::keys::Effect;
+use super::keys::{effect, flushes_slot};
+use super::parser::Command;
 use super::point::Point;
 use crate::pattern;
+use crate::restore::TEMPORARY_PREFIX;
 
-/// A Cluster client flushes one master after another. Flushes within this many microseconds are one event.
-const ONE_FLUSH: i64 = 10_000_000;
-
-/// What a command did.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[non_exhaustive]
-pub enum Effect {
-    /// It created or changed a key. That includes removing its last element.
-    Written,
-    /// It deleted, renamed or moved a key. An expiry or an eviction looks the same.
-    Deleted,
-    /// It emptied or swapped databases.
-    Flushed,
-}
+/// A Cluster client flushes one master after another, and a large one takes minutes. The flush of a further shard within this
+/// many microseconds of the previous one belongs to the same event.
+const NEXT_SHARD: i64 = 600_000_000;
+/// The same for a shard that is flushed again before the others, as by a client that timed out, and for the next slot.
+const SAME_SHARD: i64 = 60_000_000;
+const FLUSH_SLOT: &str = "CLUSTER FLUSHSLOT";
+/// How much of a key an event shows.
+const MAX_KEY: usize = 1 << 10;
 
 /// A command's effect on a key or a database.
 #[derive(Clone, Debug)]
@@ -85,7 +83,7 @@ impl Recording {
                 .until
                 .map_or(i64::MAX, Timestamp::as_microsecond)
                 .min(chain.head.until);
-            for base in chain.bases.iter().rev() {
+            for (index, base) in chain.bases.iter().enumerate().rev() {
                 let after = base.ready.max(since);
                 if after < until && events.len() < search.limit {
                     control.begin(&format!("searching the log after {}", shown(after)), 0);
@@ -94,9 +92,14 @@ impl Recording {
                         after,
                         limit: search.limit - events.len(),
                         events: VecDeque::new(),
-                        flush: None,
+                        changes: vec![VecDeque::new(); base.manifest.contents.objects.len()],
+                        flushes: Vec::new(),
                     };
                     commands::read(control, &self.identities, (chain, base), until, &mut finder)?;
+                    // The same period is then searched again, from the base before.
+                    if index > 0 && finder.may_lack_start_of_flush(base.ready) {
+                        continue;
+                    }
                     finder.events.append(&mut events);
                     events = finder.events;
                 }
@@ -112,100 +115,98 @@ struct Finder<'a> {
     after: i64,
     limit: usize,
     events: VecDeque<Event>,
-    /// The last flush, which may no longer be among the events.
-    flush: Option<Event>,
+    /// For each shard, the last matching keys of its unfinished command.
+    changes: Vec<VecDeque<(Effect, Vec<u8>)>>,
+    /// The flushes that may reach further shards, with the time of their latest part.
+    flushes: Vec<(Event, i64)>,
+}
+
+fn push_bounded<T>(list: &mut VecDeque<T>, item: T, limit: usize) {
+    list.push_back(item);
+    if list.len() > limit {
+        list.pop_front();
+    }
 }
 
 impl Finder<'_> {
-    fn add(&mut self, event: Event) {
-        self.events.push_back(event);
-        if self.events.len() > self.limit {
-            self.events.pop_front();
-        }
+    fn is_partial(&self, flush: &Event) -> bool {
+        flush.shards.len() < self.changes.len() || flush.command == FLUSH_SLOT
     }
 
-    fn add_flush(&mut self, shard: usize, event: Event) {
-        let is_same = |first: &&mut Event| {
-            first.command == event.command
-                && !first.shards.contains(&shard)
-                && event.point.time - first.point.time < ONE_FLUSH
+    fn may_lack_start_of_flush(&self, base: i64) -> bool {
+        let mut flushes = self.events.iter().filter(|it| it.effect == Effect::Flushed);
+        flushes.any(|it| {
+            it.point.time <= base || (self.is_partial(it) && it.point.time - base < NEXT_SHARD)
+        })
+    }
+
+    fn add_flush(&mut self, shard: usize, part: Event) {
+        let time = part.point.time;
+        self.flushes
+            .retain(|(_, latest)| time.saturating_sub(*latest) < NEXT_SHARD);
+        let is_same = |(first, latest): &(Event, i64)| {
+            first.command == part.command
+                && (first.database == part.database || part.command != "FLUSHDB")
+                && (!first.shards.contains(&shard) || time.saturating_sub(*latest) < SAME_SHARD)
         };
-        if let Some(first) = self.flush.as_mut().filter(is_same) {
-            first.shards.push(shard);
-            first.shards.sort_unstable();
-            if let Some(listed) = self.events.iter_mut().rfind(|it| it.point == first.point) {
-                listed.shards.clone_from(&first.shards);
-            }
-        } else {
-            self.flush = Some(event.clone());
-            self.add(event);
+        let started = self.flushes.iter().rposition(is_same);
+        let mut flush = started.map_or(part, |index| self.flushes.remove(index).0);
+        if let Err(index) = flush.shards.binary_search(&shard) {
+            flush.shards.insert(index, shard);
+        }
+        if self.is_partial(&flush) {
+            self.flushes.push((flush.clone(), time));
+        }
+        let listed =
+            started.and_then(|_| self.events.iter().rposition(|it| it.point == flush.point));
+        match listed {
+            Some(index) => self.events[index] = flush,
+            // A flush that the deletions during it have pushed out is again the latest event.
+            None if time > self.after => push_bounded(&mut self.events, flush, self.limit),
+            None => {}
         }
     }
 }
 
 impl Visitor for Finder<'_> {
-    fn command(&mut self, shard: usize, end: Point, command: &Command) {
-        if end.time <= self.after {
+    fn word(&mut self, shard: usize, command: &Command) {
+        let (Some(effect), key) = (effect(command), command.latest()) else {
             return;
+        };
+        if key.starts_with(TEMPORARY_PREFIX.as_bytes()) {
+            // A restore removes the key that it replaces by renaming it. That is no deletion to go back to.
+            self.changes[shard].clear();
+        } else if self.search.ignores != Some(effect) && pattern::matches_any(self.search.keys, key)
+        {
+            let change = (effect, key[..key.len().min(MAX_KEY)].to_vec());
+            push_bounded(&mut self.changes[shard], change, self.limit);
         }
-        let name = String::from_utf8_lossy(command.word(0)).to_ascii_uppercase();
-        let event = |effect, key: &[u8]| Event {
+    }
+
+    fn command(&mut self, shard: usize, end: Point, command: &Command) -> Result<()> {
+        let event = |effect, key| Event {
             point: end,
             effect,
-            command: name.clone(),
+            command: if flushes_slot(command) {
+                FLUSH_SLOT.to_owned()
+            } else {
+                String::from_utf8_lossy(command.name()).into_owned()
+            },
             database: command.database,
-            key: key.to_vec(),
+            key,
             shards: vec![shard],
         };
-        if matches!(name.as_str(), "FLUSHALL" | "FLUSHDB" | "SWAPDB") {
-            return self.add_flush(shard, event(Effect::Flushed, &[]));
+        if matches!(command.name(), b"FLUSHALL" | b"FLUSHDB" | b"SWAPDB") || flushes_slot(command) {
+            self.add_flush(shard, event(Effect::Flushed, Vec::new()));
         }
-        for (index, effect) in changed_keys(&name, command) {
-            if self.search.ignores != Some(effect)
-                && pattern::matches_any(self.search.keys, command.word(index))
-            {
-                self.add(event(effect, command.word(index)));
+        for (effect, key) in self.changes[shard].drain(..) {
+            if end.time > self.after {
+                push_bounded(&mut self.events, event(effect, key), self.limit);
             }
         }
+        Ok(())
     }
 }
 
-/// The positions of the keys that a replicated command changes. Scripts and blocking commands are replicated as their effects.
-fn changed_keys(name: &str, command: &Command) -> impl Iterator<Item = (usize, Effect)> {
-    let count = command.len();
-    let (deleted, written, step) = match name {
-        "SELECT" | "MULTI" | "EXEC" | "PING" | "REPLCONF" | "PUBLISH" | "SPUBLISH" | "FUNCTION"
-        | "SCRIPT" | "CLUSTER" | "TRIMSLOTS" => (0..0, 0..0, 1),
-        "DEL" | "UNLINK" => (1..count, 0..0, 1),
-        "RENAME" | "RENAMENX" => (1..2, 2..3, 1),
-        "MOVE" => (1..2, 0..0, 1),
-        "MSET" | "MSETNX" => (0..0, 1..count, 2),
-        "JSON.MSET" | "TS.MADD" => (0..0, 1..count, 3),
-        "MSETEX" => {
-            let keys = String::from_utf8_lossy(command.word(1))
-                .parse::<u32>()
-                .unwrap_or(0) as usize;
-            (0..0, 2..count.min(2 + 2 * keys), 2)
-        }
-        "SMOVE" | "LMOVE" | "RPOPLPUSH" => (0..0, 1..3, 1),
-        "COPY" | "BITOP" | "XGROUP" | "PFDEBUG" => (0..0, 2..3, 1),
-        "SORT" | "GEORADIUS" | "GEORADIUSBYMEMBER" => {
-            let is_store = |index: &usize| {
-                matches!(
-                    &command.word(*index).to_ascii_uppercase()[..],
-                    b"STORE" | b"STOREDIST"
-                )
-            };
-            (
-                0..0,
-                (2..count - 1)
-                    .rfind(is_store)
-                    .map_or(0..0, |index| index + 1..index + 2),
-                1,
-            )
-        }
-        _ => (0..0, 1..count.min(2), 1),
-    };
-    let written = written.step_by(step).map(|index| (index, Effect::Written));
-    deleted.map(|index| (index, Effect::Deleted)).chain(written)
-}
+#[cfg(test)]
+mod tests;

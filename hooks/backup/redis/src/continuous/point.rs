@@ -4,7 +4,7 @@ use std::fmt;
 
 use jiff::Timestamp;
 use midships_backup::Result;
-use midships_backup::continuous::{Base, Chain, Head, shown};
+use midships_backup::continuous::{Base, Chain, shown};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
@@ -34,6 +34,12 @@ impl Point {
         Some(Self::new(time.parse().ok()?, offset.parse().ok()?))
     }
 
+    /// Its time, in Unix microseconds.
+    #[must_use]
+    pub fn microsecond(self) -> i64 {
+        self.time
+    }
+
     /// Its time, in RFC 3339 format.
     #[must_use]
     pub fn time(self) -> String {
@@ -51,7 +57,7 @@ impl fmt::Display for Point {
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Moment {
-    /// The end of the newest chain.
+    /// The end of the newest window, unless the release had far more keys before.
     Latest,
     /// The end of the chain with this ID.
     EndOf(String),
@@ -70,7 +76,7 @@ impl Recording {
     /// When it cannot be restored. The message names the nearest times that can.
     pub fn resolve(&self, control: &Control, moment: &Moment) -> Result<Point> {
         let point = match moment {
-            Moment::Latest => Point::after(self.latest()?.head.until),
+            Moment::Latest => Point::after(self.latest(control)?.head.until),
             Moment::EndOf(id) => {
                 let found = self.timeline.windows().find(|(chain, _)| chain.id == *id);
                 let (chain, _) = found.ok_or_else(|| {
@@ -133,37 +139,19 @@ impl Recording {
         origins.next().ok_or_else(|| self.outside(point.time))
     }
 
-    /// A release that was installed again records its empty servers, which is rarely what its user wants back.
-    fn latest(&self) -> Result<&Chain> {
-        if let Some(problem) = self.timeline.problems.last() {
-            let remedy = format!(
-                "{}; or name a window or a time instead of latest",
-                problem.remedy
-            );
-            return Err(Problem {
-                remedy,
-                ..problem.clone()
-            });
+    fn latest(&self, control: &Control) -> Result<&Chain> {
+        let newest = self
+            .timeline
+            .latest(&self.release)?
+            .ok_or_else(|| self.outside(0))?;
+        if !newest.head.ended.is_empty() {
+            control.log(&format!(
+                "WARNING: nothing after {} can be restored: {}",
+                shown(newest.head.until),
+                newest.head.ended
+            ));
         }
-        let mut chains = self.timeline.windows().rev().map(|(chain, _)| chain);
-        let newest = chains.next().ok_or_else(|| self.outside(0))?;
-        let is_far_larger = |head: &Head| {
-            head.installation != newest.head.installation
-                && head.keys.div_ceil(2) > newest.head.keys
-        };
-        match chains.find(|chain| is_far_larger(&chain.head)) {
-            None => Ok(newest),
-            Some(Chain { id, head, .. }) => Err(self.refuse(
-                format!(
-                    "the newest window has {} keys, but an earlier installation ended with {}",
-                    newest.head.keys, head.keys
-                ),
-                &format!(
-                    "restore the earlier one with --to {id}, or the newest with --to {}",
-                    newest.id
-                ),
-            )),
-        }
+        Ok(newest)
     }
 
     fn outside(&self, time: i64) -> Problem {
@@ -193,6 +181,6 @@ impl Recording {
     }
 
     fn refuse(&self, why: String, remedy: &str) -> Problem {
-        Problem::new(&self.location, why, remedy)
+        Problem::new(&self.release, why, remedy)
     }
 }

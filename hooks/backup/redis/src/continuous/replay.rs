@@ -1,15 +1,19 @@
 //! Rebuilds the data of a point as an ordinary backup in scratch space, which a restore then copies into any topology.
 //!
-//! A temporary server loads each shard's base and log as an AOF. A running master would expire keys during the replay, so that a later
-//! `PERSIST` or `INCR` would give another result than it did.
+//! A temporary server is fed each shard's base and log as a replica. A master would expire keys during the replay, so that a later
+//! `PERSIST` or `INCR` would give another result than it did. So would a server that loads an AOF, for the fields of a hash.
 
-use std::fs::{self, File};
-use std::io::{self, BufWriter, Write};
-use std::path::{Path, PathBuf};
+mod failures;
+mod replica;
+mod rewrite;
+mod script;
+
+use std::io;
+use std::path::Path;
 
 use midships_backup::Result;
 use midships_backup::codec::{Encoding, Identities, damaged};
-use midships_backup::draft::Destination;
+use midships_backup::draft::{Destination, Draft};
 use midships_backup::manifest::{Contents, Object};
 use midships_backup::source::Source;
 use midships_backup::store::Store;
@@ -17,34 +21,54 @@ use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use tempfile::TempDir;
 
+use self::failures::Failures;
+use self::replica::{Replica, Shard, explained};
+use self::script::{Script, Writer};
 use super::Recording;
-use super::commands::{self, Command, Visitor};
+use super::commands::{self, Visitor};
+use super::parser::Command;
 use super::point::Point;
 use crate::backup;
-use crate::connection::put_command;
 use crate::drill::{self, Release};
 use crate::snapshot::Request;
-use crate::temporary::Temporary;
-use crate::usage::detail;
-
-const AOF_MANIFEST: &str = "file base.rdb seq 1 type b\nfile log.aof seq 1 type i\n";
+use crate::temporary::{Host, Temporary};
+use crate::usage::{self, detail};
 
 /// Where and with what a replay runs.
 #[derive(Clone, Copy, Debug)]
 pub struct Workshop<'a> {
     /// The server program.
     pub program: &'a Path,
-    /// A directory with room for one shard's base, the log after it, and the compressed result.
+    /// A directory with room for the log after the base, and for the compressed result.
     pub scratch: &'a Path,
     /// The release whose modules and renamed commands the log may use.
     pub release: Option<Release<'a>>,
+}
+
+/// Further choices for a replay.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Choices<'a> {
+    /// The socket of [`crate::sandbox::serve`], which then runs the server in place of this process.
+    pub sandbox: Option<&'a Path>,
+    /// Accept a result that lacks the commands that the server rejected.
+    pub skip_failed_commands: bool,
 }
 
 /// The data of a point. Dropping it deletes the files.
 pub struct Replayed {
     /// The files.
     pub source: Source,
+    failures: Failures,
     _directory: TempDir,
+}
+
+impl Replayed {
+    /// Describes the commands that were skipped, and their keys. `None` if the data is exact.
+    #[must_use]
+    pub fn skipped(&self) -> Option<String> {
+        self.failures.summary()
+    }
 }
 
 fn no_room(error: io::Error) -> Problem {
@@ -55,63 +79,23 @@ fn no_room(error: io::Error) -> Problem {
     )
 }
 
-/// One shard's log as an AOF.
-struct Log {
-    directory: PathBuf,
-    file: BufWriter<File>,
-    /// The length of the `SELECT` that precedes the stream.
-    prefix: u64,
-    /// The replication offsets of the base, and of the last command to keep.
-    start: u64,
-    end: u64,
-}
+/// The scripts of all shards, up to a point.
+struct Scripts(Vec<Writer>, Point);
 
-impl Log {
-    fn create(directory: PathBuf, base: &Object) -> io::Result<Self> {
-        fs::create_dir(&directory)?;
-        fs::write(directory.join("appendonly.aof.manifest"), AOF_MANIFEST)?;
-        let (mut file, mut select) = (
-            BufWriter::new(File::create(directory.join("log.aof"))?),
-            Vec::new(),
-        );
-        put_command(
-            &mut select,
-            &[
-                "SELECT",
-                &detail(base, "streamDatabase").unwrap_or(0).to_string(),
-            ],
-        );
-        file.write_all(&select)?;
-        let start = detail(base, "replicationOffset").unwrap_or(0);
-        Ok(Self {
-            directory,
-            file,
-            prefix: select.len() as u64,
-            start,
-            end: start,
-        })
-    }
-
-    /// Cuts off what follows the last complete command or transaction.
-    fn finish(&mut self) -> io::Result<()> {
-        self.file.flush()?;
-        self.file
-            .get_ref()
-            .set_len(self.prefix + self.end - self.start)
-    }
-}
-
-struct Logs(Vec<Log>, Point);
-
-impl Visitor for Logs {
+impl Visitor for Scripts {
     fn bytes(&mut self, shard: usize, bytes: &[u8]) -> Result<()> {
-        self.0[shard].file.write_all(bytes).map_err(no_room)
+        self.0[shard].bytes(bytes).map_err(no_room)
     }
 
-    fn command(&mut self, shard: usize, end: Point, command: &Command) {
-        if end < self.1 && !command.is_in_transaction {
-            self.0[shard].end = end.offset;
+    fn word(&mut self, shard: usize, command: &Command) {
+        self.0[shard].word(command);
+    }
+
+    fn command(&mut self, shard: usize, end: Point, command: &Command) -> Result<()> {
+        if end < self.1 {
+            self.0[shard].command(command, end.time).map_err(no_room)?;
         }
+        Ok(())
     }
 }
 
@@ -119,8 +103,22 @@ impl Recording {
     /// Rebuilds the data of a point.
     ///
     /// # Errors
-    /// When the chain is damaged, or the temporary server cannot load it.
+    /// When the chain is damaged, or the temporary server cannot load it or rejects a command.
     pub fn replay(&self, control: &Control, point: Point, workshop: Workshop) -> Result<Replayed> {
+        self.replay_with(control, point, workshop, Choices::default())
+    }
+
+    /// Like [`Recording::replay`], with choices.
+    ///
+    /// # Errors
+    /// As [`Recording::replay`].
+    pub fn replay_with(
+        &self,
+        control: &Control,
+        point: Point,
+        workshop: Workshop,
+        choices: Choices,
+    ) -> Result<Replayed> {
         let (chain, base) = self.origin(point)?;
         let source = Source::backup(
             &chain.base_store(),
@@ -128,11 +126,62 @@ impl Recording {
             self.identities.clone(),
         )?;
         let directory = tempfile::tempdir_in(workshop.scratch).map_err(no_room)?;
-        let logs = source
-            .objects
-            .iter()
-            .map(|object| Log::create(directory.path().join(&object.name), object));
-        let mut logs = Logs(logs.collect::<io::Result<_>>().map_err(no_room)?, point);
+        let scripts = self.scripts(control, point, directory.path())?;
+        let (host, working_directory) = match choices.sandbox {
+            Some(socket) => (Host::Sandbox(socket), None),
+            None => (Host::Program(workshop.program), Some(directory.path())),
+        };
+        let destination = Destination {
+            store: Store::directory(directory.path())?.child("result"),
+            encoding: Encoding::default(),
+            installation: String::new(),
+            trigger: "manual",
+        };
+        let failures = std::cell::RefCell::new(Failures::default());
+        let manifest = destination.create(control, &|draft| {
+            let (mut objects, failures) = (Vec::new(), &mut *failures.borrow_mut());
+            for (index, (object, script)) in source.objects.iter().zip(&scripts).enumerate() {
+                let settings = &settings(workshop, working_directory, object);
+                let shard = Shard {
+                    source: &source,
+                    object,
+                    script,
+                    host,
+                    settings,
+                };
+                let replica = Replica::replay(control, shard, failures)?;
+                script.file.set_len(0).map_err(no_room)?;
+                let saved = save(control, &replica.server, draft, index, object);
+                objects
+                    .push(saved.map_err(|problem| explained(control, &replica.server, problem))?);
+            }
+            match failures.refusal() {
+                Some(refusal) if !choices.skip_failed_commands => Err(refusal),
+                _ => Ok(Contents {
+                    objects,
+                    ..base.manifest.contents.clone()
+                }),
+            }
+        })?;
+        Ok(Replayed {
+            source: Source::backup(&destination.store, &manifest.id, Identities::default())?,
+            failures: failures.into_inner(),
+            _directory: directory,
+        })
+    }
+
+    fn scripts(&self, control: &Control, point: Point, directory: &Path) -> Result<Vec<Script>> {
+        let (chain, base) = self.origin(point)?;
+        let version = &base.manifest.contents.version;
+        let writer = |object| {
+            Writer::new(
+                directory,
+                version,
+                detail(object, "streamDatabase").unwrap_or(0),
+            )
+        };
+        let writers = base.manifest.contents.objects.iter().map(writer);
+        let mut scripts = Scripts(writers.collect::<io::Result<_>>().map_err(no_room)?, point);
         control.begin(
             &format!(
                 "reading the log of window {} up to {}",
@@ -146,74 +195,49 @@ impl Recording {
             &self.identities,
             (chain, base),
             point.time,
-            &mut logs,
+            &mut scripts,
         )?;
-        logs.0
-            .iter_mut()
-            .try_for_each(Log::finish)
-            .map_err(no_room)?;
-        let destination = Destination {
-            store: Store::directory(directory.path())?.child("result"),
-            encoding: Encoding::default(),
-            installation: String::new(),
-            trigger: "manual",
-        };
-        let manifest = destination.create(control, &|draft| {
-            let mut contents = Contents {
-                objects: Vec::new(),
-                ..base.manifest.contents.clone()
-            };
-            for (index, (object, log)) in source.objects.iter().zip(&logs.0).enumerate() {
-                control.begin(&format!("replaying shard {index}"), object.size_bytes);
-                let mut file = File::create(log.directory.join("base.rdb")).map_err(no_room)?;
-                source.read(control, object, |content| {
-                    io::copy(content, &mut file).map_err(no_room)
-                })?;
-                let server = Temporary::start(
-                    control,
-                    workshop.program,
-                    &settings(workshop, directory.path(), object),
-                )?;
-                let mut shard = server.servers.shards(control)?.swap_remove(0);
-                let slots = object
-                    .details
-                    .get("slots")
-                    .map(|slots| slots.parse())
-                    .transpose();
-                shard.slots = slots.map_err(|error| damaged(&object.file, error))?;
-                let snapshot = Request::prepare(&server.servers, &shard.head)?.start(control)?;
-                contents
-                    .objects
-                    .push(backup::store(control, draft, index, &shard, snapshot)?);
-                fs::remove_dir_all(&log.directory).map_err(no_room)?;
-            }
-            Ok(contents)
-        })?;
-        Ok(Replayed {
-            source: Source::backup(&destination.store, &manifest.id, Identities::default())?,
-            _directory: directory,
-        })
+        let finished = scripts.0.into_iter().map(Writer::finish);
+        finished.collect::<io::Result<_>>().map_err(no_room)
     }
 }
 
+/// Stores the server's data as the shard that `base` shows.
+fn save(
+    control: &Control,
+    server: &Temporary,
+    draft: &Draft,
+    index: usize,
+    base: &Object,
+) -> Result<Object> {
+    control.begin(&format!("saving {}", base.name), 0);
+    let mut shard = server.servers.shards(control)?.swap_remove(0);
+    let slots = base
+        .details
+        .get("slots")
+        .map(|slots| slots.parse())
+        .transpose();
+    shard.slots = slots.map_err(|error| damaged(&base.file, error))?;
+    let snapshot = Request::prepare(&server.servers, &shard.head)?.start(control)?;
+    let mut object = backup::store(control, draft, index, &shard, snapshot)?;
+    usage::inherit_limit(&mut object, base);
+    Ok(object)
+}
+
 /// The log must load whatever the release's limits have become since.
-fn settings(workshop: Workshop, directory: &Path, base: &Object) -> Vec<String> {
+fn settings(workshop: Workshop, directory: Option<&Path>, base: &Object) -> Vec<String> {
     let mut lines = workshop
         .release
         .map_or_else(|| drill::bundled_modules().collect(), Release::settings);
     lines.retain(|line| !(line.starts_with("rename-command ") && line.ends_with("\"\"")));
     lines.extend(drill::recorded_limits(base));
-    let directory = directory
-        .to_string_lossy()
-        .replace('\\', "\\\\")
-        .replace('"', "\\\"");
-    lines.push(format!(
-        "maxmemory 0\ndir \"{directory}\"\nappenddirname {}",
-        base.name
-    ));
-    lines.push(
-        "appendonly yes\nappendfsync no\naof-load-truncated no\nauto-aof-rewrite-percentage 0"
-            .to_owned(),
-    );
+    lines.push("maxmemory 0\nmaxmemory-clients 0".to_owned());
+    lines.extend(directory.map(|directory| {
+        let quoted = directory
+            .to_string_lossy()
+            .replace('\\', "\\\\")
+            .replace('"', "\\\"");
+        format!("dir \"{quoted}\"")
+    }));
     lines
 }

@@ -89,7 +89,7 @@ pub(super) struct DryRun<'a> {
 impl<'a> DryRun<'a> {
     pub fn new(control: &'a Control, target: &'a Target, file: &'a str) -> Self {
         let mut names = (now()..i64::MAX).map(|number| format!("midships:dry-run:{number}"));
-        let name = names.find(|name| matches!(target.route(name.as_bytes(), None), Some((0, _))));
+        let name = names.find(|name| matches!(target.place(name.as_bytes(), None), Some((0, _))));
         Self {
             control,
             target,

@@ -14,14 +14,15 @@ use midships_client_redis::Slots;
 use midships_engine::journal::hash;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
-use midships_rdb::{Format, Item, Key, MAX_STRING, Payload, Reader, Shape};
+use midships_rdb::{Format, Item, Key, MAX_STRING, Payload, Reader, Shape, Value};
 
 use super::aof;
 use super::dry_run::{DryRun, conversion_format};
-use super::large::{self, DROPS_PRODUCERS, LARGE, Large, LargeValues, shown, unconvertible};
+use super::large::{self, DROPS_PRODUCERS, LARGE, Large, LargeValues, unconvertible};
 use super::tally::{Overhead, Tally};
 use super::target::{Target, library_name};
 use crate::backup::{check_count, unreadable};
+use crate::pattern::shown;
 use crate::threads::{self, STREAMS, locked};
 use crate::usage;
 
@@ -31,6 +32,7 @@ const MAX_SAMPLES: usize = 16;
 const SET_TABLE: u8 = 2;
 const HASH_TABLE: u8 = 4;
 const MODULE_VALUE: u8 = 7;
+const EXPIRING_HASHES: std::ops::RangeInclusive<u8> = 22..=25;
 const COMPRESSED_STRING: u8 = 0xc3;
 
 /// What the second pass needs to know about a file.
@@ -51,6 +53,23 @@ pub(super) struct File {
 impl File {
     pub fn has_expired(&self, key: &Key) -> bool {
         key.expiry.is_some_and(|expiry| expiry <= self.began)
+    }
+
+    /// Whether a small value is a hash whose fields have all expired.
+    pub fn has_no_fields_left(
+        &self,
+        reader: &Reader,
+        key: &Key,
+        value: &Value,
+        bytes: &[u8],
+    ) -> bool {
+        value
+            .field_expiry
+            .is_some_and(|expiry| expiry <= self.began)
+            && matches!(
+                reader.convert(key.kind, bytes, reader.format(), self.began),
+                Ok(None)
+            )
     }
 }
 
@@ -156,16 +175,18 @@ impl Inspection {
 
     /// Refuses patterns that select nothing, which is usually a mistake in them or in the time.
     pub fn require_keys(&self, patterns: &[String]) -> Result<()> {
-        let why = match (self.tally.live, self.tally.expired) {
-            (0, 0) => format!("no key in the source matches {}", patterns.join(" or ")),
-            (0, expired) => format!("all {expired} matching keys have expired"),
+        let (why, remedy) = match (self.tally.live, self.tally.expired) {
+            (0, 0) => (
+                format!("no key in the source matches {}", patterns.join(" or ")),
+                "check the pattern, or choose an earlier time or backup",
+            ),
+            (0, expired) => (
+                format!("all {expired} matching keys have expired"),
+                "expiry times are absolute, so choose a time or backup in which the keys had a longer TTL or none",
+            ),
             _ => return Ok(()),
         };
-        Err(Problem::new(
-            "--keys",
-            why,
-            "check the pattern, or choose an earlier time or backup",
-        ))
+        Err(Problem::new("--keys", why, remedy))
     }
 }
 
@@ -267,6 +288,7 @@ impl Inspector<'_> {
             match item {
                 Item::Key(key) => self.key(&mut reader, &key)?,
                 Item::Function(code) => self.function(code)?,
+                Item::ModuleData(_) if !self.target.patterns.is_empty() => {}
                 Item::ModuleData(name) if is_native && self.target.lacks_module_type(&name) => return Err(self.missing_module(&name)),
                 Item::ModuleData(name) => self.control.log(&format!(
                     "WARNING: data of module type {name} outside keys, such as search indexes, is not restored"
@@ -304,8 +326,11 @@ impl Inspector<'_> {
         self.file.keys += 1;
         self.value.0.clear();
         let is_native = self.target.format.restores(reader.format(), key.kind);
-        let copy = (is_plain || !is_native || key.kind == MODULE_VALUE)
-            .then_some(&mut self.value as &mut dyn Write);
+        let copy = (is_plain
+            || !is_native
+            || key.kind == MODULE_VALUE
+            || EXPIRING_HASHES.contains(&key.kind))
+        .then_some(&mut self.value as &mut dyn Write);
         let mut value = reader
             .value(copy)
             .map_err(|error| unreadable(&self.file.object, &error))?;
@@ -322,7 +347,12 @@ impl Inspector<'_> {
         if is_large && self.require_database(key.database).is_ok() {
             self.file.large_places.insert((master, key.database, slot));
         }
-        if self.file.has_expired(key) {
+        if self.file.has_expired(key)
+            || (!is_large
+                && self
+                    .file
+                    .has_no_fields_left(reader, key, &value, &self.value.0))
+        {
             self.tally.expired += 1;
             return Ok(());
         }

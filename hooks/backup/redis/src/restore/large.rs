@@ -13,6 +13,7 @@ use midships_rdb::{Element, Error, Item, Payload, Reader, Shape, Skeleton};
 use super::dry_run::DryRun;
 use super::target::Target;
 use crate::backup::unreadable;
+use crate::pattern::shown;
 
 /// Larger values are not buffered.
 pub(super) const LARGE: u64 = 1 << 20;
@@ -34,10 +35,6 @@ pub(super) struct Large {
 
 /// The large values of a file, by the key's position in it, from 1.
 pub(super) type LargeValues = BTreeMap<u64, Large>;
-
-pub(super) fn shown(name: &[u8]) -> String {
-    format!("\"{}\"", name[..name.len().min(80)].escape_ascii())
-}
 
 /// The refusal of a value that cannot be decoded or converted for the target.
 pub(super) fn unconvertible(

@@ -10,8 +10,9 @@ use serde::{Deserialize, Serialize};
 
 use super::inspection::Inspection;
 use super::target::{MORE_MEMORY, Target};
-use crate::threads;
+use crate::connection::Connection;
 use crate::usage::Usage;
+use crate::{Servers, backlog, threads};
 
 /// Client buffers during the restore.
 const BUFFERS: u64 = 4 << 20;
@@ -67,13 +68,15 @@ impl Budget {
             .map(|(shard, share)| {
                 let head = &shard.head;
                 let empty = head.number("used_memory_startup")
-                    + head.number("repl_backlog_active") * head.number("repl_backlog_size");
+                    + head.number("repl_backlog_active") * backlog::least_size(head);
                 let kept = merged.filter(|_| shard.keys() > 0).map_or(0, |keys| {
                     let written =
                         (share.memory / (tally.live + tally.expired).max(1)).saturating_mul(keys);
+                    let other =
+                        head.number("used_memory_startup") + head.number("mem_replication_backlog");
                     head.number("used_memory")
                         .saturating_sub(written)
-                        .saturating_sub(empty)
+                        .saturating_sub(other)
                 });
                 let current = head.number("maxmemory");
                 let from = raised
@@ -89,8 +92,8 @@ impl Budget {
                     from > 0 && with_headroom(needed + needed / 4) + share.buffered > from;
                 let to = match (is_tight && target.is_configurable, is_proven) {
                     (false, _) => from,
-                    (true, false) => with_headroom(from),
-                    (true, true) => with_headroom(from.max(needed)),
+                    (true, false) => backlog::mark_as_raised(with_headroom(from)),
+                    (true, true) => backlog::mark_as_raised(with_headroom(from.max(needed))),
                 };
                 Room {
                     limit: Raise { from, to },
@@ -154,68 +157,118 @@ impl Budget {
                     "{}: maxmemory is {to} instead of {from} until the restore ends",
                     shard.head.address
                 ));
-                target
-                    .connect(master)?
-                    .call(&["CONFIG", "SET", "maxmemory", &to.to_string()])?;
+                let mut connection = target.connect(master)?;
+                connection.call(&["CONFIG", "SET", "maxmemory", &to.to_string()])?;
+                // The recorder would shrink its backlog too late. It enlarges it again if there is room afterwards.
+                let least = backlog::least_size(&shard.head);
+                if least != shard.head.number("repl_backlog_size") {
+                    backlog::resize(&mut connection, least)?;
+                }
             }
         }
         Ok(())
     }
 
-    /// Resets the limits of all masters, even if one fails.
-    pub fn reset(&self, control: &Control, target: &Target) -> Result<()> {
-        let rooms = self
-            .rooms
-            .iter()
-            .enumerate()
-            .filter(|(_, room)| room.limit.to > room.limit.from);
-        let results: Vec<_> = rooms
-            .map(|(master, room)| room.reset(control, target, master))
-            .collect();
-        results.into_iter().collect()
+    fn raised_rooms(&self) -> impl Iterator<Item = (usize, &Room)> {
+        let rooms = self.rooms.iter().enumerate();
+        rooms.filter(|(_, room)| room.limit.to > room.limit.from)
+    }
+
+    /// Checks that the written keys fit under the original limits, unless the source has shown that.
+    pub fn confirm(&self, control: &Control, target: &Target) -> Result<()> {
+        for (master, room) in self.raised_rooms().filter(|(_, room)| !room.is_proven) {
+            let (mut connection, from) = (target.connect(master)?, room.limit.from);
+            let info = settled(control, &mut connection, from - SLACK.min(from))?;
+            if info.text("maxmemory_policy") != Some("noeviction") && counted(&info) > from {
+                let why = format!(
+                    "not enough memory: the keys take {} MiB, but maxmemory is {} MiB",
+                    counted(&info).div_ceil(1 << 20),
+                    from >> 20
+                );
+                return Err(Problem::new(
+                    &target.shards[master].head.address,
+                    why,
+                    MORE_MEMORY,
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Resets the limits of all masters, even if one fails. Returns the number of keys that they evict for it.
+    pub fn reset(&self, control: &Control, target: &Target) -> Result<u64> {
+        let reset = |(master, room): (usize, &Room)| {
+            room.limit
+                .reset(control, target.servers, &target.shards[master].head.address)
+        };
+        let results: Vec<_> = self.raised_rooms().map(reset).collect();
+        results.into_iter().sum()
     }
 }
 
-impl Room {
-    fn reset(&self, control: &Control, target: &Target, master: usize) -> Result<()> {
-        let (mut connection, address) =
-            (target.connect(master)?, &target.shards[master].head.address);
-        let Raise { from, to } = self.limit;
-        let wanted = |info: &Information| {
-            let number = |name| info.value::<u64>(name).unwrap_or(0);
-            number("used_memory").saturating_sub(number("mem_not_counted_for_evict")) + SLACK
-        };
-        // A cancelled restore does not wait, but still resets the limit.
-        let _ = threads::poll(control, Instant::now() + SETTLING, &mut || {
-            Ok(wanted(&connection.info()?) <= from)
+/// Resets these limits wherever they still apply. A master may have become a replica since.
+pub(super) fn reset_all(control: &Control, servers: &Servers, raised: &[Raise]) -> Result<()> {
+    if raised.is_empty() {
+        return Ok(());
+    }
+    let found = servers.survey(None).0;
+    let results = found.iter().filter_map(|server| {
+        let raise = raised
+            .iter()
+            .find(|it| it.to == server.number("maxmemory"))?;
+        Some(raise.reset(control, servers, &server.address).map(drop))
+    });
+    results.collect::<Vec<_>>().into_iter().collect()
+}
+
+/// The memory that counts towards `maxmemory`.
+fn counted(info: &Information) -> u64 {
+    let number = |name| info.value::<u64>(name).unwrap_or(0);
+    number("used_memory").saturating_sub(number("mem_not_counted_for_evict"))
+}
+
+/// Gives the server some time to get below a limit. A cancelled restore does not wait.
+fn settled(control: &Control, connection: &mut Connection, limit: u64) -> Result<Information> {
+    let _ = threads::poll(control, Instant::now() + SETTLING, &mut || {
+        Ok(counted(&connection.info()?) <= limit)
+    });
+    connection.info()
+}
+
+impl Raise {
+    /// Returns the number of keys that the server evicts to get below its original limit.
+    fn reset(self, control: &Control, servers: &Servers, address: &str) -> Result<u64> {
+        let Self { from, to } = self;
+        let reset = Connection::open(&servers.client, address).and_then(|mut connection| {
+            let before = settled(control, &mut connection, from - SLACK.min(from))?;
+            if before.value("maxmemory") != Some(to) {
+                return Ok(0);
+            }
+            connection.call(&["CONFIG", "SET", "maxmemory", &from.to_string()])?;
+            control.log(&format!("{address}: maxmemory is {from} again"));
+            if before.text("maxmemory_policy") == Some("noeviction") {
+                if counted(&before) + SLACK > from {
+                    control.log(&format!(
+                        "WARNING: {address} is full, and may reject writes"
+                    ));
+                }
+                return Ok(0);
+            }
+            let total = |info: &Information| info.value::<u64>("evicted_keys").unwrap_or(0);
+            let evicted =
+                total(&settled(control, &mut connection, from)?).saturating_sub(total(&before));
+            if evicted > 0 {
+                control.log(&format!(
+                    "WARNING: {address} is full, and has evicted {evicted} keys by its policy"
+                ));
+            }
+            Ok(evicted)
         });
-        let info = connection.info()?;
-        if info.value("maxmemory") != Some(to) {
-            return Ok(());
-        }
-        let (wanted, evicts) = (
-            wanted(&info),
-            info.text("maxmemory_policy") != Some("noeviction"),
-        );
-        // The original limit would evict keys at once.
-        let limit = if evicts { wanted.clamp(from, to) } else { from };
-        let is_too_small = evicts && wanted > from + SLACK && !self.is_proven;
-        if is_too_small {
-            let why = format!(
-                "not enough memory: the keys take {} MiB, so maxmemory stays above its {} MiB",
-                wanted >> 20,
-                from >> 20
-            );
-            return Err(Problem::new(address, why, MORE_MEMORY));
-        }
-        connection.call(&["CONFIG", "SET", "maxmemory", &limit.to_string()])?;
-        if limit > from {
-            control.log(&format!("WARNING: {address} is full. To evict nothing, maxmemory stays at {limit} instead of {from} until the next upgrade or restart"));
-        } else if wanted > from {
+        reset.inspect_err(|problem| {
             control.log(&format!(
-                "WARNING: {address} is full, and may reject writes"
+                "WARNING: {address}: maxmemory may still be {to} instead of {from}: {}; the next restore, upgrade or restart resets it",
+                problem.why
             ));
-        }
-        Ok(())
+        })
     }
 }

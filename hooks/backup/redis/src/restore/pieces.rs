@@ -18,6 +18,8 @@ use super::target::Target;
 use crate::backup::unreadable;
 use crate::connection::{put_bulk, put_header};
 
+/// The names of the keys that a restore creates for itself start with this.
+pub(crate) const TEMPORARY_PREFIX: &str = "midships:restoring:";
 const MAX_BYTES: usize = 64 << 10;
 const MAX_WORDS: u64 = 1_024;
 
@@ -33,7 +35,7 @@ static TAGS: LazyLock<Vec<u32>> = LazyLock::new(|| {
 /// The temporary name, which is the same in every run. A file writes one value at a time.
 pub(super) fn temporary_name(checksum: u64, slot: u16) -> Vec<u8> {
     format!(
-        "midships:restoring:{{{}}}:{checksum:x}",
+        "{TEMPORARY_PREFIX}{{{}}}:{checksum:x}",
         TAGS[usize::from(slot)],
     )
     .into_bytes()
@@ -83,10 +85,14 @@ impl<'p, 'a> Pieces<'p, 'a> {
     ) -> Result<()> {
         let object = &self.file.object;
         self.pipeline.delete(&self.temporary)?;
-        if !target.keeps_keys {
-            self.pipeline.delete(reader.name())?;
-        } else if self.pipeline.exists(reader.name())? {
-            return Ok(());
+        if self.pipeline.exists(reader.name())? {
+            if target.keeps_keys {
+                return Ok(());
+            }
+            // In a recording, the temporary name shows that this is not a client's deletion.
+            self.pipeline
+                .move_key("RENAMENX", reader.name(), &self.temporary)?;
+            self.pipeline.delete(&self.temporary)?;
         }
         if let Some(Skeleton { kind, value, .. }) = skeleton {
             let payload =

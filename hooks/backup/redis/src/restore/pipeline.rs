@@ -162,16 +162,19 @@ impl<'a> Pipeline<'a> {
 
     /// Gives a finished value its name, unless it has just expired.
     pub fn rename(&mut self, temporary: &[u8], name: &[u8]) -> Result<()> {
-        self.settle()?;
         let command = if self.replaces { "RENAME" } else { "RENAMENX" };
-        match self
-            .connection
-            .try_call(&[command.as_bytes(), temporary, name])?
-        {
+        self.move_key(command, temporary, name)?;
+        self.command(&[b"UNLINK", temporary])
+    }
+
+    /// Renames a key with `command` after all earlier writes, if it exists.
+    pub fn move_key(&mut self, command: &str, from: &[u8], to: &[u8]) -> Result<()> {
+        self.settle()?;
+        match self.connection.try_call(&[command.as_bytes(), from, to])? {
             Err(error) if error != "ERR no such key" => {
                 Err(self.problem(&format!("{command} failed: {error}")))
             }
-            _ => self.command(&[b"UNLINK", temporary]),
+            _ => Ok(()),
         }
     }
 

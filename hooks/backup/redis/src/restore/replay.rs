@@ -162,11 +162,12 @@ impl Replay<'_> {
             };
             self.value = frame(self.target.format, new.kind, &new.value)
                 .map_err(|error| failed(error.into()))?;
-        } else if payload(reader, key, footer, &mut output)
-            .map_err(failed)?
-            .is_empty
-        {
-            return Ok(());
+        } else {
+            let value = payload(reader, key, footer, &mut output).map_err(failed)?;
+            // The type precedes the value, and the decoder stops before the footer.
+            if value.is_empty || file.has_no_fields_left(reader, key, &value, &self.value[1..]) {
+                return Ok(());
+            }
         }
         pipeline.restore(reader.name(), key, self.value.len() as u64, |output| {
             output

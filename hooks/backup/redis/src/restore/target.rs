@@ -20,7 +20,7 @@ pub(super) const MORE_MEMORY: &str = "raise server.resources.limits.memory or me
 
 pub(super) struct Target<'a> {
     control: &'a Control,
-    servers: &'a Servers,
+    pub servers: &'a Servers,
     pub shards: Vec<Shard>,
     /// The index of each slot's shard; empty without cluster mode.
     owners: Vec<usize>,
@@ -147,6 +147,11 @@ impl<'a> Target<'a> {
         if !self.patterns.is_empty() && !pattern::matches_any(&self.patterns, name) {
             return None;
         }
+        self.place(name, within)
+    }
+
+    /// Like [`Target::route`], whether or not the key was asked for.
+    pub fn place(&self, name: &[u8], within: Option<&Slots>) -> Option<(usize, u16)> {
         if self.owners.is_empty() && within.is_none() {
             return Some((0, 0));
         }

@@ -1,8 +1,12 @@
 //! Point-in-time recovery.
 
+mod differential;
 mod faults;
+mod feeder;
+mod latest;
 mod property;
 mod recorder;
+mod replay;
 
 use midships_backup_redis::continuous::history::{Effect, Search};
 use midships_backup_redis::continuous::point::Moment;
@@ -10,7 +14,7 @@ use midships_backup_redis::restore::Overwrite::{Everything, MatchingKeys, Never}
 
 use self::recorder::Recorder;
 use crate::backup_of;
-use crate::support::{Server, cluster, in_task, major, restore, restore_with};
+use crate::support::{Server, cluster, in_task, restore, restore_with};
 
 fn patterns(text: &str) -> Vec<String> {
     text.split(' ').map(str::to_owned).collect()
@@ -19,9 +23,6 @@ fn patterns(text: &str) -> Vec<String> {
 #[test]
 #[ignore = "needs redis-server"]
 fn a_flushed_cluster_is_restored_into_one_server() {
-    if major() < 7 {
-        return;
-    }
     let nodes = cluster(3);
     let write = |command: &str| {
         assert!(
@@ -65,7 +66,7 @@ fn a_flushed_cluster_is_restored_into_one_server() {
     assert_eq!(restored.run("DBSIZE"), "50");
     assert_eq!(restored.run("EXISTS key:7 after"), "0");
     assert_eq!(
-        recorder.restored(&Moment::Latest).unwrap().run("KEYS *"),
+        recorder.restored(&recorder.end()).unwrap().run("KEYS *"),
         "after"
     );
 
@@ -85,9 +86,6 @@ fn a_flushed_cluster_is_restored_into_one_server() {
 #[test]
 #[ignore = "needs redis-server"]
 fn a_deleted_key_comes_back_alone() {
-    if major() < 7 {
-        return;
-    }
     let server = Server::start("");
     let recorder = Recorder::start(&[&server], |_| ());
     recorder.settle();

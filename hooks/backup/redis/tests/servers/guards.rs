@@ -208,3 +208,23 @@ fn clients_are_kept_out_until_the_restore_has_finished() {
         "app default"
     );
 }
+
+#[test]
+#[ignore = "needs redis-server"]
+fn a_cache_that_turns_out_too_small_fails_the_restore_and_keeps_its_limit() {
+    let (origin, target) = (
+        Server::start(""),
+        Server::start("maxmemory 10mb\nmaxmemory-policy allkeys-lru"),
+    );
+    for keys in [1_100, 3_000] {
+        origin.run(&format!("DEBUG POPULATE {keys} key 10000"));
+        let result = restore_with(&backup_of(&origin), &target, Everything, |options| {
+            options.skip_memory_check = true
+        });
+        assert!(
+            result.unwrap_err().why.contains("not enough memory"),
+            "{keys}"
+        );
+        assert_eq!(target.number("maxmemory"), 10 << 20, "{keys}");
+    }
+}

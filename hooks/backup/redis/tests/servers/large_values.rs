@@ -6,7 +6,7 @@ use midships_backup_redis::restore::Overwrite::{Everything, MatchingKeys, Never}
 use midships_backup_redis::restore::{Position, Restore};
 
 use crate::backup_of;
-use crate::support::{Server, cluster, in_task, plain, program, restore, servers};
+use crate::support::{Server, cluster, in_task, plain, program, restore, restore_with, servers};
 
 /// Adds one key of each type. The stream has pending entries that were deleted.
 fn add_every_shape(server: &Server, prefix: &str, count: u32, has_field_expiry: bool) {
@@ -71,6 +71,32 @@ fn large_values_of_every_type_need_no_large_command() {
             .map(str::to_owned)
     };
     assert_eq!(stream(&last), stream(&origin));
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn one_key_of_any_type_and_size_is_restored_from_any_source() {
+    let origin = Server::start("");
+    add_every_shape(&origin, "large-", 3_000, has_field_expiry(&origin));
+    add_every_shape(&origin, "small-", 9, has_field_expiry(&origin));
+    origin.run("SET other 1\nSAVE");
+    let (backup, file) = (
+        backup_of(&origin),
+        plain(&origin.directory.path().join("dump.rdb")),
+    );
+    let (nodes, keys) = (cluster(2), ["large-*".to_owned(), "small-*".to_owned()]);
+    for (source, overwrite) in [(&backup, Never), (&file, MatchingKeys)] {
+        let restored =
+            restore_with(source, &nodes[0], overwrite, |options| options.keys = &keys).unwrap();
+        assert_eq!((restored.keys, restored.found), (12, 12));
+        for key in origin.run("KEYS *-*").split(' ') {
+            let digest = |server: &Server| server.run(&format!("DEBUG DIGEST-VALUE {key}"));
+            assert!(
+                nodes.iter().any(|node| digest(node) == digest(&origin)),
+                "{key}"
+            );
+        }
+    }
 }
 
 fn has_field_expiry(server: &Server) -> bool {
@@ -181,9 +207,19 @@ fn an_interrupted_large_value_is_invisible_and_is_finished_later() {
     target.run(&format!(
         "RENAME jobs {temporary}\nLTRIM {temporary} 0 99\nCONFIG SET maxmemory {raised}"
     ));
-    run(position).unwrap();
+    run(position.clone()).unwrap();
     assert_eq!(
         (target.state(), target.number("maxmemory")),
         (origin.state(), 9 << 20)
     );
+    // A restore that does not resume the killed one resets the limit too.
+    target.run(&format!("CONFIG SET maxmemory {raised}"));
+    in_task(|control| {
+        position
+            .as_ref()
+            .unwrap()
+            .reset_limits(control, &servers(&[&target]))
+    })
+    .unwrap();
+    assert_eq!(target.number("maxmemory"), 9 << 20);
 }

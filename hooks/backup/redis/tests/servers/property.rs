@@ -1,10 +1,13 @@
 //! A successful backup restores into a server with the same settings, whatever the types, sizes, fill level and eviction policy.
 
+use std::sync::Mutex;
+
 use fastrand::Rng;
 use midships_backup_redis::restore::Overwrite::{Everything, Never};
+use midships_backup_redis::restore::{Position, Restore};
 
 use crate::backup_of;
-use crate::support::{Server, restore, until};
+use crate::support::{Server, in_task, servers, until};
 
 const LIMIT: u64 = 16 << 20;
 const POLICIES: [&str; 5] = [
@@ -98,10 +101,28 @@ fn every_backup_restores_under_the_same_settings() {
         } else {
             (&origin, Everything)
         };
-        restore(&source, target, overwrite).unwrap();
-        assert_eq!(target.state(), state, "seed {seed}");
+        // The last checkpoint follows the last write. The limit is reset after it.
+        let written = Mutex::new(None);
+        let save = &|_: &Position| {
+            *written.lock().unwrap() = Some(target.state());
+            Ok(())
+        };
+        let (servers, source) = (&servers(&[target]), &source);
+        in_task(|control| {
+            Restore {
+                control,
+                servers,
+                source,
+                overwrite,
+                save,
+            }
+            .run(None)
+        })
+        .unwrap();
+        assert_eq!(written.into_inner().unwrap().unwrap(), state, "seed {seed}");
+        assert_eq!(target.number("maxmemory"), LIMIT, "seed {seed}");
         if percent < 90 || policy == "noeviction" {
-            assert_eq!(target.number("maxmemory"), LIMIT, "seed {seed}");
+            assert_eq!(target.state(), state, "seed {seed}");
         }
     }
 }

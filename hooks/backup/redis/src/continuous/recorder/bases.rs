@@ -9,6 +9,7 @@ use midships_backup::draft::Destination;
 use midships_backup::manifest::{Contents, Object};
 use midships_engine::task::{Control, Task};
 
+use super::pacing::{Pacing, microseconds};
 use super::queue::Queue;
 use super::site::Reporter;
 use crate::connection::unavailable;
@@ -17,14 +18,11 @@ use crate::{backup, threads};
 
 const POLL: Duration = Duration::from_millis(50);
 const CATCH_UP: Duration = Duration::from_secs(10);
-/// Each attempt costs the servers a fork, so the pause between failures doubles up to this.
-const MAX_PAUSE: Duration = Duration::from_mins(10);
+const TRIM_RETRY: Duration = Duration::from_mins(10);
+/// One shard at a time bounds the memory, and the number of servers that are forked at once.
+const STREAMS: usize = 1;
 /// A log of this size, or of four times the data if that is more, gets a new base, which bounds the time of a replay.
 const LONG_LOG: u64 = 1 << 30;
-
-fn microseconds(duration: Duration) -> i64 {
-    duration.as_micros().try_into().unwrap_or(i64::MAX)
-}
 
 pub(super) struct Bases<'a> {
     pub reporter: &'a Reporter<'a>,
@@ -34,15 +32,14 @@ pub(super) struct Bases<'a> {
 
 impl Bases<'_> {
     /// Returns when the chain ends or is closed. `newest` is the time of its newest base.
-    pub fn run(&self, mut newest: Option<i64>) {
+    pub fn run(&self, mut newest: Option<i64>, pacing: &mut Pacing) {
         let settings = self.reporter.site.settings();
         let task = Task {
             name: "take_base",
             yields: false,
             log: settings.log,
         };
-        let (mut pause, mut not_before, mut long_log) =
-            (Duration::from_secs(1), Instant::now(), LONG_LOG);
+        let (mut next_trim, mut long_log) = (Instant::now(), LONG_LOG);
         let mut is_trimmed = false;
         loop {
             sleep(POLL);
@@ -50,20 +47,21 @@ impl Bases<'_> {
             if !state.is_recording() {
                 return;
             }
-            if !state.is_store_up || state.is_late || Instant::now() < not_before {
+            if !state.is_store_up || state.is_late {
                 continue;
             }
-            let is_due = newest
-                .is_none_or(|time| now() - time > microseconds(settings.base_interval))
-                || state.bytes_since_base > long_log;
-            if !is_due {
+            let is_scheduled =
+                newest.is_some_and(|time| now() - time > microseconds(settings.base_interval));
+            let is_due = is_scheduled || newest.is_none() || state.bytes_since_base > long_log;
+            if !is_due || pacing.wait(now()).is_some() {
                 // The new base has a window only when a later segment is stored.
-                let has_window = newest < Some(state.head.through) && state.sealed.is_empty();
+                let has_window =
+                    newest.is_some_and(|it| it < state.head.through) && state.sealed.is_empty();
                 drop(state);
-                if has_window && !is_trimmed {
+                if has_window && !is_trimmed && Instant::now() >= next_trim {
                     is_trimmed = self
                         .trim()
-                        .inspect_err(|_| not_before = Instant::now() + MAX_PAUSE)
+                        .inspect_err(|_| next_trim = Instant::now() + TRIM_RETRY)
                         .unwrap_or(false);
                 }
                 continue;
@@ -80,24 +78,17 @@ impl Bases<'_> {
                 .outcome("base", &outcome.problem().cloned().map_or(Ok(()), Err));
             if let Some(&(ready, memory)) = taken.get() {
                 self.queue.state().ready.get_or_insert(ready);
-                (newest, long_log, pause, is_trimmed) = (
-                    Some(ready),
-                    LONG_LOG.max(4 * memory),
-                    Duration::from_secs(1),
-                    false,
-                );
-            } else {
-                (not_before, pause) = (Instant::now() + pause, MAX_PAUSE.min(2 * pause));
+                (newest, long_log, is_trimmed) = (Some(ready), LONG_LOG.max(4 * memory), false);
+            }
+            if !is_scheduled || taken.get().is_none() {
+                pacing.note(now());
             }
         }
     }
 
     /// Returns the base's ID, its earliest time, and the memory of the servers.
     fn take(&self, control: &Control) -> Result<(String, i64, u64)> {
-        let (servers, destination) = (
-            self.reporter.site.servers()?,
-            self.reporter.site.destination()?,
-        );
+        let (servers, destination) = (self.reporter.site.servers()?, self.reporter.destination()?);
         let store = Archive::beside(&destination.store)?
             .chain(self.chain)
             .base_store();
@@ -112,13 +103,13 @@ impl Bases<'_> {
         .create(control, &|draft| {
             let request = |shard: &_| backup::request(control, &servers, shard);
             let mut contents =
-                backup::capture(control, &servers, &shards, draft, Duration::ZERO, &request)?;
+                backup::capture(control, &servers, &shards, draft, (Duration::ZERO, STREAMS), &request)?;
             if !threads::poll(control, Instant::now() + CATCH_UP, &mut || {
                 self.has_passed(&contents)
             })? {
                 return Err(unavailable(
                     "the base",
-                    "the log does not reach it, probably after a failover",
+                    "a shard failed over or the recorder fell behind while it was taken, so the recorder takes another",
                 ));
             }
             let last_frame = self.queue.state().head.last_frame;

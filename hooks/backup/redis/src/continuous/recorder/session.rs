@@ -8,7 +8,9 @@ use midships_backup::continuous::{Archive, Chain, Cursor, Head, now};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
+use super::backlogs;
 use super::bases::Bases;
+use super::pacing::{Pacing, microseconds};
 use super::queue::Queue;
 use super::site::Reporter;
 use super::tap::{self, PATIENCE, Tap};
@@ -123,7 +125,7 @@ impl<'a> Session<'a> {
     }
 
     /// Returns when the chain has ended or the recorder stops, and the queue is stored.
-    pub fn run(&self, control: &Control) {
+    pub fn run(&self, control: &Control, pacing: &mut Pacing) {
         let Self {
             reporter,
             queue,
@@ -154,7 +156,7 @@ impl<'a> Session<'a> {
                     queue,
                     chain,
                 }
-                .run(self.newest_base);
+                .run(self.newest_base, pacing);
             });
             loop {
                 let (began, is_last) = (Instant::now(), reporter.site.is_stopping());
@@ -193,6 +195,7 @@ impl<'a> Session<'a> {
         let (time, before) = (now(), self.queue.state().head.cursors.clone());
         let servers = self.reporter.site.servers()?;
         let (found, shards) = servers.survey(Some(PATIENCE));
+        backlogs::adjust(self.reporter, &servers, &found);
         let is_known = |slots: String| {
             before
                 .iter()
@@ -245,7 +248,10 @@ impl<'a> Session<'a> {
         if std::mem::take(&mut state.is_late) && state.head.through > 0 {
             add_period(&mut state.head.late, (state.head.through, now()));
         }
-        (state.head.through, state.head.keys) = (time, shards.iter().map(Shard::keys).sum());
+        let cutoff = time.saturating_sub(microseconds(self.reporter.site.settings().retention));
+        state
+            .head
+            .confirm(time, shards.iter().map(Shard::keys).sum(), cutoff);
         Ok(true)
     }
 }

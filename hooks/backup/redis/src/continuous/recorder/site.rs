@@ -12,6 +12,8 @@ use midships_backup::draft::Destination;
 use crate::Servers;
 use crate::threads::locked;
 
+const PARTS_IN_FLIGHT: usize = 2;
+
 /// The recorder's limits.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -74,6 +76,11 @@ pub trait Site: Sync {
     /// When the store cannot be opened.
     fn destination(&self) -> Result<Destination>;
 
+    /// Whether the user has configured `repl-backlog-size`. Any size other than the server's default is left alone anyway.
+    fn has_configured_backlog(&self) -> bool {
+        false
+    }
+
     /// Whether the recorder must store what it has and return.
     fn is_stopping(&self) -> bool;
 
@@ -93,6 +100,15 @@ impl<'a> Reporter<'a> {
             site,
             status: Mutex::default(),
         }
+    }
+
+    /// The site's destination, with less memory for uploads than a backup Job takes.
+    pub fn destination(&self) -> Result<Destination> {
+        let destination = self.site.destination()?;
+        Ok(Destination {
+            store: destination.store.uploading_at_most(PARTS_IN_FLIGHT),
+            ..destination
+        })
     }
 
     pub fn log(&self, text: &str) {

@@ -22,7 +22,7 @@ const POLL: Duration = Duration::from_millis(100);
 /// Collects small writes into one frame.
 const BATCH: Duration = Duration::from_millis(4);
 const ACK_INTERVAL: Duration = Duration::from_millis(500);
-/// A source holds unread bytes in memory. Beyond this, or a tenth of `maxmemory`, the tap lets go.
+/// A source holds unread bytes in memory. Beyond this, a tenth of `maxmemory` and its backlog, the tap lets go.
 const MAX_LAG: u64 = 16 << 20;
 
 /// Whether a server's backlog reaches back to the cursor, on the same history.
@@ -137,7 +137,9 @@ impl<'a> Tap<'a> {
             .find(|it| it.text("run_id") == source)
             .is_some_and(|it| {
                 let is_far_behind = it.offset().saturating_sub(cursor.offset)
-                    > MAX_LAG.max(it.number("maxmemory") / 10);
+                    > MAX_LAG
+                        .max(it.number("maxmemory") / 10)
+                        .max(it.number("repl_backlog_size"));
                 !(is_far_behind || would_count(&it.info) || (it.is_master() && has_replica))
             });
         if !is_right {

@@ -74,7 +74,7 @@ impl Uploads<'_> {
         // After a failure it is opened again, with the current credentials.
         let destination = kept
             .take()
-            .map_or_else(|| self.reporter.site.destination(), Ok)?;
+            .map_or_else(|| self.reporter.destination(), Ok)?;
         let (chain, number) = (
             Archive::beside(&destination.store)?.chain(self.chain),
             head.segments - 1,

@@ -1,6 +1,6 @@
 //! What the recorder does to the servers, and what outages, damage and retention do to a recording.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use midships_backup::continuous::{Archive, shown};
@@ -10,14 +10,11 @@ use midships_backup_redis::continuous::point::Moment;
 use midships_backup_redis::continuous::recorder::Site;
 
 use super::recorder::{Recorder, replicated};
-use crate::support::{Server, in_task, major, servers, until};
+use crate::support::{Server, in_task, servers, until};
 
 #[test]
 #[ignore = "needs redis-server"]
 fn a_master_never_counts_the_recorder_as_a_replica() {
-    if major() < 7 {
-        return;
-    }
     let mut list = replicated(1, "");
     let recorder = Recorder::start(&list.iter().collect::<Vec<_>>(), |_| ());
     recorder.settle();
@@ -42,9 +39,6 @@ fn a_master_never_counts_the_recorder_as_a_replica() {
 #[test]
 #[ignore = "needs redis-server"]
 fn an_outage_is_buffered_up_to_the_bound_and_then_leaves_a_gap() {
-    if major() < 7 {
-        return;
-    }
     let server = Server::start("");
     let recorder = Recorder::start(&[&server], |settings| settings.buffer_bytes = 300_000);
     recorder.settle();
@@ -92,9 +86,6 @@ fn an_outage_is_buffered_up_to_the_bound_and_then_leaves_a_gap() {
 #[test]
 #[ignore = "needs redis-server"]
 fn a_recorder_that_was_away_too_long_reports_a_gap() {
-    if major() < 7 {
-        return;
-    }
     let server = Server::start("repl-backlog-size 16kb");
     let mut recorder = Recorder::start(&[&server], |_| ());
     recorder.settle();
@@ -111,9 +102,6 @@ fn a_recorder_that_was_away_too_long_reports_a_gap() {
 #[test]
 #[ignore = "needs redis-server"]
 fn a_damaged_or_missing_segment_is_refused() {
-    if major() < 7 {
-        return;
-    }
     let server = Server::start("");
     let mut recorder = Recorder::start(&[&server], |_| ());
     let earlier = recorder.settle();
@@ -144,9 +132,6 @@ fn a_damaged_or_missing_segment_is_refused() {
 #[test]
 #[ignore = "needs redis-server"]
 fn retention_keeps_the_window_and_other_installations() {
-    if major() < 7 {
-        return;
-    }
     let server = Server::start("");
     server.run("MSET a 1 b 2 c 3");
     let mut recorder = Recorder::start(&[&server], |settings| {
@@ -227,9 +212,6 @@ fn retention_keeps_the_window_and_other_installations() {
 #[test]
 #[ignore = "needs redis-server"]
 fn an_expired_chain_stays_while_the_servers_lack_its_data() {
-    if major() < 7 {
-        return;
-    }
     let server = Server::start("");
     server.run("MSET a 1 b 2 c 3");
     let mut recorder = Recorder::start(&[&server], |_| ());
@@ -250,4 +232,41 @@ fn an_expired_chain_stays_while_the_servers_lack_its_data() {
     server.run("MSET a 1 b 2");
     recorder.settle();
     assert_eq!(chains_after_trim(), 1);
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn chains_that_keep_ending_get_ever_fewer_bases() {
+    let server = Server::start("");
+    let recorder = Recorder::start(&[&server], |_| ());
+    recorder.settle();
+    let (forks, began) = (server.number("total_forks"), Instant::now());
+    while began.elapsed() < Duration::from_secs(4) {
+        server.run("DEBUG CHANGE-REPL-ID\nCLIENT KILL TYPE replica\nINCR count");
+        std::thread::sleep(Duration::from_millis(600));
+    }
+    // The pauses are half a second, one, two and four.
+    assert!((1..=3).contains(&(server.number("total_forks") - forks)));
+    assert_eq!(
+        recorder.restored(&recorder.settle()).unwrap().state(),
+        server.state()
+    );
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn the_backlog_takes_only_free_memory_and_only_if_it_is_not_set() {
+    let list = replicated(1, "maxmemory 200mb\nrepl-backlog-size 2mb");
+    let default = Server::start("").number("repl_backlog_size");
+    let (master, size) = (&list[0], |server: &Server| {
+        server.number("repl_backlog_size")
+    });
+    master.run(&format!("CONFIG SET repl-backlog-size {default}"));
+    let recorder = Recorder::start(&[master, &list[1]], |_| ());
+    recorder.settle();
+    assert_eq!((size(master) >> 20, size(&list[1])), (20, 2 << 20));
+    master.run("CONFIG SET maxmemory 30mb\nSETRANGE large 27000000 x");
+    until(|| size(master) == default);
+    master.run("DEL large\nCONFIG SET maxmemory 200mb");
+    until(|| size(master) >> 20 == 20);
 }

@@ -9,7 +9,7 @@ use midships_backup::continuous::now;
 use midships_backup_redis::continuous::point::Moment;
 
 use super::recorder::{Recorder, replicated};
-use crate::support::{Server, major, until};
+use crate::support::{Server, until};
 
 /// `K` is a key's number and `V` a value.
 const WRITES: [&str; 22] = [
@@ -96,7 +96,7 @@ fn fail_over(list: &mut [Server], random: &mut Rng) {
 fn every_moment_restores_what_the_server_held() {
     let seeds = std::env::var("MIDSHIPS_SEEDS").unwrap_or_else(|_| "0..4".to_owned());
     let (first, end) = seeds.split_once("..").unwrap();
-    for seed in (first.parse().unwrap()..end.parse().unwrap()).filter(|_| major() >= 7) {
+    for seed in first.parse().unwrap()..end.parse().unwrap() {
         let random = &mut Rng::with_seed(seed);
         let mut list = replicated(
             2,
@@ -134,7 +134,7 @@ fn every_moment_restores_what_the_server_held() {
             1,
             "seed {seed}"
         );
-        states.push((Moment::Latest, list[0].state()));
+        states.push((recorder.end(), list[0].state()));
         for (moment, state) in states {
             assert_eq!(
                 recorder.restored(&moment).unwrap().state(),
@@ -148,9 +148,6 @@ fn every_moment_restores_what_the_server_held() {
 #[test]
 #[ignore = "needs redis-server"]
 fn no_moment_has_half_a_transaction() {
-    if major() < 7 {
-        return;
-    }
     let server = Server::start("repl-backlog-size 64mb");
     let recorder = Recorder::start(&[&server], |_| ());
     recorder.settle();

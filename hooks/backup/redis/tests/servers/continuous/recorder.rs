@@ -17,11 +17,12 @@ use midships_backup_redis::Servers;
 use midships_backup_redis::continuous::Recording;
 use midships_backup_redis::continuous::point::Moment;
 use midships_backup_redis::continuous::recorder::{self, Settings, Site, Status};
-use midships_backup_redis::continuous::replay::{Replayed, Workshop};
+use midships_backup_redis::continuous::replay::{Choices, Replayed, Workshop};
+use midships_backup_redis::drill::Release;
 use midships_backup_redis::restore::Overwrite::Never;
 use tempfile::TempDir;
 
-use crate::support::{Server, in_task, program, restore, servers, until};
+use crate::support::{Server, in_task, major, program, restore, servers, until};
 
 pub struct Surroundings {
     servers: Servers,
@@ -61,6 +62,10 @@ pub struct Recorder {
 
 impl Recorder {
     pub fn start(list: &[&Server], choose: impl FnOnce(&mut Settings)) -> Self {
+        assert!(
+            major() >= 7,
+            "recording needs version 7.0; set MIDSHIPS_REDIS_SERVER, or pass `--skip continuous`"
+        );
         let directory = tempfile::tempdir().unwrap();
         std::fs::create_dir(directory.path().join("up")).unwrap();
         std::fs::write(directory.path().join("down"), "").unwrap();
@@ -151,6 +156,21 @@ impl Recorder {
         self.settle();
     }
 
+    /// The end of the newest window, whatever it holds.
+    pub fn end(&self) -> Moment {
+        let recording = self.recording();
+        Moment::EndOf(
+            recording
+                .timeline()
+                .windows()
+                .next_back()
+                .unwrap()
+                .0
+                .id
+                .clone(),
+        )
+    }
+
     pub fn recording(&self) -> Recording {
         Recording::read(
             &self.site.destination().unwrap().store,
@@ -160,13 +180,30 @@ impl Recorder {
     }
 
     pub fn replay(&self, moment: &Moment) -> Result<Replayed> {
+        self.replay_with(moment, None, Choices::default())
+    }
+
+    /// Replays with the `redis.conf` of a release.
+    pub fn replay_with(
+        &self,
+        moment: &Moment,
+        configuration: Option<&str>,
+        choices: Choices,
+    ) -> Result<Replayed> {
         let (recording, program) = (self.recording(), program());
         let workshop = Workshop {
             program: Path::new(&program),
             scratch: self.directory.path(),
-            release: None,
+            release: configuration.map(|text| Release::new(text, 1)),
         };
-        in_task(|control| recording.replay(control, recording.resolve(control, moment)?, workshop))
+        in_task(|control| {
+            recording.replay_with(
+                control,
+                recording.resolve(control, moment)?,
+                workshop,
+                choices,
+            )
+        })
     }
 
     /// A new server with the data of a moment.

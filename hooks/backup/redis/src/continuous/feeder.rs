@@ -1,0 +1,218 @@
+//! Plays the master for one real replica: answers its `PSYNC`, and sends it a base and a replication stream.
+//!
+//! A replica expires nothing by its own clock, and its offset shows exactly how much of the stream it has applied. The feeder adds
+//! no bytes to the stream, so those offsets can be the recorded ones.
+
+use std::fmt::Display;
+use std::io::{self, BufRead, BufReader, ErrorKind, Read, Write};
+use std::time::{Duration, Instant};
+
+use midships_backup::Result;
+use midships_backup::codec::damaged;
+use midships_engine::step::Problem;
+use midships_engine::task::Control;
+use ring::digest::{SHA256, digest};
+
+use super::parser::Parser;
+use crate::connection::random_word;
+
+/// How long a replica may take for one command, or stay silent.
+const PATIENCE: Duration = Duration::from_mins(10);
+/// The object of every problem with the replica's connection.
+pub(super) const REPLICA: &str = "the replica";
+
+fn lost(why: impl Display) -> Problem {
+    Problem::new(REPLICA, why, "read its log, then retry")
+}
+
+/// The master's end of a replication link.
+pub struct Feeder<'a, S> {
+    control: &'a Control,
+    link: BufReader<S>,
+    parser: Parser,
+    /// The replication ID and the offset that the replica has.
+    position: Option<(String, u64)>,
+    sent: u64,
+    applied: Option<u64>,
+    progressed: Instant,
+}
+
+impl<'a, S: Read + Write> Feeder<'a, S> {
+    /// Answers a replica's handshake, up to its `PSYNC`. Continue with [`Feeder::send_base`] or [`Feeder::resume`].
+    ///
+    /// `link` needs short read and write timeouts. They decide how soon a cancellation is noticed.
+    ///
+    /// # Errors
+    /// When the link fails, or the replica's `masterauth` is not `password`.
+    pub fn accept(control: &'a Control, link: S, password: &str) -> Result<Self> {
+        let mut feeder = Self {
+            control,
+            link: BufReader::new(link),
+            parser: Parser::default(),
+            position: None,
+            sent: 0,
+            applied: None,
+            progressed: Instant::now(),
+        };
+        let mut is_authenticated = false;
+        loop {
+            feeder.receive()?;
+            let command = &feeder.parser.command;
+            // Comparing digests does not reveal how much of the password was right.
+            is_authenticated |= command.name() == b"AUTH"
+                && digest(&SHA256, command.latest()).as_ref()
+                    == digest(&SHA256, password.as_bytes()).as_ref();
+            match command.name() {
+                b"PING" => feeder.write(b"+PONG\r\n")?,
+                _ if !is_authenticated => return Err(lost("its password is missing or wrong")),
+                b"PSYNC" => {
+                    let id = String::from_utf8_lossy(command.word(1)).to_lowercase();
+                    let offset = command.number(2).and_then(|next| next.checked_sub(1));
+                    feeder.position = offset.map(|offset| (id, offset));
+                    return Ok(feeder);
+                }
+                _ => feeder.write(b"+OK\r\n")?,
+            }
+        }
+    }
+
+    /// Continues the stream `id` if the replica has followed it before, and returns the offset after which the caller must send.
+    /// Returns `None` if the replica needs a base, because it has other data or an offset outside `available`.
+    ///
+    /// # Errors
+    /// When the link fails.
+    pub fn resume(
+        &mut self,
+        id: &str,
+        available: impl std::ops::RangeBounds<u64>,
+    ) -> Result<Option<u64>> {
+        let position = self
+            .position
+            .take_if(|(own, offset)| own == id && available.contains(offset));
+        let Some((_, offset)) = position else {
+            return Ok(None);
+        };
+        self.write(format!("+CONTINUE {id}\r\n").as_bytes())?;
+        self.sent = offset;
+        Ok(Some(offset))
+    }
+
+    /// Replaces the replica's data with an RDB file that shows the stream `id` at `offset`. Returns when the file is loaded.
+    ///
+    /// # Errors
+    /// When the file is unreadable, or the replica rejects it.
+    pub fn send_base(&mut self, id: &str, offset: u64, file: &mut dyn Read) -> Result<()> {
+        // The length of a decompressed file is not known in advance, so a marker of 40 characters ends it.
+        let marker = format!("{:0>40}", random_word().map_err(lost)?);
+        self.write(format!("+FULLRESYNC {id} {offset}\r\n$EOF:{marker}\r\n").as_bytes())?;
+        let mut buffer = vec![0; 64 << 10];
+        while let count @ 1.. = file
+            .read(&mut buffer)
+            .map_err(|error| damaged("the base", error))?
+        {
+            self.write(&buffer[..count])?;
+        }
+        self.write(marker.as_bytes())?;
+        self.sent = offset;
+        // The replica would take commands that follow the marker at once for a part of the file.
+        self.await_applied(offset)
+    }
+
+    /// Sends the next bytes of the stream.
+    ///
+    /// # Errors
+    /// When the link fails.
+    pub fn send(&mut self, bytes: &[u8]) -> Result<()> {
+        self.sent += bytes.len() as u64;
+        self.write(bytes)
+    }
+
+    /// The offset of the last byte that was sent.
+    #[must_use]
+    pub fn offset(&self) -> u64 {
+        self.sent
+    }
+
+    /// Waits until the replica has applied the stream up to the end of a command. It reports its offset every second, and after
+    /// a `REPLCONF GETACK` in the stream.
+    ///
+    /// # Errors
+    /// When the link fails, or the replica makes no progress.
+    pub fn await_applied(&mut self, offset: u64) -> Result<()> {
+        self.progressed = Instant::now();
+        while self.applied < Some(offset) {
+            self.receive()?;
+            let command = &self.parser.command;
+            if command.word(1) == b"ACK" && command.number(2) > self.applied {
+                (self.applied, self.progressed) = (command.number(2), Instant::now());
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns `None` after a timeout that may be retried.
+    fn attempt<T>(&self, result: io::Result<T>) -> Result<Option<T>> {
+        self.control.advance(0)?;
+        if self.progressed.elapsed() > PATIENCE {
+            return Err(lost(format!(
+                "no progress for {} seconds",
+                PATIENCE.as_secs()
+            )));
+        }
+        match result {
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted
+                ) =>
+            {
+                Ok(None)
+            }
+            result => result.map(Some).map_err(lost),
+        }
+    }
+
+    fn write(&mut self, mut bytes: &[u8]) -> Result<()> {
+        self.progressed = Instant::now();
+        while !bytes.is_empty() {
+            let written = self.link.get_mut().write(bytes);
+            if let Some(count @ 1..) = self.attempt(written)? {
+                (bytes, self.progressed) = (&bytes[count..], Instant::now());
+            }
+        }
+        loop {
+            let flushed = self.link.get_mut().flush();
+            if self.attempt(flushed)?.is_some() {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Reads the replica's next command into the parser.
+    fn receive(&mut self) -> Result<()> {
+        loop {
+            let filled = self.link.fill_buf().map(<[u8]>::len);
+            let length = match self.attempt(filled)? {
+                None => continue,
+                Some(0) => return Err(lost("it closed the connection")),
+                Some(length) => length,
+            };
+            let mut rest = self.link.buffer();
+            // A replica sends line ends while it loads a base.
+            if self.parser.is_between_commands() && rest.starts_with(b"\n") {
+                self.link.consume(1);
+                self.progressed = Instant::now();
+                continue;
+            }
+            let has_word = self
+                .parser
+                .advance(&mut rest)
+                .map_err(|_| lost("it does not use the Redis protocol"))?;
+            let consumed = length - rest.len();
+            self.link.consume(consumed);
+            if has_word && self.parser.command.is_complete() {
+                return Ok(());
+            }
+        }
+    }
+}

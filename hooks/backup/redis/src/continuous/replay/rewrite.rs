@@ -1,0 +1,199 @@
+//! Replaces the commands that a replica would apply differently now than the master did then.
+
+use std::ops::Range;
+
+use crate::connection::{put_bulk, put_header};
+use crate::continuous::parser::Command;
+
+/// A deadline in the year 2999, in Unix milliseconds.
+const FAR_FUTURE: &[u8] = b"32472144000000";
+/// Adds a stream entry unless it exists.
+const ADD_IF_MISSING: &[u8] = b"redis.pcall('XADD', KEYS[1], unpack(ARGV))";
+/// Lets a consumer read one entry, if that is the next for its group. The arguments are the group, the consumer and the ID.
+const READ_IF_NEXT: &[u8] = b"for _, g in ipairs(redis.call('XINFO', 'GROUPS', KEYS[1])) do \
+    local e = g[2] == ARGV[1] and redis.pcall('XRANGE', KEYS[1], '(' .. g[8], '+', 'COUNT', 1)[1] \
+    if e and e[1] == ARGV[3] then redis.call('XREADGROUP', 'GROUP', g[2], ARGV[2], 'COUNT', 1, 'NOACK', 'STREAMS', KEYS[1], '>') end end";
+/// Lua passes at most 8,000 arguments.
+const MAX_SCRIPT_WORDS: u64 = 7_000;
+
+#[derive(Debug, Eq, PartialEq)]
+pub(super) enum Part {
+    New(Vec<u8>),
+    /// Bytes of the recorded command.
+    Recorded(Range<u64>),
+}
+
+/// The commands to send in place of one.
+pub(super) type Rewritten = Vec<Vec<Part>>;
+
+fn new(words: &[&[u8]]) -> Part {
+    let mut bytes = Vec::new();
+    for word in words {
+        put_bulk(&mut bytes, word);
+    }
+    Part::New(bytes)
+}
+
+fn header(words: u64) -> Part {
+    let mut bytes = Vec::new();
+    put_header(&mut bytes, b'*', words);
+    Part::New(bytes)
+}
+
+/// Some of the first words.
+fn words(command: &Command, range: Range<usize>) -> Option<Part> {
+    Some(Part::Recorded(
+        command.start_of(range.start)?..command.start_of(range.end)?,
+    ))
+}
+
+/// All words from one of the first.
+fn rest(command: &Command, first: usize) -> Option<Part> {
+    Some(Part::Recorded(command.start_of(first)?..command.length))
+}
+
+fn unchanged(command: &Command) -> Vec<Part> {
+    vec![Part::Recorded(0..command.length)]
+}
+
+/// `None` for a command that is sent as it is. `time` is its arrival in Unix microseconds, and `version` that of its server.
+pub(super) fn rewrite(command: &Command, time: i64, version: &str) -> Option<Rewritten> {
+    match command.name() {
+        // These change no key. The temporary server has no cluster support, and a restore skips the keys of trimmed slots.
+        b"PING" | b"REPLCONF" | b"PUBLISH" | b"SPUBLISH" | b"CLUSTER" | b"TRIMSLOTS" => {
+            Some(Vec::new())
+        }
+        b"HPERSIST" => persist_fields(command),
+        b"XADD" => add_entry(command),
+        b"XCLAIM" if version.starts_with("7.0.") || version.starts_with("7.2.") => {
+            count_read(command)
+        }
+        b"TS.INCRBY" | b"TS.DECRBY" => add_sample(command, time),
+        _ => None,
+    }
+}
+
+/// Even on a replica, Redis ignores `HPERSIST` for a field whose deadline has passed. It does move that deadline.
+fn persist_fields(command: &Command) -> Option<Rewritten> {
+    let postpone = vec![
+        header(command.words.checked_add(1)?),
+        new(&[b"HPEXPIREAT"]),
+        words(command, 1..2)?,
+        new(&[FAR_FUTURE]),
+        rest(command, 2)?,
+    ];
+    Some(vec![postpone, unchanged(command)])
+}
+
+/// A replica decides again, by its own clock, whether the entry of an idempotent producer is a duplicate.
+fn add_entry(command: &Command) -> Option<Rewritten> {
+    let (mut index, mut producer) = (2, None);
+    loop {
+        let length = match command.word(index) {
+            b"NOMKSTREAM" | b"KEEPREF" | b"DELREF" | b"ACKED" => 1,
+            b"MAXLEN" | b"MINID" if matches!(command.word(index + 1), b"=" | b"~") => 3,
+            b"MAXLEN" | b"MINID" | b"LIMIT" | b"IDMPAUTO" => 2,
+            b"IDMP" => 3,
+            _ => break,
+        };
+        if command.word(index).starts_with(b"IDMP") {
+            producer = Some(index..index + length);
+        }
+        index += length;
+    }
+    let producer = producer?;
+    // The master assigned no ID, so it rejected the entry as a duplicate.
+    if command.word(index) == b"*" {
+        return Some(Vec::new());
+    }
+    let plain = command.words.checked_sub(producer.len() as u64)?;
+    let arguments = [
+        words(command, 1..producer.start)?,
+        rest(command, producer.end)?,
+    ];
+    if plain > MAX_SCRIPT_WORDS {
+        return Some(vec![
+            [header(plain), new(&[b"XADD"])]
+                .into_iter()
+                .chain(arguments)
+                .collect(),
+        ]);
+    }
+    // The recorded form keeps the duplicate detection. It adds nothing if the master had forgotten an ID that the replica still has.
+    let script = [header(plain + 2), new(&[b"EVAL", ADD_IF_MISSING, b"1"])];
+    Some(vec![
+        unchanged(command),
+        script.into_iter().chain(arguments).collect(),
+    ])
+}
+
+/// These versions replicate a first delivery without the group's read counter, from which its lag is calculated.
+fn count_read(command: &Command) -> Option<Rewritten> {
+    // XCLAIM key group consumer 0 id TIME time RETRYCOUNT 1 FORCE JUSTID LASTID id
+    if command.words != 14 || command.word(9) != b"1" || command.word(5) != command.word(13) {
+        return None;
+    }
+    let read = vec![
+        header(7),
+        new(&[b"EVAL", READ_IF_NEXT, b"1"]),
+        words(command, 1..4)?,
+        words(command, 5..6)?,
+    ];
+    Some(vec![read, unchanged(command)])
+}
+
+/// Before Redis 8.10, these commands are replicated without the timestamp that the master chose.
+fn add_sample(command: &Command, time: i64) -> Option<Rewritten> {
+    let mut options = (3..).take_while(|index| !matches!(command.word(*index), b"" | b"LABELS"));
+    let replaced = match options.find(|index| command.word(*index) == b"TIMESTAMP") {
+        Some(index) if command.word(index + 1) == b"*" => index..index + 2,
+        Some(_) => return None,
+        None => 3..3,
+    };
+    Some(vec![vec![
+        header(command.words.checked_add(2)? - replaced.len() as u64),
+        words(command, 0..replaced.start)?,
+        new(&[b"TIMESTAMP", (time / 1_000).to_string().as_bytes()]),
+        rest(command, replaced.end)?,
+    ]])
+}
+
+/// For a command that can be split, the number of words that each piece repeats, and the number of words per item.
+pub(super) fn items(command: &Command) -> Option<(usize, u64)> {
+    Some(match command.name() {
+        b"DEL" | b"UNLINK" => (1, 1),
+        b"MSET" => (1, 2),
+        b"LPUSH" | b"RPUSH" | b"LPUSHX" | b"RPUSHX" | b"SADD" | b"SREM" | b"HDEL" | b"ZREM"
+        | b"PFADD" => (2, 1),
+        b"HSET" | b"HMSET" => (2, 2),
+        b"ZADD" => {
+            let is_option = |index: &usize| {
+                matches!(
+                    command.word(*index),
+                    b"NX" | b"XX" | b"GT" | b"LT" | b"CH" | b"INCR"
+                )
+            };
+            (2 + (2..).take_while(is_option).count(), 2)
+        }
+        _ => return None,
+    })
+}
+
+/// Splits a command after these numbers of words and bytes. A replica holds a command about four times while it applies it.
+pub(super) fn split(command: &Command, cuts: &[(u64, u64)]) -> Option<Rewritten> {
+    let (repeated, _) = items(command).filter(|_| !cuts.is_empty())?;
+    let mut from = (repeated as u64, command.start_of(repeated)?);
+    let ends = cuts
+        .iter()
+        .copied()
+        .chain([(command.words, command.length)]);
+    ends.map(|to| {
+        let (first, start) = std::mem::replace(&mut from, to);
+        Some(vec![
+            header(repeated as u64 + to.0 - first),
+            words(command, 0..repeated)?,
+            Part::Recorded(start..to.1),
+        ])
+    })
+    .collect()
+}
