@@ -23,6 +23,31 @@
 {{- end }}
 {{- toYaml $job }}
 {{- end }}
+{{- /* A serverJob whose server runs in a sidecar. That executes what the storage holds, so it gets no token and no Secret. */}}
+{{- define "redis-cluster.sandboxedJob" -}}
+{{- $job := include "redis-cluster.serverJob" . | fromYaml }}
+{{- /* The hook of version 0.3 cannot use a sidecar. */}}
+{{- if ne .root.midships.hookVersion "0.3" }}
+{{- $pod := set $job.template.spec "automountServiceAccountToken" false }}
+{{- $hook := first $pod.containers }}
+{{- $shared := dict "name" "backup-sandbox" "mountPath" "/backup/sandbox" }}
+{{- $server := dict "name" "server" "restartPolicy" "Always" "args" (list "backup" "sandbox") "workingDir" $shared.mountPath }}
+{{- $_ := set $server "resources" (include "redis-cluster.resources" .root.Values.server.resources | fromYaml) }}
+{{- $_ := set $server "volumeMounts" (list $shared (dict "name" "scratch" "mountPath" "/tmp" "readOnly" true)) }}
+{{- $_ := set $pod "initContainers" (append $pod.initContainers (merge $server (pick $hook "image" "imagePullPolicy" "command" "securityContext"))) }}
+{{- /* The limit stays, because the scratch files that the hook writes can count towards it. */}}
+{{- $resources := include "redis-cluster.resources" .root.Values.hook.resources | fromYaml }}
+{{- $_ := set $resources.limits "memory" $hook.resources.limits.memory }}
+{{- $_ := set $hook "resources" $resources }}
+{{- $authority := dict "name" "kube-root-ca.crt" "items" (list (dict "key" "ca.crt" "path" "ca.crt")) }}
+{{- $namespace := dict "items" (list (dict "path" "namespace" "fieldRef" (dict "fieldPath" "metadata.namespace"))) }}
+{{- $token := list (dict "serviceAccountToken" (dict "path" "token")) (dict "configMap" $authority) (dict "downwardAPI" $namespace) }}
+{{- $_ := set $pod "volumes" (concat $pod.volumes (list (dict "name" $shared.name "emptyDir" (dict)) (dict "name" "backup-token" "projected" (dict "sources" $token)))) }}
+{{- $mount := dict "name" "backup-token" "mountPath" "/var/run/secrets/kubernetes.io/serviceaccount" "readOnly" true }}
+{{- $_ := set $hook "volumeMounts" (concat $hook.volumeMounts (list (merge (dict "readOnly" true) $shared) $mount)) }}
+{{- end }}
+{{- toYaml $job }}
+{{- end }}
 {{- define "redis-cluster.plainJob" -}}
 spec:
   backoffLimit: 3
@@ -635,5 +660,5 @@ spec:
         {{- include "redis-cluster.labels" $ | nindent 8 }}
         midships/component: hook
     spec:
-      {{- include "redis-cluster.serverJob" $replay | nindent 6 }}
+      {{- include "redis-cluster.sandboxedJob" $replay | nindent 6 }}
 {{- end }}

@@ -10,6 +10,7 @@ use midships_engine::step::Problem;
 
 use super::times;
 use crate::input::arguments::{Access, Output};
+use crate::input::confirmation::Confirmation;
 
 const LOCAL: &str = "Without Kubernetes";
 /// A release's values replace the local options.
@@ -43,6 +44,9 @@ pub enum Backup {
     /// Record Redis servers for point-in-time recovery, until SIGTERM.
     #[command(hide = true)]
     Record(Record),
+    /// Run the temporary servers of a replay, until SIGTERM.
+    #[command(hide = true)]
+    Sandbox,
     /// Restore a Redis backup into a temporary server and compare key counts. Does the same for the newest recoverable window.
     Drill {
         #[command(flatten)]
@@ -210,6 +214,8 @@ pub struct Create {
 
 /// The arguments of `backup restore`.
 #[derive(Args, Debug)]
+#[command(group = ArgGroup::new("moment").args(["to", "before"]))]
+#[allow(clippy::struct_excessive_bools, reason = "flags")]
 pub struct Restore {
     #[command(flatten)]
     pub selection: Selection,
@@ -238,6 +244,11 @@ pub struct Restore {
     /// Restore even if the data does not seem to fit
     #[arg(long)]
     pub skip_memory_check: bool,
+    /// Restore even if recorded commands fail in the replay. Their keys are named, and may be wrong
+    #[arg(long, requires = "moment")]
+    pub skip_failed_commands: bool,
+    #[command(flatten)]
+    pub confirmation: Confirmation,
     /// Server that replays the log [default: redis-server or valkey-server]
     #[arg(long, value_name = "PROGRAM", help_heading = LOCAL, conflicts_with_all = IN_CLUSTER)]
     pub server_program: Option<PathBuf>,

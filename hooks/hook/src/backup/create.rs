@@ -16,7 +16,7 @@ use midships_engine::world::Stored;
 use midships_model::backup as values;
 
 use super::arguments::{self as flags, Create};
-use super::job::{LOCAL_PATIENCE, Settings, note, succeeded};
+use super::job::{LOCAL_PATIENCE, Settings, expect_progress, note, succeeded};
 use super::running;
 use super::subject::Subject;
 use super::{delegate, restore, storage};
@@ -196,6 +196,7 @@ impl Request {
         Catalog::read(&destination.store)?;
         let (manifest, unit) = match &self.subject {
             Subject::Redis(servers) => {
+                expect_progress(control);
                 let pause = Duration::from_millis(self.write_pause_milliseconds.into());
                 (
                     midships_backup_redis::backup::create(control, servers, destination, pause)?,

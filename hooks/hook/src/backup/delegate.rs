@@ -69,11 +69,13 @@ pub fn run(control: &Control, release: &Release, spec: &Value) -> Result<String,
                 match exit_code {
                     Some(0) => return Ok(format!("Job {name} took the backup")),
                     Some(_) => {
-                        return Err(failed(
-                            log.lines()
-                                .find_map(|line| line.strip_prefix(">>> REASON: "))
-                                .unwrap_or("it crashed"),
-                        ));
+                        let logged = log
+                            .lines()
+                            .find_map(|line| line.strip_prefix(">>> REASON: "));
+                        let reason = logged
+                            .map(str::to_owned)
+                            .or_else(|| release.out_of_memory(&name));
+                        return Err(failed(reason.as_deref().unwrap_or("it crashed")));
                     }
                     None => {}
                 }

@@ -45,7 +45,9 @@ pub fn run(arguments: &History) -> Result<(), Failure> {
         },
     };
     succeeded(task.run_detached(&|control| {
-        let events = recording.history(control, &search)?;
+        let events = recording
+            .caught_up(control, arguments.until)?
+            .history(control, &search)?;
         match output {
             Output::Json => log::say(
                 &json!({"events": events.iter().map(document).collect::<Vec<_>>()}).to_string(),

@@ -22,6 +22,7 @@ use serde_json::{Value, json};
 
 use super::arguments::{Origin, Place, Selection};
 use super::job::{Settings, note, succeeded};
+use super::restore_request::check_latest_backup;
 use super::workshop::Tools;
 use super::{storage, windows};
 use crate::input::arguments::Output;
@@ -239,7 +240,7 @@ pub fn drill(selection: &Selection, program: Option<&Path>) -> Result<(), Failur
     if recording.is_none() || catalog.ids().next().is_some() {
         let source = source(selection)?;
         source.require_product(&PRODUCTS)?;
-        if is_latest && let Err(problem) = catalog.check_latest() {
+        if is_latest && let Err(problem) = check_latest_backup(&store) {
             note(&format!(
                 "WARNING: a restore would ask for a backup ID: {}",
                 problem.why

@@ -10,7 +10,7 @@ use midships_client_kubernetes::{self as kubernetes, Answer, Claim, Client, Quer
 use midships_engine::journal::{Ending, FORMAT, Journal, Plan, PlannedStep};
 use midships_engine::report::Outcome;
 use midships_engine::step::{Limits, Moment, Problem};
-use midships_engine::task::{Task, Work};
+use midships_engine::task::{Control, Task, Work};
 use midships_engine::world::{Interrupted, Stored, World};
 use midships_model::redis::backup::ClusterBackup;
 use midships_model::{backup as values, redis, redis_cluster, redis_sentinel};
@@ -29,6 +29,17 @@ pub use crate::output::log::note;
 
 /// How long a local command waits for its servers.
 pub const LOCAL_PATIENCE: Duration = Duration::from_secs(4);
+
+/// How long the work on Redis data may go without progress. Every wait for a server or the store is shorter, or reports itself.
+const STALL_TIMEOUT: Duration = Duration::from_mins(10);
+
+/// Ends a task that stalls, so that it does not hold the lease until the Job's deadline.
+pub fn expect_progress(control: &Control) {
+    control.expect_progress(STALL_TIMEOUT, |problem| {
+        let failure = Failure::Ended(Outcome::Stuck(problem.clone()), Vec::new());
+        std::process::exit(failure.conclude(Clock::start(), None).code());
+    });
+}
 
 /// Turns an outcome other than Done into a failure.
 pub fn succeeded(outcome: Outcome) -> Result<(), Failure> {
@@ -178,6 +189,12 @@ impl Release {
             Answer::Claims(claims) => Ok(claims),
             _ => Ok(Vec::new()),
         }
+    }
+
+    /// Why a Job was killed for lack of memory, if it was.
+    pub fn out_of_memory(&self, job: &str) -> Option<String> {
+        self.request(async |client| client.job_out_of_memory(job).await)
+            .ok()?
     }
 
     /// The journal; empty if there is none.

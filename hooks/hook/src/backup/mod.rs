@@ -11,6 +11,7 @@ mod history;
 mod inspect;
 pub mod job;
 mod live_copy;
+mod preview;
 mod receipt;
 mod record;
 mod recovery;
@@ -39,6 +40,7 @@ pub fn run(command: &Backup) -> Exit {
         Backup::Restore(arguments) => restore::run(arguments).map(done),
         Backup::History(arguments) => history::run(arguments).map(done),
         Backup::Record(arguments) => record::run(arguments).map(done),
+        Backup::Sandbox => workshop::serve_sandbox().map(done),
         Backup::List {
             place,
             origin,

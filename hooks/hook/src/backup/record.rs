@@ -84,6 +84,17 @@ impl Site for Recorder<'_> {
         })
     }
 
+    fn has_configured_backlog(&self) -> bool {
+        let is_set = |path| {
+            let tuning = mounted(path).and_then(|it| it.section::<serde_json::Value>("tuning"));
+            // In doubt, the servers are left alone.
+            tuning.map_or(true, |it| {
+                it["configuration"].get("repl-backlog-size").is_some()
+            })
+        };
+        self.arguments.place.desired.as_deref().is_some_and(is_set)
+    }
+
     fn is_stopping(&self) -> bool {
         self.is_stopping.load(Ordering::Relaxed)
     }

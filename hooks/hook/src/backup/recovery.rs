@@ -10,14 +10,14 @@ use serde_json::json;
 use super::arguments::Restore;
 use super::job::Settings;
 use super::restore::{self, ON_DEMAND};
-use super::restore_request::{Checkpoint, Request};
+use super::restore_request::{Checkpoint, Request, task_names};
 use super::times;
 use crate::input::arguments::job_name;
 use crate::output::failure::Failure;
 
 /// A restore of some keys does not count as the release's restore, finished or not.
 const SOME_KEYS: Task = Task {
-    name: "restore_keys",
+    name: task_names::SOME_KEYS,
     ..ON_DEMAND
 };
 
@@ -48,28 +48,29 @@ pub fn run(arguments: &Restore) -> Result<(), Failure> {
     let digest = hash(&json!([wanted.release, wanted.backup, moment, arguments.keys]).to_string());
     let (is_whole, overwrite) = (arguments.keys.is_empty(), arguments.overwrite.into());
     release.run(if is_whole { &ON_DEMAND } else { &SOME_KEYS }, &|control| {
-        // The keys of an unfinished restore must not block the same command. An overwrite starts again instead, with a new backup.
-        let unfinished = control.checkpoint::<Checkpoint>().filter(|it| {
-            it.request == digest && it.result.is_none() && is_whole && overwrite == Overwrite::Never
-        });
-        let owner = job_name().unwrap_or_default();
-        if let Some(unfinished) = unfinished {
-            control.save(&Checkpoint {
-                owner: owner.clone(),
+        let mut fresh = Checkpoint {
+            owner: job_name().unwrap_or_default(),
+            request: digest.clone(),
+            ..Checkpoint::default()
+        };
+        let unfinished = control.checkpoint::<Checkpoint>().filter(|it| it.request == digest && it.is_unfinished() && is_whole);
+        match unfinished {
+            // The keys of an unfinished restore must not block the same command.
+            Some(unfinished) if overwrite == Overwrite::Never => control.save(&Checkpoint {
+                owner: fresh.owner.clone(),
                 ..unfinished
-            })?;
+            })?,
+            // An overwrite starts again, with a new backup. But `latest` would now be what the first attempt has left.
+            Some(unfinished) => {
+                control.log("an earlier run of this command did not finish, so the same data is restored again");
+                (fresh.backup, fresh.point, fresh.began) = (unfinished.backup, unfinished.point, unfinished.began);
+            }
+            None => {}
         }
         let mut request =
             Request::of_release(release, &wanted, overwrite, &place.access)?.with(arguments)?;
         request.backup_first = (!arguments.skip_backup).then_some(release);
-        request.run(
-            control,
-            Checkpoint {
-                owner,
-                request: digest.clone(),
-                ..Checkpoint::default()
-            },
-        )
+        request.run(control, fresh)
     })?;
     if is_whole {
         restore::conclude(&settings, &place.access)

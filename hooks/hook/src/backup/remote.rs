@@ -5,7 +5,7 @@ use midships_backup_redis::restore::Overwrite;
 use midships_engine::step::Problem;
 
 use super::arguments::{Backup, History, Origin, Record, Restore, Selection};
-use super::times;
+use super::{preview, times};
 use crate::input::arguments::Output;
 use crate::kubernetes::{connection, job_log, lookup};
 use crate::output::exit::Exit;
@@ -42,6 +42,7 @@ pub fn run(command: &Backup) -> Option<Result<Exit, Failure>> {
                 .collect()),
         ),
         Backup::Restore(restore) => (&restore.selection.place, "restore", restore_flags(restore)),
+        Backup::Sandbox => return None,
         Backup::Download {
             selection: Selection { place, .. },
             ..
@@ -56,7 +57,14 @@ pub fn run(command: &Backup) -> Option<Result<Exit, Failure>> {
     };
     let release = place.release.as_deref()?;
     Some(flags.and_then(|flags| {
-        connection::block_on(in_job(place.namespace.as_deref(), release, verb, flags)).flatten()
+        connection::block_on(in_job(
+            command,
+            place.namespace.as_deref(),
+            release,
+            verb,
+            flags,
+        ))
+        .flatten()
     }))
 }
 
@@ -106,6 +114,9 @@ fn restore_flags(restore: &Restore) -> Result<Vec<String>, Failure> {
         restore
             .skip_memory_check
             .then(|| "--skip-memory-check".to_owned()),
+        restore
+            .skip_failed_commands
+            .then(|| "--skip-failed-commands".to_owned()),
     ];
     Ok(flags
         .into_iter()
@@ -115,6 +126,7 @@ fn restore_flags(restore: &Restore) -> Result<Vec<String>, Failure> {
 }
 
 async fn in_job(
+    command: &Backup,
     namespace: Option<&str>,
     release: &str,
     verb: &str,
@@ -148,7 +160,10 @@ async fn in_job(
         _ => ("backup", "upgrade with backup.enabled=true"),
     };
     let cron_job = format!("{full_name}-{suffix}");
-    let job = if verb == "restore" {
+    let job = if let Backup::Restore(restore) = command {
+        if preview::is_needed(restore) {
+            preview::confirm_release(restore, &client, &full_name).await?;
+        }
         client
             .start_resumable_job(&cron_job, flags)
             .await?

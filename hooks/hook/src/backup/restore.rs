@@ -1,5 +1,7 @@
 //! `backup restore`: decides whether a restore is new, interrupted or finished.
 
+use std::sync::OnceLock;
+
 use midships_backup_redis::restore::{KEEP_DATA, Overwrite};
 use midships_engine::journal::{Record, hash};
 use midships_engine::step::Problem;
@@ -10,9 +12,9 @@ use midships_model::{backup as values, redis_restore};
 use serde_json::json;
 
 use super::job::{Release, Settings, note, succeeded};
-use super::restore_request::{Checkpoint, Request, directory};
+use super::restore_request::{Checkpoint, Request, directory, task_names};
 use super::subject::Subject;
-use super::{arguments as flags, gate, live_copy, receipt, running};
+use super::{arguments as flags, gate, live_copy, preview, receipt, running};
 use crate::input::arguments::Access;
 use crate::output::clock::Clock;
 use crate::output::failure::Failure;
@@ -20,12 +22,12 @@ use crate::output::log::told;
 
 const REPEAT: &str = "to restore it again, reinstall this release";
 const AT_INSTALL: Task = Task {
-    name: "restore_at_install",
+    name: task_names::AT_INSTALL,
     yields: false,
     log: note,
 };
 pub const ON_DEMAND: Task = Task {
-    name: "restore_backup",
+    name: task_names::ON_DEMAND,
     ..AT_INSTALL
 };
 
@@ -43,8 +45,7 @@ pub fn is_pending(settings: &Settings, journal: &Stored) -> Result<bool, Problem
 
 /// Whether a `redis-restore` release or `backup restore` has begun to write and has not finished.
 pub fn is_interrupted(journal: &Stored) -> bool {
-    let state = checkpoint(journal, &ON_DEMAND);
-    state.position.is_some() && state.result.is_none()
+    checkpoint(journal, &ON_DEMAND).is_unfinished()
 }
 
 /// The backups that interrupted restores need in order to resume.
@@ -60,14 +61,41 @@ pub fn backups_in_use(journal: &Stored) -> Vec<String> {
 pub fn run(arguments: &flags::Restore) -> Result<(), Failure> {
     let place = &arguments.selection.place;
     match place.desired.as_deref().map(Settings::read).transpose()? {
-        None => succeeded(ON_DEMAND.run_detached(&|control| {
-            Request::local(arguments)?.run(control, Checkpoint::default())
-        })),
+        None => local(arguments),
         Some(settings) if settings.file.chart() == redis_restore::CHART => {
             on_demand(&settings, &place.access)
         }
         Some(settings) => at_install(&settings, &place.access),
     }
+}
+
+/// Restores into servers that belong to no release.
+fn local(arguments: &flags::Restore) -> Result<(), Failure> {
+    if preview::is_needed(arguments) {
+        let (keys, quiet) = (
+            OnceLock::new(),
+            Task {
+                log: |_| (),
+                ..ON_DEMAND
+            },
+        );
+        // The restore itself reports a server that does not respond.
+        let _ = quiet.run_detached(&|control| {
+            let count = Request::local(arguments)?.target_keys(control)?;
+            keys.get_or_init(|| count);
+            Ok(String::new())
+        });
+        preview::confirm(
+            arguments,
+            &arguments.addresses.servers.join(", "),
+            keys.into_inner(),
+        )?;
+    }
+    succeeded(
+        ON_DEMAND.run_detached(&|control| {
+            Request::local(arguments)?.run(control, Checkpoint::default())
+        }),
+    )
 }
 
 /// Runs once per installation, whatever the values become later.

@@ -4,6 +4,7 @@ use std::sync::OnceLock;
 
 use midships_backup::catalog::Catalog;
 use midships_backup::codec::Identities;
+use midships_backup::continuous::{Archive, now, shown};
 use midships_backup::manifest::taken;
 use midships_backup::metadata::{self, Metadata};
 use midships_backup::source::Source;
@@ -13,13 +14,14 @@ use midships_backup_redis::continuous::Recording;
 use midships_backup_redis::continuous::point::{Moment, Point};
 use midships_backup_redis::live::Activity;
 use midships_backup_redis::restore::{Options, Overwrite, Position, Restore, Restored};
+use midships_engine::journal::Record;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 use midships_model::backup as values;
 use midships_model::redis_restore::LiveSource;
 use serde::{Deserialize, Serialize};
 
-use super::job::{LOCAL_PATIENCE, Release};
+use super::job::{LOCAL_PATIENCE, Release, expect_progress};
 use super::live_copy::{self, LiveCopy};
 use super::running;
 use super::subject::Subject;
@@ -27,6 +29,14 @@ use super::workshop::Tools;
 use super::{arguments as flags, receipt, storage, undo};
 use crate::families::redis;
 use crate::input::arguments::Access;
+
+/// The tasks that keep a [`Checkpoint`] in the target's journal.
+pub mod task_names {
+    pub const AT_INSTALL: &str = "restore_at_install";
+    pub const ON_DEMAND: &str = "restore_backup";
+    pub const SOME_KEYS: &str = "restore_keys";
+    pub(super) const ALL: [&str; 3] = [AT_INSTALL, ON_DEMAND, SOME_KEYS];
+}
 
 /// The state of a restore in the target's journal.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -51,6 +61,24 @@ pub struct Checkpoint {
     pub activity: Option<Activity>,
     /// The summary, once finished.
     pub result: Option<String>,
+    /// When it began to change the target and when it finished, in Unix microseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub began: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ended: Option<i64>,
+}
+
+impl Checkpoint {
+    /// Whether the restore has begun to write and has not finished.
+    pub fn is_unfinished(&self) -> bool {
+        self.position.is_some() && self.result.is_none()
+    }
+
+    /// Whether the target held only a part of the data at this time.
+    fn was_writing_at(&self, time: i64) -> bool {
+        self.began.is_none_or(|began| began <= time)
+            && (self.is_unfinished() || Some(time) < self.ended)
+    }
 }
 
 /// The directory of the source, relative to the prefix.
@@ -74,6 +102,9 @@ pub struct Request<'a> {
     /// The moment to restore instead of a backup.
     moment: Option<(Moment, Tools)>,
     pub skip_memory_check: bool,
+    skip_failed_commands: bool,
+    /// Whether the source is the target's own storage.
+    is_own: bool,
     /// The servers to copy instead of a backup. The store is then scratch space.
     pub live: Option<&'a LiveSource>,
     /// The release to back up before an overwrite.
@@ -96,6 +127,8 @@ impl<'a> Request<'a> {
                 LOCAL_PATIENCE,
             )?,
             store: storage::local(place, None)?,
+            skip_failed_commands: false,
+            is_own: false,
             skip_memory_check: false,
             live: None,
             backup_first: None,
@@ -121,6 +154,7 @@ impl<'a> Request<'a> {
             keys: Some(&arguments.keys),
             moment: arguments.moment()?.map(|moment| (moment, tools)),
             skip_memory_check: arguments.skip_memory_check,
+            skip_failed_commands: arguments.skip_failed_commands,
             ..self
         })
     }
@@ -141,6 +175,8 @@ impl<'a> Request<'a> {
             store: storage::mounted(&wanted.source)?.child(&directory(target, wanted)),
             backup: &wanted.backup,
             files: &wanted.files,
+            skip_failed_commands: false,
+            is_own: directory(target, wanted) == target.directory(),
             identities: storage::mounted_identities(&wanted.identity_secret_name)?,
             overwrite,
             keys: None,
@@ -150,6 +186,34 @@ impl<'a> Request<'a> {
             backup_first: None,
             revokes: None,
         })
+    }
+
+    /// The number of keys that a Redis target has now.
+    pub fn target_keys(&self, control: &Control) -> Result<u64, Problem> {
+        match &self.subject {
+            Subject::Redis(servers) => servers.keys(control),
+            Subject::Metadata(_) => Ok(0),
+        }
+    }
+
+    /// Resets the limits that killed restores have left raised, except those of the one that this run resumes.
+    fn reset_limits(&self, control: &Control, resumed: Option<&Position>) {
+        let Subject::Redis(servers) = &self.subject else {
+            return;
+        };
+        let checkpoints =
+            task_names::ALL.map(|task| Record::checkpoint::<Checkpoint>(control.journal(), task));
+        let unfinished = checkpoints
+            .into_iter()
+            .flatten()
+            .filter(Checkpoint::is_unfinished);
+        for position in unfinished
+            .filter_map(|it| it.position)
+            .filter(|it| Some(it) != resumed)
+        {
+            // A failure is logged, and must not prevent this restore.
+            let _ = position.reset_limits(control, servers);
+        }
     }
 
     /// Continues the saved checkpoint if it belongs to the same request as `fresh`.
@@ -164,19 +228,25 @@ impl<'a> Request<'a> {
         if state.location != fresh.location {
             (state.location, state.backup) = (fresh.location, None);
         }
+        if let Subject::Redis(_) = self.subject {
+            expect_progress(control);
+        }
+        self.reset_limits(control, state.position.as_ref());
         let summary = match (self.live, &self.moment, &self.subject) {
             (_, Some((moment, tools)), Subject::Redis(target)) => {
-                self.restore_moment(control, moment, tools, target, &mut state)?
+                self.restore_moment(control, moment, tools, target, &mut state)
             }
             (Some(live), _, Subject::Redis(target)) => {
-                self.copy_live(control, live, target, &mut state)?
+                self.copy_live(control, live, target, &mut state)
             }
-            _ => self.restore_stored(control, &mut state)?,
+            _ => self.restore_stored(control, &mut state),
         };
+        let summary = summary.inspect_err(|_| self.reset_limits(control, None))?;
         let undo = state.undo.as_ref().map(|advice| format!("; {advice}"));
         let result = format!("{summary}{}", undo.unwrap_or_default());
         control.save(&Checkpoint {
             result: Some(result.clone()),
+            ended: state.began.map(|_| now()),
             ..state
         })?;
         Ok(result)
@@ -185,7 +255,7 @@ impl<'a> Request<'a> {
     fn restore_stored(&self, control: &Control, state: &mut Checkpoint) -> Result<String, Problem> {
         let id = state.backup.as_deref().unwrap_or(self.backup);
         if id == "latest" && self.files.is_empty() {
-            Catalog::read(&self.store)?.check_latest()?;
+            check_latest_backup(&self.store)?;
         }
         let source = match self.files {
             [] => Source::backup(&self.store, id, self.identities.clone())?,
@@ -207,14 +277,25 @@ impl<'a> Request<'a> {
         target: &Servers,
         state: &mut Checkpoint,
     ) -> Result<String, Problem> {
-        let recording = Recording::read(&self.store, self.identities.clone())?;
+        let mut recording = Recording::read(&self.store, self.identities.clone())?;
         // The restore itself is recorded too, so a retry must not resolve `latest` again.
         let pinned = state
             .point
             .as_deref()
             .and_then(Point::parse)
             .map(Moment::Before);
-        let point = recording.resolve(control, pinned.as_ref().unwrap_or(moment))?;
+        let moment = pinned.as_ref().unwrap_or(moment);
+        match moment {
+            Moment::At(time) => recording = recording.caught_up(control, Some(*time))?,
+            Moment::Latest | Moment::BeforeDeletion(_) => {
+                recording = recording.caught_up(control, None)?
+            }
+            _ => {}
+        }
+        let point = recording.resolve(control, moment)?;
+        if *moment == Moment::Latest && self.is_own {
+            require_no_restore_at(control, point)?;
+        }
         state.point = Some(point.to_string());
         if self.overwrite == Overwrite::Never
             && self.keys.is_none_or(<[_]>::is_empty)
@@ -224,9 +305,16 @@ impl<'a> Request<'a> {
             let remedy = "restore into an empty release, restore only some keys with --keys, or discard its data with --overwrite everything";
             return Err(Problem::new("the target", "it is not empty", remedy));
         }
-        let replayed = recording.replay(control, point, tools.workshop())?;
+        let mut choices = tools.choices();
+        choices.skip_failed_commands = self.skip_failed_commands;
+        let replayed = recording.replay_with(control, point, tools.workshop(), choices)?;
         let summary = self.restore_keys(control, target, &replayed.source, state)?;
-        Ok(format!("restored the data of {}: {summary}", point.time()))
+        let skipped = replayed.skipped().map(|text| format!("; WARNING: {text}"));
+        Ok(format!(
+            "restored the data of {}: {summary}{}",
+            point.time(),
+            skipped.unwrap_or_default()
+        ))
     }
 
     fn copy_live(
@@ -271,6 +359,7 @@ impl<'a> Request<'a> {
         state: &mut Checkpoint,
     ) -> Result<String, Problem> {
         let (resumed, advice, revoked) = (state.position.take(), OnceLock::new(), OnceLock::new());
+        let began = state.began.map_or_else(OnceLock::new, OnceLock::from);
         let undo = || advice.get().cloned().or_else(|| state.undo.clone());
         let save = |position: &Position| {
             revoked
@@ -279,6 +368,7 @@ impl<'a> Request<'a> {
             control.save(&Checkpoint {
                 position: Some(position.clone()),
                 undo: undo(),
+                began: Some(*began.get_or_init(now)),
                 ..state.clone()
             })
         };
@@ -303,7 +393,7 @@ impl<'a> Request<'a> {
             save: &save,
         }
         .run_with(resumed, options);
-        state.undo = undo();
+        (state.undo, state.began) = (undo(), began.get().copied());
         let report = result.map_err(|mut problem| {
             problem
                 .remedy
@@ -323,14 +413,48 @@ impl<'a> Request<'a> {
             }
             _ => format!("{keys} matching keys"),
         };
-        Ok(match self.moment {
-            Some(_) => what,
-            None => format!(
-                "{what}; {expired} keys had expired; {}",
-                taken(report.created)
-            ),
-        })
+        let mut parts = vec![what, format!("{expired} keys had expired")];
+        if let evicted @ 1.. = report.evicted() {
+            parts.push(format!(
+                "the target is full, and has since evicted {evicted} keys"
+            ));
+        }
+        if self.moment.is_none() {
+            parts.push(taken(report.created));
+        }
+        Ok(parts.join("; "))
     }
+}
+
+/// Checks that the newest backup is worth restoring, also in the light of a recording.
+pub fn check_latest_backup(store: &Store) -> Result<(), Problem> {
+    // Credentials that are limited to the release's own directory must keep working.
+    let timeline = Archive::beside(store).and_then(|archive| archive.timeline());
+    timeline
+        .unwrap_or_default()
+        .check_latest_backup(&Catalog::read(store)?)
+}
+
+/// Refuses the end of a window that shows a half-restored release.
+fn require_no_restore_at(control: &Control, point: Point) -> Result<(), Problem> {
+    let last = Record::checkpoint::<Checkpoint>(control.journal(), task_names::ON_DEMAND);
+    let Some(last) = last.filter(|it| it.was_writing_at(point.microsecond())) else {
+        return Ok(());
+    };
+    let before = last
+        .began
+        .map(|time| format!(", such as one before {}", shown(time)));
+    Err(Problem::new(
+        "--to latest",
+        format!(
+            "the newest window ends at {}, during an unfinished restore",
+            point.time()
+        ),
+        format!(
+            "name a time{}, or a window or a backup from `backup list`",
+            before.unwrap_or_default()
+        ),
+    ))
 }
 
 fn import(
@@ -355,4 +479,33 @@ fn import(
     })?;
     control.permit()?;
     Ok(format!("{}; {age}", family.import(&documents)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_time_of_the_writes_shows_a_half_restored_release() {
+        let unfinished = Checkpoint {
+            position: Some(Position::default()),
+            began: Some(10),
+            ..Checkpoint::default()
+        };
+        let finished = Checkpoint {
+            result: Some(String::new()),
+            ended: Some(20),
+            ..unfinished.clone()
+        };
+        let of_older_version = Checkpoint {
+            began: None,
+            ended: None,
+            ..finished.clone()
+        };
+        let damaged =
+            |checkpoint: &Checkpoint| [5, 15, 25].map(|time| checkpoint.was_writing_at(time));
+        assert_eq!(damaged(&unfinished), [false, true, true]);
+        assert_eq!(damaged(&finished), [false, true, false]);
+        assert_eq!(damaged(&of_older_version), [false; 3]);
+    }
 }

@@ -99,14 +99,17 @@ fn run_job(control: &Control, target: &Release) -> Result<String, Problem> {
                 log,
                 exit_code: Some(code),
             } => {
-                let reason = log
-                    .lines()
-                    .rfind(|line| line.contains("Refused"))
-                    .unwrap_or("see its log");
+                let reason = || {
+                    let refusal = log
+                        .lines()
+                        .rfind(|line| line.contains("Refused"))
+                        .map(str::to_owned);
+                    refusal.or_else(|| target.out_of_memory(&job))
+                };
                 return created_id(&log)
                     .filter(|_| code == 0)
                     .map(str::to_owned)
-                    .ok_or_else(|| failed(reason));
+                    .ok_or_else(|| failed(reason().as_deref().unwrap_or("see its log")));
             }
             Run::Pending(why) if began.elapsed() > START_TIMEOUT => return Err(failed(&why)),
             Run::Lost => return Err(failed("it was deleted, evicted or timed out")),

@@ -2,19 +2,51 @@
 
 use std::path::{Path, PathBuf};
 
-use midships_backup_redis::continuous::replay::Workshop;
+use midships_backup_redis::continuous::replay::{Choices, Workshop};
 use midships_backup_redis::drill::Release;
+use midships_backup_redis::sandbox;
 use midships_engine::step::Problem;
 use serde_json::Value;
+use tokio::signal::unix::{SignalKind, signal};
 
 use super::arguments::Place;
 use super::job::{Settings, mismatch};
 use super::storage;
 use crate::input::desired::File;
+use crate::kubernetes::connection;
+use crate::output::failure::Failure;
 
 // The mount points in the template redis/templates/backup.yaml.
 const SERVER_CONFIGURATION: &str = "/backup/server/redis.conf";
 const SCRATCH: &str = "/tmp";
+const SANDBOX: &str = "/backup/sandbox";
+const SOCKET: &str = "/backup/sandbox/socket";
+
+fn installed_program() -> &'static Path {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let has_redis =
+        std::env::split_paths(&path).any(|directory| directory.join("redis-server").exists());
+    Path::new(if has_redis {
+        "redis-server"
+    } else {
+        "valkey-server"
+    })
+}
+
+/// `backup sandbox`: the process of the replay Job's container that has no credentials.
+pub fn serve_sandbox() -> Result<(), Failure> {
+    let (failed, failure) = tokio::sync::oneshot::channel();
+    std::thread::spawn(move || failed.send(sandbox::serve(Path::new(SOCKET), installed_program())));
+    let served = connection::block_on(async {
+        // The first process of a container ignores a signal that it does not handle.
+        let mut terminate = signal(SignalKind::terminate())?;
+        tokio::select! {
+            _ = terminate.recv() => Ok(()),
+            served = failure => served.unwrap_or(Ok(())),
+        }
+    });
+    served?.map_err(|error| Failure::Crash(format!("{SOCKET}: {error}")))
+}
 
 /// The owner of a [`Workshop`]'s parts.
 pub struct Tools {
@@ -26,16 +58,7 @@ pub struct Tools {
 
 impl Tools {
     pub fn of(place: &Place, program: Option<&Path>) -> Result<Self, Problem> {
-        let path = std::env::var_os("PATH").unwrap_or_default();
-        let has_redis =
-            std::env::split_paths(&path).any(|directory| directory.join("redis-server").exists());
-        let program = program
-            .unwrap_or(Path::new(if has_redis {
-                "redis-server"
-            } else {
-                "valkey-server"
-            }))
-            .to_owned();
+        let program = program.unwrap_or_else(|| installed_program()).to_owned();
         let Some(desired) = &place.desired else {
             return Ok(Self {
                 program,
@@ -52,6 +75,14 @@ impl Tools {
             scratch: SCRATCH.into(),
             release: configuration.map(|text| (text, shards.unwrap_or(1))),
         })
+    }
+
+    /// A Job uses the sandbox if its chart provides one.
+    pub fn choices(&self) -> Choices<'static> {
+        let mut choices = Choices::default();
+        choices.sandbox =
+            (self.release.is_some() && Path::new(SANDBOX).exists()).then_some(Path::new(SOCKET));
+        choices
     }
 
     pub fn workshop(&self) -> Workshop<'_> {

@@ -1,13 +1,17 @@
 //! The commands that start one of a release's own Jobs and print its log.
 
 use clap::Subcommand;
+use midships_engine::step::Problem;
+use midships_questions_releases::Place;
 use midships_questions_releases::actions::{Action, start, start_rebuild};
 
 use crate::input::arguments::Named;
+use crate::input::confirmation::{self, Confirmation};
 use crate::kubernetes::job_log;
 use crate::kubernetes::lookup::with_release;
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
+use crate::output::failure::Failure;
 use crate::output::log;
 
 #[derive(Debug, Subcommand)]
@@ -41,6 +45,8 @@ pub enum Request {
         /// Continue although the pods may hold data that no other pod has. Without it, the refusal names that data
         #[arg(long)]
         accept_data_loss: bool,
+        #[command(flatten)]
+        confirmation: Confirmation,
     },
 }
 
@@ -67,15 +73,45 @@ pub fn run(request: &Request) -> Exit {
     with_release(
         named.namespace.as_deref(),
         &named.release,
-        async |person, place| match start(person, place).await {
-            Ok(job) => Ok(job_log::follow(&person.0, &job)
-                .await
-                .unwrap_or_else(|failure| failure.conclude(Clock::start(), None))),
-            Err(refusal) if refusal.status < 500 => {
-                log::complain(&format!("Refused: {refusal}"));
-                Ok(Exit::Refused)
+        async |person, place| {
+            if let Err(problem) = confirm(request, place) {
+                return Ok(Failure::Refused(problem).conclude(Clock::start(), None));
             }
-            Err(refusal) => Err(refusal),
+            match start(person, place).await {
+                Ok(job) => Ok(job_log::follow(&person.0, &job)
+                    .await
+                    .unwrap_or_else(|failure| failure.conclude(Clock::start(), None))),
+                Err(refusal) if refusal.status < 500 => {
+                    log::complain(&format!("Refused: {refusal}"));
+                    Ok(Exit::Refused)
+                }
+                Err(refusal) => Err(refusal),
+            }
         },
     )
+}
+
+fn confirm(request: &Request, place: &Place) -> Result<(), Problem> {
+    let Request::Rebuild {
+        pod,
+        accept_data_loss,
+        confirmation,
+        ..
+    } = request
+    else {
+        return Ok(());
+    };
+    if !confirmation.is_needed() {
+        return Ok(());
+    }
+    let loss = if *accept_data_loss {
+        "Data that no other pod has is LOST."
+    } else {
+        "The Job refuses to discard data that no other pod has."
+    };
+    confirmation::ask(&format!(
+        "This deletes the PVC of pod {} of {}, and refills a new one from the pod's peers.\n{loss}",
+        pod.join(", "),
+        confirmation::release(&place.full_name, &place.namespace)
+    ))
 }

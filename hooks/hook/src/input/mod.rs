@@ -2,6 +2,7 @@
 
 pub mod arguments;
 pub mod certificates;
+pub mod confirmation;
 pub mod desired;
 pub mod expiry;
 pub mod late_secrets;

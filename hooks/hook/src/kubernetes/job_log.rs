@@ -2,23 +2,71 @@
 
 use std::time::Duration;
 
-use midships_client_kubernetes::Client;
 use midships_client_kubernetes::job::manual::Run;
+use midships_client_kubernetes::{Client, Selection};
+use tokio::signal::unix::{SignalKind, signal};
 
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
 
-/// Follows a Job until it ends.
+/// Follows a Job until it ends. If this command ends first, it says that the Job continues.
 pub async fn follow(client: &Client, job: &str) -> Result<Exit, Failure> {
+    let listen = |kind| {
+        signal(kind)
+            .map_err(|error| Failure::Crash(format!("unable to listen for signals: {error}")))
+    };
+    let (mut interrupt, mut terminate) = (
+        listen(SignalKind::interrupt())?,
+        listen(SignalKind::terminate())?,
+    );
     log::complain(&format!("started Job {job}"));
+    let kind = tokio::select! {
+        ended = relay(client, job) => return ended,
+        _ = interrupt.recv() => SignalKind::interrupt(),
+        _ = terminate.recv() => SignalKind::terminate(),
+    };
+    log::complain(&format!(
+        "\n{}",
+        continues(job, client.namespace(), &Selection::current())
+    ));
+    // Shells report this code for a process that the signal has killed.
+    std::process::exit(128 + kind.as_raw_value())
+}
+
+fn continues(job: &str, namespace: &str, selection: &Selection) -> String {
+    let quoted = |text: &str| format!("'{}'", text.replace('\'', r"'\''"));
+    let flags = [
+        Some(format!("-n {namespace}")),
+        selection
+            .context
+            .as_deref()
+            .map(|name| format!("--context {}", quoted(name))),
+        selection
+            .kubeconfig
+            .as_deref()
+            .map(|path| format!("--kubeconfig {}", quoted(&path.to_string_lossy()))),
+    ];
+    let flags = flags.into_iter().flatten().collect::<Vec<_>>().join(" ");
+    format!(
+        "Job {job} continues in the cluster.\n  \
+         To follow it: kubectl logs -f job/{job} -c hook {flags}\n  \
+         To stop it:   kubectl delete job {job} {flags}\n\
+         Stopping it does not undo what it has already changed."
+    )
+}
+
+async fn relay(client: &Client, job: &str) -> Result<Exit, Failure> {
     let (mut printed, mut reason, mut errors) = (String::new(), String::new(), 0);
     loop {
         tokio::time::sleep(Duration::from_secs(1)).await;
         let run = client.job_run(job).await;
         errors = if run.is_ok() { 0 } else { errors + 1 };
         match run {
-            Err(error) if errors > 10 => return Err(error.into()),
+            Err(error) if errors > 10 => {
+                log::complain(&continues(job, client.namespace(), &Selection::current()));
+                return Err(error.into());
+            }
             Ok(Run::Lost) => {
                 return Err(Failure::Crash(format!(
                     "Job {job} was deleted, evicted or timed out"
@@ -49,11 +97,34 @@ pub async fn follow(client: &Client, job: &str) -> Result<Exit, Failure> {
                 {
                     return Ok(exit);
                 }
+                if exit_code.is_some()
+                    && let Ok(Some(why)) = client.job_out_of_memory(job).await
+                    && why != reason
+                {
+                    log::complain(&format!("Job {job}: {why}"));
+                    reason = why;
+                }
                 if exit_code.is_some() && !client.job_unfinished(job).await? {
                     return Ok(Exit::Crash);
                 }
             }
             Ok(Run::Pending(_)) | Err(_) => {}
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_command_that_stops_a_job_addresses_the_same_cluster() {
+        let mut selection = Selection::default();
+        selection.context = Some("east's".to_owned());
+        let text = continues("r-replay-x", "shop", &selection);
+        assert!(
+            text.contains(r"kubectl delete job r-replay-x -n shop --context 'east'\''s'"),
+            "{text}"
+        );
     }
 }

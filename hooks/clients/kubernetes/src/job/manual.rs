@@ -183,10 +183,55 @@ impl Client {
             Run::Lost
         })
     }
+
+    /// Says that a Job's pod was killed for exceeding its memory limit, if one was. Such a process cannot log that itself.
+    ///
+    /// # Errors
+    /// When a request fails.
+    pub async fn job_out_of_memory(&self, job: &str) -> Result<Option<String>> {
+        let api: Api<Pod> = Api::namespaced(self.api.clone(), &self.namespace);
+        let selector = ListParams::default().labels(&format!("job-name={job}"));
+        let pods = self.bounded("Pods".to_owned(), api.list(&selector)).await?;
+        Ok(pods.items.iter().find_map(out_of_memory))
+    }
 }
 
 const CONTAINER: &str = "hook";
 const COPY_CONTAINER: &str = "copy";
+
+fn out_of_memory(pod: &Pod) -> Option<String> {
+    let mut statuses = pod.status.as_ref()?.container_statuses.iter().flatten();
+    let ended = statuses
+        .find(|it| it.name == CONTAINER)?
+        .state
+        .as_ref()?
+        .terminated
+        .as_ref()?;
+    let limit = || {
+        let container = pod
+            .spec
+            .as_ref()?
+            .containers
+            .iter()
+            .find(|it| it.name == CONTAINER)?;
+        Some(format!(
+            " at its limit of {}",
+            container
+                .resources
+                .as_ref()?
+                .limits
+                .as_ref()?
+                .get("memory")?
+                .0
+        ))
+    };
+    (ended.reason.as_deref() == Some("OOMKilled")).then(|| {
+        format!(
+            "it ran out of memory (OOMKilled){}; raise hook.resources.limits.memory",
+            limit().unwrap_or_default()
+        )
+    })
+}
 
 fn without_retries(job: &mut JobSpec) -> &mut PodSpec {
     (job.backoff_limit, job.pod_failure_policy) = (Some(0), None);
@@ -239,4 +284,28 @@ fn place_beside(pod: &mut PodSpec, parent: PodSpec, argument: &str) {
 
 fn condition(status: PodStatus) -> Option<String> {
     status.conditions?.into_iter().find_map(|it| it.message)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_an_oom_kill_is_blamed_on_memory() {
+        let ended_by = |reason| {
+            let pod = json!({
+                "spec": {"containers": [{"name": "hook", "resources": {"limits": {"memory": "128Mi"}}}]},
+                "status": {"containerStatuses": [{"name": "hook", "state": {"terminated": {"exitCode": 137, "reason": reason}}}]}
+            });
+            out_of_memory(&serde_json::from_value(pod).unwrap())
+        };
+        assert!(
+            ended_by("OOMKilled")
+                .unwrap()
+                .contains("(OOMKilled) at its limit of 128Mi")
+        );
+        assert_eq!(ended_by("Error"), None);
+    }
 }

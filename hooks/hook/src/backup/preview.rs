@@ -1,0 +1,106 @@
+//! What a person is shown before `backup restore` overwrites data.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+use midships_backup_redis::continuous::point::Moment;
+use midships_client_kubernetes::Client;
+use midships_engine::step::Problem;
+use midships_questions_releases::{Place, families};
+
+use super::arguments::{Overwrite, Restore};
+use crate::input::confirmation;
+use crate::kubernetes::lookup::Person;
+
+const QUERY_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// Whether a person has to agree to this restore.
+pub fn is_needed(restore: &Restore) -> bool {
+    !matches!(restore.overwrite, Overwrite::Never) && restore.confirmation.is_needed()
+}
+
+/// Asks about a restore into a release.
+pub async fn confirm_release(
+    restore: &Restore,
+    client: &Client,
+    full_name: &str,
+) -> Result<(), Problem> {
+    let place = Place {
+        namespace: client.namespace().to_owned(),
+        full_name: full_name.to_owned(),
+    };
+    let keys = tokio::time::timeout(QUERY_TIMEOUT, Box::pin(count_keys(client, &place))).await;
+    confirm(
+        restore,
+        &confirmation::release(full_name, &place.namespace),
+        keys.ok().flatten(),
+    )
+}
+
+/// Asks about a restore into `target`, which now has this many keys.
+pub fn confirm(restore: &Restore, target: &str, keys: Option<u64>) -> Result<(), Problem> {
+    confirmation::ask(&text(restore, target, keys)?)
+}
+
+/// `None` if the caller may not query the servers, or a master does not respond.
+async fn count_keys(client: &Client, place: &Place) -> Option<u64> {
+    let (family, access) = families::access(&Person(client.clone()), place)
+        .await
+        .ok()?;
+    let topology = (family.topology)(&access).await.ok()?.json;
+    let masters = topology["servers"]
+        .as_array()?
+        .iter()
+        .filter(|it| it["part"] == "master");
+    masters
+        .map(|it| it["keys"].as_u64())
+        .reduce(|sum, keys| Some(sum? + keys?))?
+}
+
+fn text(restore: &Restore, target: &str, keys: Option<u64>) -> Result<String, Problem> {
+    let source = match (restore.moment()?, restore.selection.backup.as_str()) {
+        (Some(Moment::At(time)), _) => {
+            let age =
+                jiff::SignedDuration::from_secs(Timestamp::now().duration_since(time).as_secs());
+            format!("the data of {time} ({age:#} ago)")
+        }
+        (Some(Moment::Before(point)), _) => {
+            format!("the data just before the event at {}", point.time())
+        }
+        (Some(Moment::BeforeDeletion(_)), _) => {
+            "the data just before the last deletion of a matching key".to_owned()
+        }
+        (Some(Moment::EndOf(window)), _) => format!("the end of window {window}"),
+        (Some(_), _) => "the end of the newest window".to_owned(),
+        (None, _) if !restore.file.is_empty() => restore.file.join(", "),
+        (None, "latest") => "the newest backup".to_owned(),
+        (None, id) => format!("backup {id}"),
+    };
+    let origin = restore
+        .origin
+        .from
+        .as_ref()
+        .map(|release| format!(", from {release}"));
+    let replaced = match (restore.overwrite, &restore.keys[..]) {
+        (Overwrite::Everything, _) => {
+            "ALL keys and functions; those that the source lacks are deleted".to_owned()
+        }
+        (_, []) => "every key and function that the source has".to_owned(),
+        (_, patterns) => format!(
+            "the keys that match {}, if the source has them",
+            patterns.join(" or ")
+        ),
+    };
+    let undo = if restore.skip_backup || restore.selection.place.release.is_none() {
+        "NOT possible, because no backup is taken first"
+    } else {
+        "possible, because the target is backed up first"
+    };
+    let count = keys.map_or("number of keys unknown".to_owned(), |keys| {
+        format!("{keys} keys now")
+    });
+    Ok(format!(
+        "Target:   {target} ({count})\nSource:   {source}{}\nReplaces: {replaced}\nUndo:     {undo}",
+        origin.unwrap_or_default()
+    ))
+}

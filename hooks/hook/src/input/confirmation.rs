@@ -1,0 +1,51 @@
+//! Asks a person before a command deletes data. A script is never asked.
+
+use std::io::{self, IsTerminal, Write};
+
+use clap::Args;
+use midships_client_kubernetes::Selection;
+use midships_engine::step::Problem;
+
+/// The flag that skips the question.
+#[derive(Args, Debug)]
+pub struct Confirmation {
+    /// Do not ask before data is deleted. Without a terminal, the command never asks
+    #[arg(long, short)]
+    yes: bool,
+}
+
+impl Confirmation {
+    /// Whether a person has to agree. A script that was started from a terminal usually captures some of the output.
+    pub fn is_needed(&self) -> bool {
+        !self.yes
+            && io::stdin().is_terminal()
+            && io::stdout().is_terminal()
+            && io::stderr().is_terminal()
+    }
+}
+
+/// Shows what is about to happen, and waits for the response.
+pub fn ask(preview: &str) -> Result<(), Problem> {
+    let mut response = String::new();
+    let asked = write!(io::stderr(), "{preview}\nContinue? [y/N] ")
+        .and_then(|()| io::stdin().read_line(&mut response));
+    if asked.is_ok() && matches!(response.trim().to_lowercase().as_str(), "y" | "yes") {
+        return Ok(());
+    }
+    Err(Problem::new(
+        "the command",
+        "it was not confirmed, and nothing was changed",
+        "enter y to continue, or pass --yes",
+    ))
+}
+
+/// Names a release for a preview.
+pub fn release(full_name: &str, namespace: &str) -> String {
+    let context = Selection::current()
+        .context
+        .map(|name| format!(" of context {name}"));
+    format!(
+        "{full_name} in namespace {namespace}{}",
+        context.unwrap_or_default()
+    )
+}
