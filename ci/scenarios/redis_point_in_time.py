@@ -1,4 +1,4 @@
-"""Point-in-time recovery of a Redis Cluster that is recorded under writes."""
+"""Point-in-time recovery: a Redis Cluster that is recorded under writes, the restore command, and the replay of each version."""
 
 from __future__ import annotations
 
@@ -6,6 +6,8 @@ import json
 import math
 import time
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 from .bed import command_result, program
@@ -14,11 +16,14 @@ from .object_store import ObjectStore, backup_command
 from .redis_backup import check_restored, contents, directory, installed
 from .redis_load import RedisLoad
 from .redis_release import CLUSTER, STANDALONE, RedisRelease
+from .thorough import ends_well
 from .trial import Trial, scenario, until
 
 VERSION = "Redis 8.8"
+REPLAYED_SERVERS = ["redis-server=7.4", "redis-server=8.8", "valkey-server=9.1"]
 REFUSED, USAGE = 10, 64
 TARGET_LOSS_SECONDS = 10
+DEFAULT_BACKLOG = 1 << 20
 # Replicas reject the command.
 FLUSH = 'for host; do sh /scripts/cli.sh -h "$host" FLUSHALL || true; done'
 CLOCK = 'while sh /scripts/cli.sh SET clock "$(date +%s.%N)"; do sleep 0.05; done'
@@ -57,7 +62,7 @@ def point_in_time(trial: Trial) -> None:
         # Leaving a namespace would stop the store.
         with trial.bed.lane().namespace("accept-redis-recorded") as first:
             store.share(first)
-            values = {"backup": {**backup, "drill": {"enabled": True}}, "tuning": {"configuration": {"repl-backlog-size": "16mb"}}}
+            values = {"backup": {**backup, "drill": {"enabled": True}}}
             release = installed(trial, first, "orders", CLUSTER, VERSION, values)
             record_through_faults(release, store)
             expected = recover_from_mistakes(release)
@@ -73,6 +78,18 @@ def point_in_time(trial: Trial) -> None:
         check_restored(target, expected, 0, "the deleted namespace")
 
 
+@scenario("redis-replay-versions", alone=True, needs_program="micromamba")
+def replay_versions(trial: Trial) -> None:
+    """On loopback, every write command of Redis 7.4, Redis 8.8 and Valkey 9.1 restores to what the server held."""
+    tests = ["cargo", "test", "--locked", "-p", "midships-backup-redis", "--test=servers", "--", "--ignored", "continuous::"]
+    for package in REPLAYED_SERVERS:
+        trial.note(package)
+        with TemporaryDirectory() as directory:
+            prefix = Path(directory) / "server"
+            ends_well(trial, "micromamba", "create", "-y", "-q", "-p", prefix, "-c", "conda-forge", package)
+            ends_well(trial, "env", f"MIDSHIPS_REDIS_SERVER={prefix / 'bin' / package.partition('=')[0]}", *tests)
+
+
 def record_through_faults(release: RedisRelease, store: ObjectStore) -> None:
     """Only the scale-out leaves a gap."""
     trial, api, before = release.trial, release.bed.api, lives(release.pods("server"))
@@ -80,6 +97,9 @@ def record_through_faults(release: RedisRelease, store: ObjectStore) -> None:
     trial.equal(lives(release.pods("server")), before, "UID and restarts of each server")
     load = RedisLoad(trial, release.target(), rate=500, keys=2_000)
     until("the first window", lambda: "recoverable" in status(release), 180)
+
+    backlogs = [int(release.information(pod, "replication")["repl_backlog_size"]) for pod in release.pod_names()]
+    trial.check(min(backlogs) > DEFAULT_BACKLOG, f"the recorder has not enlarged every backlog: {backlogs}")
 
     replica = next(pod for pod in release.pod_names() if release.information(pod, "replication")["role"] == "slave")
     release.cli(replica, "CLUSTER", "FAILOVER")

@@ -29,6 +29,7 @@ class Scenario:
     last: bool  # judges what the others have left behind
     needs_variable: str  # of the environment: names what nobody can make here
     product: str  # whose servers it keeps busy; unless told, the first word of its name
+    needs_program: str = ""  # on the PATH
 
 
 @dataclass
@@ -66,13 +67,21 @@ class Trial:
 
 
 def scenario(
-    name: str, *, needs_power: bool = False, alone: bool = False, last: bool = False, needs_variable: str = "", product: str = ""
+    name: str,
+    *,
+    needs_power: bool = False,
+    alone: bool = False,
+    last: bool = False,
+    needs_variable: str = "",
+    needs_program: str = "",
+    product: str = "",
 ) -> Callable:
     """Puts a function into the table of scenarios; the first line of its description is the summary."""
 
     def add(run: Callable[[Trial], None]) -> Callable[[Trial], None]:
         summary = (run.__doc__ or "").strip().splitlines()[0]
-        TABLE[name] = Scenario(name, summary, run, needs_power, alone or last, last, needs_variable, product or name.partition("-")[0])
+        family = product or name.partition("-")[0]
+        TABLE[name] = Scenario(name, summary, run, needs_power, alone or last, last, needs_variable, family, needs_program)
         return run
 
     return add

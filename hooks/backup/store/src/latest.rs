@@ -30,7 +30,7 @@ pub(crate) struct State {
     pub time: i64,
     pub items: Option<u64>,
     /// Why it is known to be damaged.
-    pub flaw: Option<String>,
+    pub flaw: Option<&'static str>,
     /// Whether it holds data that a restore was meant to replace. Its size then says nothing about the release.
     pub is_replaced: bool,
 }
@@ -47,7 +47,7 @@ impl From<&Manifest> for State {
             id: backup.id.clone(),
             time: time_of(&backup.id).map_or(0, jiff::Timestamp::as_microsecond),
             items: backup.items(),
-            flaw: flaw.map(str::to_owned),
+            flaw,
             is_replaced: backup.trigger == BEFORE_RESTORE,
         }
     }
@@ -89,15 +89,11 @@ impl State {
             };
             is_earlier && !other.is_replaced && self.items.is_some_and(has_more)
         };
-        if let Some(flaw) = &self.flaw {
-            let remedy = match self.kind {
-                Kind::Backup => "name a backup ID instead of latest, or a recorded time".to_owned(),
-                Kind::Window => format!(
-                    "find the moment with `backup history` and name it instead of latest, or accept the end of the window with {}",
-                    self.flag()
-                ),
-            };
-            return refuse(flaw, remedy);
+        if let Some(flaw) = self.flaw {
+            return refuse(
+                flaw,
+                "name a backup ID instead of latest, or a recorded time".to_owned(),
+            );
         }
         let Some(older) = others.find(is_far_larger) else {
             return Ok(());

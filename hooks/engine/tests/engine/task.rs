@@ -105,7 +105,7 @@ fn a_task_without_progress_is_abandoned_and_gets_no_more_permits() {
     let ground = ground();
     let outcome = COPY.run(&mut SimulatedWorld::new(&ground, "a"), "a", &|control| {
         control.expect_progress(Duration::from_millis(500), |_| {
-            IS_ABANDONED.store(true, Ordering::Relaxed)
+            IS_ABANDONED.store(true, Ordering::Relaxed);
         });
         // A wait that reports itself is no stall.
         (0..12).try_for_each(|_| control.pause(Duration::from_millis(100)))?;

@@ -288,7 +288,7 @@ impl<'a> Request<'a> {
         match moment {
             Moment::At(time) => recording = recording.caught_up(control, Some(*time))?,
             Moment::Latest | Moment::BeforeDeletion(_) => {
-                recording = recording.caught_up(control, None)?
+                recording = recording.caught_up(control, None)?;
             }
             _ => {}
         }

@@ -4,7 +4,7 @@
 pub(super) mod tests;
 
 /// How many of a command's first words stay available, and how much of each. Options come before values.
-const HEAD_WORDS: usize = 32;
+pub(super) const HEAD_WORDS: usize = 32;
 const HEAD_WORD_BYTES: usize = 64;
 /// How much of the latest word is available. No longer key fits into a command-line argument.
 pub(super) const MAX_WORD: usize = 128 << 10;

@@ -152,7 +152,13 @@ impl Replay<'_> {
             output: &mut self.value,
             room: LARGE + Payload::OVERHEAD,
         };
-        if !self.target.format.restores(reader.format(), key.kind) {
+        if self.target.format.restores(reader.format(), key.kind) {
+            let value = payload(reader, key, footer, &mut output).map_err(failed)?;
+            // The type precedes the value, and the decoder stops before the footer.
+            if value.is_empty || file.has_no_fields_left(reader, key, &value, &self.value[1..]) {
+                return Ok(());
+            }
+        } else {
             reader.value(Some(&mut output)).map_err(failed)?;
             let Some(new) = reader
                 .convert(key.kind, &self.value, file.conversion, now())
@@ -162,12 +168,6 @@ impl Replay<'_> {
             };
             self.value = frame(self.target.format, new.kind, &new.value)
                 .map_err(|error| failed(error.into()))?;
-        } else {
-            let value = payload(reader, key, footer, &mut output).map_err(failed)?;
-            // The type precedes the value, and the decoder stops before the footer.
-            if value.is_empty || file.has_no_fields_left(reader, key, &value, &self.value[1..]) {
-                return Ok(());
-            }
         }
         pipeline.restore(reader.name(), key, self.value.len() as u64, |output| {
             output

@@ -219,7 +219,7 @@ fn a_cache_that_turns_out_too_small_fails_the_restore_and_keeps_its_limit() {
     for keys in [1_100, 3_000] {
         origin.run(&format!("DEBUG POPULATE {keys} key 10000"));
         let result = restore_with(&backup_of(&origin), &target, Everything, |options| {
-            options.skip_memory_check = true
+            options.skip_memory_check = true;
         });
         assert!(
             result.unwrap_err().why.contains("not enough memory"),

@@ -13,21 +13,23 @@ const PEAK_FACTOR: u64 = 10;
 
 impl Chain {
     fn end(&self) -> State {
-        let keys = self.head.keys;
-        // Version 0.3.0 did not record the peak.
-        let counts = self.bases.iter().filter_map(|base| base.manifest.items());
-        let peak = counts.chain(self.head.peak.map(|(_, keys)| keys)).max();
-        let flaw = peak
-            .filter(|peak| keys.saturating_mul(PEAK_FACTOR) < *peak)
-            .map(|peak| format!("ends with only {keys} of the {peak} keys that it had"));
         State {
             kind: Kind::Window,
             id: self.id.clone(),
             time: self.head.through,
-            items: Some(keys),
-            flaw,
+            items: Some(self.head.keys),
+            flaw: None,
             is_replaced: false,
         }
+    }
+
+    /// The most keys that it has seen. Version 0.3.0 did not record the peak, so the bases count too.
+    fn peak(&self) -> u64 {
+        let counts = self.bases.iter().filter_map(|base| base.manifest.items());
+        counts
+            .chain(self.head.peak.map(|(_, keys)| keys))
+            .max()
+            .unwrap_or(0)
     }
 }
 
@@ -57,7 +59,26 @@ impl Timeline {
         let catalog = Catalog::read(release).ok();
         let others = self.ends().chain(catalog.iter().flat_map(Catalog::states));
         newest.end().check_as_latest(release, others)?;
-        Ok(Some(newest))
+        let (keys, fullest) = (
+            newest.head.keys,
+            self.windows()
+                .map(|(chain, _)| (chain.peak(), &chain.id))
+                .max(),
+        );
+        match fullest.filter(|(peak, _)| keys.saturating_mul(PEAK_FACTOR) < *peak) {
+            None => Ok(Some(newest)),
+            Some((peak, id)) => Err(Problem::new(
+                release,
+                format!(
+                    "the newest window, {}, ends with only {keys} of the {peak} keys that window {id} had",
+                    newest.id
+                ),
+                format!(
+                    "find the moment with `backup history` and name it instead of latest, or accept the end with --to {}",
+                    newest.id
+                ),
+            )),
+        }
     }
 
     /// Like [`Catalog::check_latest`], but also compares the newest backup with the windows that ended before it.

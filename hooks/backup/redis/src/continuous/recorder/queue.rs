@@ -120,6 +120,18 @@ impl<'a> Queue<'a> {
         }
     }
 
+    /// Passes the open segment on if it is large, so that a burst is uploaded before the buffer fills up.
+    pub fn seal_if_full(&self) {
+        if self
+            .state()
+            .open
+            .as_ref()
+            .is_some_and(|open| open.bytes() >= FULL_SEGMENT)
+        {
+            self.seal();
+        }
+    }
+
     /// Passes the last segment on.
     pub fn close(&self) {
         self.state().replace_open(None);

@@ -165,8 +165,10 @@ impl<'a> Session<'a> {
                     break;
                 }
                 queue.seal();
-                let mut is_over =
-                    || Ok(reporter.site.is_stopping() || !queue.state().is_recording());
+                let mut is_over = || {
+                    queue.seal_if_full();
+                    Ok(reporter.site.is_stopping() || !queue.state().is_recording())
+                };
                 let _ = threads::poll(control, began + reporter.site.settings().tick, &mut is_over);
             }
             queue.close();

@@ -57,7 +57,7 @@ impl Failures {
         };
         let keys = match self.keys.len() {
             0 => String::new(),
-            ..=SUMMARIZED => format!(", so these keys may be wrong: {}", listed(&self.keys)),
+            1..=SUMMARIZED => format!(", so these keys may be wrong: {}", listed(&self.keys)),
             count => format!(
                 ", so {}{count} keys may be wrong: {} and the others in the log",
                 if self.is_full() { "at least " } else { "" },

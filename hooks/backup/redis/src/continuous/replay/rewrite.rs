@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use crate::connection::{put_bulk, put_header};
-use crate::continuous::parser::Command;
+use crate::continuous::parser::{Command, HEAD_WORDS};
 
 /// A deadline in the year 2999, in Unix milliseconds.
 const FAR_FUTURE: &[u8] = b"32472144000000";
@@ -144,7 +144,8 @@ fn count_read(command: &Command) -> Option<Rewritten> {
 
 /// Before Redis 8.10, these commands are replicated without the timestamp that the master chose.
 fn add_sample(command: &Command, time: i64) -> Option<Rewritten> {
-    let mut options = (3..).take_while(|index| !matches!(command.word(*index), b"" | b"LABELS"));
+    let mut options =
+        (3..HEAD_WORDS).take_while(|index| !matches!(command.word(*index), b"" | b"LABELS"));
     let replaced = match options.find(|index| command.word(*index) == b"TIMESTAMP") {
         Some(index) if command.word(index + 1) == b"*" => index..index + 2,
         Some(_) => return None,
@@ -173,7 +174,7 @@ pub(super) fn items(command: &Command) -> Option<(usize, u64)> {
                     b"NX" | b"XX" | b"GT" | b"LT" | b"CH" | b"INCR"
                 )
             };
-            (2 + (2..).take_while(is_option).count(), 2)
+            (2 + (2..HEAD_WORDS).take_while(is_option).count(), 2)
         }
         _ => return None,
     })

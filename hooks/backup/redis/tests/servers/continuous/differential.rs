@@ -327,7 +327,9 @@ fn every_write_command_restores_what_the_server_holds() {
                 > SHORT / 4
         };
         if keys.is_empty() || !keys.iter().all(is_fresh) {
-            keys.iter().for_each(|key| client.run("DEL @", key, 0));
+            for key in &keys {
+                client.run("DEL @", key, 0);
+            }
             run.fill(client);
         }
         let offset = server.number("master_repl_offset");

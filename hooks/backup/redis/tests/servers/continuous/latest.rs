@@ -32,6 +32,9 @@ fn latest_is_refused_after_the_data_was_lost() {
     server.run("FLUSHALL\nSET 1 new");
     recorder.settle();
     assert!(refusal().why.contains("only 1 of the 50 keys"));
+    server.run("DEBUG CHANGE-REPL-ID\nCLIENT KILL TYPE replica");
+    until(|| recorder.recording().timeline().windows().count() == 2);
+    assert!(refusal().why.contains("only 1 of the 50 keys"));
 
     fill();
     let Moment::EndOf(good) = recorder.end() else {
@@ -39,7 +42,7 @@ fn latest_is_refused_after_the_data_was_lost() {
     };
     // To the recorder, this is a server that has lost its volume.
     server.run("MULTI\nDEBUG CHANGE-REPL-ID\nCLIENT KILL TYPE replica\nFLUSHALL\nEXEC");
-    recorder.await_gap("restarted");
+    until(|| recorder.recording().timeline().windows().count() == 3);
     assert!(refusal().remedy.contains(&format!("--to {good}")));
 
     // The time of a backup has whole seconds.
@@ -76,7 +79,7 @@ fn the_same_restore_twice_gives_the_same_data() {
         });
         let replayed = recorder.replay(&Moment::Before(point.unwrap())).unwrap();
         restore_with(&replayed.source, &server, MatchingKeys, |options| {
-            options.keys = &keys
+            options.keys = &keys;
         })
         .unwrap();
         assert_eq!(server.state(), expected);
@@ -88,7 +91,7 @@ fn the_same_restore_twice_gives_the_same_data() {
 fn a_flush_is_one_event_across_a_base() {
     let nodes = cluster(2);
     let recorder = Recorder::start(&[&nodes[0]], |settings| {
-        settings.base_interval = Duration::from_millis(300)
+        settings.base_interval = Duration::from_millis(300);
     });
     recorder.settle();
     nodes[0].run("FLUSHALL");

@@ -78,8 +78,8 @@ fn large_commands_are_replayed_in_pieces_in_a_sandbox() {
         );
     }
     let (moment, socket) = (recorder.settle(), server.directory.path().join("socket"));
-    let served = socket.clone();
-    std::thread::spawn(move || sandbox::serve(&served, Path::new(&program())));
+    let path = socket.clone();
+    std::thread::spawn(move || sandbox::serve(&path, Path::new(&program())));
     let mut choices = Choices::default();
     choices.sandbox = Some(&socket);
     // The second server starts after the first has ended.
@@ -113,7 +113,7 @@ fn keys_that_have_expired_since_are_counted() {
         patterns("session wholly"),
     );
     let refusal = restore_with(&replayed.source, &target, Never, |options| {
-        options.keys = &keys
+        options.keys = &keys;
     })
     .unwrap_err();
     assert_eq!(refusal.why, "all 2 matching keys have expired");
