@@ -13,14 +13,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 /// By default, the kubelet evicts pods when less than 10% or 15% of a node's disk is free.
 const RESERVED_PERCENT: u64 = 20;
 
-/// The GNU allocator keeps freed blocks of up to 32 MiB for the thread that used them, and returns larger ones to the system.
-const RETURNED_WHEN_FREED: usize = 33 << 20;
-
-/// An empty buffer for an upload part. Only the pages that are written take memory.
-pub(crate) fn part_buffer(length: usize) -> Vec<u8> {
-    Vec::with_capacity(length.max(RETURNED_WHEN_FREED))
-}
-
 /// The disk space that all uploads share.
 #[derive(Debug)]
 pub(crate) struct Spool {
@@ -100,8 +92,7 @@ impl Backlog {
         let Some((file, (offset, length))) = self.file.as_ref().zip(self.parts.pop_front()) else {
             return Ok(None);
         };
-        let mut part = part_buffer(length);
-        part.resize(length, 0);
+        let mut part = vec![0; length];
         file.read_exact_at(&mut part, offset)?;
         self.free.push(offset);
         Ok(Some(part))

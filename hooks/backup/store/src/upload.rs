@@ -11,7 +11,7 @@ use ring::digest::{Context, SHA256};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::JoinSet;
 
-use crate::spool::{Backlog, part_buffer};
+use crate::spool::Backlog;
 use crate::store::Store;
 
 /// S3 requires parts of at least 5 MiB, and at most 10,000 of them.
@@ -147,9 +147,7 @@ impl Write for Upload {
         }
         let room = self.part_size - self.buffer.len();
         let taken = &bytes[..bytes.len().min(room)];
-        if self.buffer.capacity() == 0 {
-            self.buffer = part_buffer(self.part_size);
-        }
+        self.buffer.reserve_exact(room);
         self.buffer.extend_from_slice(taken);
         self.digest.update(taken);
         self.size += taken.len() as u64;

@@ -108,6 +108,9 @@ impl Site for Recorder<'_> {
 }
 
 pub fn run(arguments: &Record) -> Result<(), Failure> {
+    // The allocator asks for huge pages, which triples the memory of these mostly idle threads. Failing here only costs that memory.
+    #[cfg(target_os = "linux")]
+    let _ = rustix::thread::disable_transparent_huge_pages(true);
     let values = arguments
         .place
         .desired
