@@ -78,7 +78,7 @@ fn a_flushed_cluster_is_restored_into_one_server() {
     write("SET moved 1");
     recorder.await_gap("slots moved");
     assert_eq!(
-        recorder.restored(&Moment::Latest).unwrap().run("DBSIZE"),
+        recorder.restored(&recorder.end()).unwrap().run("DBSIZE"),
         "2"
     );
 }
