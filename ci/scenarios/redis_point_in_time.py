@@ -70,7 +70,11 @@ def point_in_time(trial: Trial) -> None:
         store.limit(math.inf)
         target = installed(trial, second, "orders", STANDALONE, VERSION, {"backup": backup})
         trial.check("--from" in backup_command(target, "restore", "--to", "latest", exit_code=REFUSED), "no hint at the other release")
-        backup_command(target, "restore", "--to", "latest", "--from", directory(release))
+        origin = ["--from", directory(release)]
+        window = json.loads(backup_command(target, "list", *origin, "--output", "json"))["windows"][0]["id"]
+        said = backup_command(target, "restore", "--to", "latest", *origin, exit_code=REFUSED)
+        trial.check(f"--to {window}" in said, f"the keys of the load are gone, but latest does not ask for the window: {said}")
+        backup_command(target, "restore", "--to", window, *origin)
         [pod] = target.pod_names()
         loss = last_write - float(target.cli(pod, "GETDEL", "clock"))
         trial.figure("acknowledged writes lost with the namespace, seconds", round(loss, 1))

@@ -74,7 +74,7 @@ def restore_command(trial: Trial) -> None:
         decline(release, restore, "(1 keys now)")
         decline(release, ["rebuild", release.name, pod], f"deletes the PVC of pod {pod}")
         interrupt(release, restore)
-        trial.equal(release.cli(pod, "KEYS", "*"), "since", "the keys after a declined and a stopped restore")
+        trial.equal(release.cli(pod, "KEYS", "*").strip(), "since", "the keys after a declined and a stopped restore")
 
         terminal = Terminal(release, *restore)
         terminal.respond("y")
@@ -84,7 +84,7 @@ def restore_command(trial: Trial) -> None:
         backup_command(release, "restore", "--to", "latest", *overwrite, "--skip-backup")
         said = backup_command(release, "restore", *overwrite, exit_code=REFUSED)
         trial.check("a restore replaced" in said, f"latest with only the backup before an overwrite: {said}")
-        trial.equal(release.cli(pod, "DBSIZE"), str(KEYS), "the keys after further restores")
+        trial.equal(release.cli(pod, "DBSIZE").strip(), str(KEYS), "the keys after further restores")
 
 
 def replay_pods(release: RedisRelease) -> list[dict[str, Any]]:
