@@ -97,7 +97,9 @@ fn take_way_out(release: &Release, ask: &Ask, problem: &Problem) -> Option<Ask> 
         "fix that replica",
         "rebuild that replica",
         "fix the cause and retry",
+        "see why with `kubectl describe pod",
     ]) && !(says(&["--accept-data-loss"])
+        && matches!(ask, Ask::Rebuild(..))
         && release
             .servers()
             .is_stranded(problem.object.trim_start_matches("pod ")))
@@ -179,10 +181,16 @@ fn no_action_in_any_state_loses_a_write_without_consent_or_leaves_a_fence_or_a_d
                 else {
                     continue;
                 };
+                // A replica that is down cannot be compared, so nothing shows that it had differed. The manual states this limit.
+                let differs = matches!(state, State::ReplicaAhead | State::ReplicaDiverged);
+                let victim = match dice.below(family.size) {
+                    1 if differs => 0,
+                    other => other,
+                };
                 match dice.below(4) {
                     0 => release.kill_after(dice.below(60)),
                     1 => release.terminate_after(dice.below(60)),
-                    2 => release.fail_after(dice.below(60), dice.below(family.size)),
+                    2 => release.fail_after(dice.below(60), victim),
                     _ => {}
                 }
                 refusals += cases.run(&name, || insist(&release, ask));

@@ -481,6 +481,10 @@ impl Servers {
         {
             (server.pod, has_helped) = (Pod::Running, true);
         }
+        // Sentinels fail over from a master that has reported the replica role for longer than `down-after-milliseconds`.
+        if let Some(master) = self.master(0) {
+            self.announced = master.name.clone();
+        }
         let differs = |server: &Server| {
             server.responds() && self.master(server.group).is_some() && !self.follows(server)
         };
