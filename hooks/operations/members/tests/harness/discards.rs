@@ -258,7 +258,7 @@ fn when_every_pvc_is_being_deleted_a_replica_or_a_voter_can_still_be_rebuilt() {
             it.group
                 .members
                 .iter_mut()
-                .for_each(|member| member.is_claim_deleted = true)
+                .for_each(|member| member.is_claim_deleted = true);
         });
         assert_eq!(refusal(discard("b"), start, None), None, "{kind:?}");
     }
