@@ -3,6 +3,8 @@
 use midships_backup::manifest::Object;
 use midships_client_redis::Information;
 
+/// The trigger in the manifest of a replay's result, which exists only in scratch space.
+pub(crate) const REPLAYED: &str = "replay";
 const DATA: &str = "dataMemory";
 const LIMIT: &str = "maxMemory";
 

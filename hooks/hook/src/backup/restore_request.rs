@@ -292,10 +292,16 @@ impl<'a> Request<'a> {
             }
             _ => {}
         }
-        let point = recording.resolve(control, moment)?;
-        if *moment == Moment::Latest && self.is_own {
-            require_no_restore_at(control, point)?;
+        // This comes first, because the other refusals of `latest` offer the end of the window.
+        if *moment == Moment::Latest
+            && self.is_own
+            && let Some((newest, _)) = recording.timeline().windows().next_back()
+        {
+            require_no_restore_at(control, newest.head.until)?;
         }
+        let point = recording.resolve(control, moment)?;
+        let time = jiff::Timestamp::from_microsecond(point.microsecond()).ok();
+        control.log(&format!("source: the recording, {}", taken(time)));
         state.point = Some(point.to_string());
         if self.overwrite == Overwrite::Never
             && self.keys.is_none_or(<[_]>::is_empty)
@@ -436,9 +442,9 @@ pub fn check_latest_backup(store: &Store) -> Result<(), Problem> {
 }
 
 /// Refuses the end of a window that shows a half-restored release.
-fn require_no_restore_at(control: &Control, point: Point) -> Result<(), Problem> {
+fn require_no_restore_at(control: &Control, end: i64) -> Result<(), Problem> {
     let last = Record::checkpoint::<Checkpoint>(control.journal(), task_names::ON_DEMAND);
-    let Some(last) = last.filter(|it| it.was_writing_at(point.microsecond())) else {
+    let Some(last) = last.filter(|it| it.was_writing_at(end)) else {
         return Ok(());
     };
     let before = last
@@ -448,7 +454,7 @@ fn require_no_restore_at(control: &Control, point: Point) -> Result<(), Problem>
         "--to latest",
         format!(
             "the newest window ends at {}, during an unfinished restore",
-            point.time()
+            shown(end)
         ),
         format!(
             "name a time{}, or a window or a backup from `backup list`",

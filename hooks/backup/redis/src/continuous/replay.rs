@@ -135,7 +135,7 @@ impl Recording {
             store: Store::directory(directory.path())?.child("result"),
             encoding: Encoding::default(),
             installation: String::new(),
-            trigger: "manual",
+            trigger: usage::REPLAYED,
         };
         let failures = std::cell::RefCell::new(Failures::default());
         let manifest = destination.create(control, &|draft| {

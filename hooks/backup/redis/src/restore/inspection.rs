@@ -22,9 +22,9 @@ use super::large::{self, DROPS_PRODUCERS, LARGE, Large, LargeValues, unconvertib
 use super::tally::{Overhead, Tally};
 use super::target::{Target, library_name};
 use crate::backup::{check_count, unreadable};
-use crate::pattern::shown;
+use crate::pattern::{matches_any, shown};
 use crate::threads::{self, STREAMS, locked};
-use crate::usage;
+use crate::usage::{self, REPLAYED};
 
 /// How many key names of plain files are remembered to find duplicates. Later ones show in the final count.
 const REMEMBERED: usize = 900_000;
@@ -90,16 +90,22 @@ struct Shared {
     function_bytes: usize,
     names: HashSet<u64>,
     hasher: RandomState,
+    /// The patterns that match no key of the finished files.
+    unmatched: Vec<String>,
 }
 
 impl Inspection {
     pub fn of(control: &Control, source: &Source, target: &Target) -> Result<Self> {
         let is_plain = source.manifest.is_none();
         let passes = 1 + u64::from(is_plain);
-        control.begin(
-            &format!("checking {}", source.name()),
-            passes * source.size_bytes(),
-        );
+        // The ID and time of replayed data are those of the replay, which would mislead.
+        let is_replayed = (source.manifest.iter()).any(|manifest| manifest.trigger == REPLAYED);
+        let name = if is_replayed {
+            "the replayed data".to_owned()
+        } else {
+            source.name()
+        };
+        control.begin(&format!("checking {name}"), passes * source.size_bytes());
         let empty = Tally::new(target.shards.len());
         let shared = Mutex::new(Shared {
             tally: empty.clone(),
@@ -107,6 +113,7 @@ impl Inspection {
             function_bytes: 0,
             names: HashSet::new(),
             hasher: RandomState::new(),
+            unmatched: target.patterns.clone(),
         });
         let conversion = conversion_format(control, target)?;
         let writer = source.manifest.as_ref().map_or(target.overhead, |it| {
@@ -142,6 +149,7 @@ impl Inspection {
                 writer,
                 estimate: 0,
                 warnings: BTreeSet::new(),
+                unmatched: target.patterns.clone(),
             };
             if is_plain {
                 // Damaged values can crash a server, so it sees none before the checksum is verified.
@@ -153,12 +161,17 @@ impl Inspection {
         })?;
         let keys: u64 = files.iter().map(|file| file.keys).sum();
         let created = files.iter().filter_map(|file| file.created).min();
-        control.log(&format!(
-            "source {}: {keys} keys, {}",
-            source.name(),
-            taken(created)
-        ));
+        control.log(&if is_replayed {
+            format!("{name} has {keys} keys")
+        } else {
+            format!("source {name}: {keys} keys, {}", taken(created))
+        });
         let mut shared = locked(&shared);
+        if shared.unmatched.len() < target.patterns.len() {
+            for pattern in &shared.unmatched {
+                control.log(&format!("WARNING: no key in the source matches {pattern}"));
+            }
+        }
         plan_large_values(control, source, target, &mut files, &mut shared.tally)?;
         let checksums: Vec<_> = files
             .iter()
@@ -261,6 +274,7 @@ struct Inspector<'a> {
     writer: Overhead,
     estimate: u64,
     warnings: BTreeSet<&'static str>,
+    unmatched: Vec<String>,
 }
 
 impl Inspector<'_> {
@@ -343,6 +357,8 @@ impl Inspector<'_> {
         else {
             return Ok(());
         };
+        self.unmatched
+            .retain(|pattern| !matches_any(std::slice::from_ref(pattern), name));
         let is_large = (value.bytes + Payload::OVERHEAD).max(value.memory) > LARGE;
         if is_large && self.require_database(key.database).is_ok() {
             self.file.large_places.insert((master, key.database, slot));
@@ -492,7 +508,9 @@ impl Inspector<'_> {
             usage::calibrated(&self.file.object, self.estimate),
             self.estimate,
         );
-        locked(self.shared).tally.merge(self.tally);
+        let mut shared = locked(self.shared);
+        shared.unmatched.retain(|it| self.unmatched.contains(it));
+        shared.tally.merge(self.tally);
         Ok(self.file)
     }
 }

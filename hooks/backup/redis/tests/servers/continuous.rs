@@ -14,7 +14,7 @@ use midships_backup_redis::restore::Overwrite::{Everything, MatchingKeys, Never}
 
 use self::recorder::Recorder;
 use crate::backup_of;
-use crate::support::{Server, cluster, in_task, restore, restore_with};
+use crate::support::{Server, cluster, in_task, restore, restore_with, was_logged};
 
 fn patterns(text: &str) -> Vec<String> {
     text.split(' ').map(str::to_owned).collect()
@@ -126,7 +126,8 @@ fn some_keys_of_a_backup_replace_existing_ones_only_on_request() {
             .contains("matching-keys")
     );
     assert!(run(Never, "c:*").unwrap_err().why.contains("no key"));
-    assert_eq!(run(MatchingKeys, "a:[2-9]"), Ok(1));
+    assert_eq!(run(MatchingKeys, "a:[2-9] mistyped:*"), Ok(1));
+    assert!(was_logged("matches mistyped:*") && !was_logged("matches a:[2-9]"));
     assert_eq!(server.run("MGET a:2 a:large"), "old new");
 
     restore(&source, &server, Everything).unwrap();

@@ -42,12 +42,22 @@ fn major_of(program: &str) -> u32 {
         .unwrap()
 }
 
+static LOG: std::sync::Mutex<Vec<String>> = std::sync::Mutex::new(Vec::new());
+
+/// Whether the task of any test has logged this text.
+pub fn was_logged(text: &str) -> bool {
+    LOG.lock().unwrap().iter().any(|line| line.contains(text))
+}
+
 pub fn in_task<T: Send + Sync>(work: impl Fn(&Control) -> T + Sync) -> T {
     let result = OnceLock::new();
     let _ = Task {
         name: "test",
         yields: false,
-        log: |line| println!("{line}"),
+        log: |line| {
+            println!("{line}");
+            LOG.lock().unwrap().push(line.to_owned());
+        },
     }
     .run_detached(&|control| {
         result.get_or_init(|| work(control));

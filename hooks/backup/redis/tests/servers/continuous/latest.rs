@@ -11,7 +11,7 @@ use midships_backup_redis::restore::Overwrite::MatchingKeys;
 
 use super::patterns;
 use super::recorder::Recorder;
-use crate::support::{Server, cluster, in_task, restore_with, servers, until};
+use crate::support::{Server, cluster, in_task, restore_with, servers, until, was_logged};
 
 #[test]
 #[ignore = "needs redis-server"]
@@ -60,6 +60,23 @@ fn latest_is_refused_after_the_data_was_lost() {
             .why
             .contains(&good)
     );
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn latest_warns_if_the_recorder_is_down() {
+    let server = Server::start("");
+    let mut recorder = Recorder::start(&[&server], |_| ());
+    server.run("SET key value");
+    recorder.settle();
+    recorder.kill_after(|| ());
+    let recording = recorder.recording();
+    let end = midships_backup::continuous::shown(recording.timeline().chains[0].head.until);
+    std::thread::sleep(Duration::from_secs(13));
+    in_task(|control| recording.resolve(control, &Moment::Latest)).unwrap();
+    assert!(was_logged(&format!(
+        "nothing after {end} can be restored: the recorder has stored nothing since"
+    )));
 }
 
 #[test]
