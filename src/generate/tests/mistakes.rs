@@ -250,3 +250,14 @@ fn rule_table(rules_of: fn(&Model) -> Vec<RuleText>) -> String {
     }
     text
 }
+
+#[test]
+fn an_invalid_key_is_refused_even_if_its_value_is_null() {
+    let rules = |key: &str| -> BTreeSet<String> {
+        let text = format!("brokers: {{resources: {{requests: {{other: {{{key}: null}}}}}}}}");
+        let findings = validate("rocketmq", &text, None).unwrap();
+        findings.into_iter().map(|finding| finding.rule).collect()
+    };
+    assert!(rules("disk").contains("wrong-key"));
+    assert!(!rules("ephemeral-storage").contains("wrong-key"));
+}

@@ -73,6 +73,9 @@ pub(crate) struct Shape {
     optional: bool,
     #[serde(flatten)]
     versions: Versions,
+    /// The schema of a map's keys. Helm checks a key even if its value is null.
+    #[serde(skip)]
+    keys: Option<Value>,
 }
 
 impl Shape {
@@ -101,6 +104,7 @@ impl Shape {
             cleared: cleared.filter(|cleared| *cleared != schema["default"]),
             optional: false,
             versions: Versions::of(schema),
+            keys: schema.get("propertyNames").cloned(),
         };
         if scalars::text_member(schema).is_some()
             && let Some(member) = shape.fields.get_mut("value").or(shape.each.as_deref_mut())
@@ -211,7 +215,8 @@ impl Shape {
                 return true;
             };
             shape.rewrite(member, is_complete);
-            !member.is_null()
+            let is_invalid = |keys: &Value| !jsonschema::is_valid(keys, &json!(key));
+            !member.is_null() || self.keys.as_ref().is_some_and(is_invalid)
         });
     }
 
