@@ -102,10 +102,10 @@ impl Job<'_> {
         if fields().any(|field| field.covers_scale_in) {
             release.servers().surplus.clear();
         }
-        let discards = fields().any(|field| field.covers_loss);
+        let discards = self.consent.covers_loss && fields().any(|field| field.covers_loss);
         if release.family.restores {
             let mut desired = BROKERS.clone();
-            desired.drain.discard_unread = discards && self.consent.covers_loss;
+            desired.drain.discard_unread = discards;
             desired.digest.clone_from(&self.process.identity);
             let is_patient = self.phase == Phase::After && !is_scheduled;
             let restore = if is_patient {
