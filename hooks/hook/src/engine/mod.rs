@@ -9,7 +9,6 @@ pub mod members;
 mod preview;
 pub mod reporter;
 pub mod session;
-mod signals;
 pub mod stall;
 pub mod succession;
 pub mod tenure;

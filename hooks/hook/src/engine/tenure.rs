@@ -9,8 +9,8 @@ use midships_client_kubernetes::{Client, Store};
 use midships_engine::world::{LeaseRecord, StoreFault};
 use tokio::runtime::Runtime;
 
-use super::signals::Signals;
 use super::succession::{Marks, Succession};
+use crate::input::signals::Signals;
 use crate::kubernetes::connection::{identity, runtime};
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
@@ -146,7 +146,7 @@ impl Tenure {
             Err(fault) => return Err(Failure::Crash(format!("cannot read the lease: {fault:?}"))),
         };
         let tenure = Self(Arc::new(Mutex::new(State {
-            signals: Signals::listen(&runtime)?,
+            signals: Signals::listen(runtime.handle())?,
             succession: runtime.block_on(Succession::discover(
                 store.client(),
                 full_name,

@@ -17,9 +17,9 @@ use tokio::runtime::Runtime;
 use super::adapter::Adapter;
 use super::log_saver::LogSaver;
 use super::reporter::Reporter;
-use super::signals::Signals;
 use super::succession::Succession;
 use super::tenure::Tenure;
+use crate::input::signals::Signals;
 use crate::kubernetes::connection::{identity, runtime};
 use crate::output::clock::Clock;
 use crate::output::failure::Failure;
@@ -62,7 +62,7 @@ impl<F: Adapter> RealWorld<F> {
     ) -> Result<Self, Failure> {
         let (runtime, identity) = (runtime().map_err(Failure::Crash)?, identity(clock));
         let store = store(runtime.block_on(Client::connect(Some(namespace)))?);
-        let signals = Signals::listen(&runtime)?;
+        let signals = Signals::listen(runtime.handle())?;
         Ok(Self {
             runtime,
             clock,

@@ -8,3 +8,4 @@ pub mod expiry;
 pub mod late_secrets;
 pub mod namespace;
 pub mod secrets;
+pub mod signals;

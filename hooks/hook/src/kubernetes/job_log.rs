@@ -4,27 +4,24 @@ use std::time::Duration;
 
 use midships_client_kubernetes::job::manual::Run;
 use midships_client_kubernetes::{Client, Selection};
-use tokio::signal::unix::{SignalKind, signal};
+use tokio::runtime::Handle;
+use tokio::signal::unix::SignalKind;
 
+use crate::input::signals::{INTERRUPT, Signals};
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;
 use crate::output::log;
 
 /// Follows a Job until it ends. If this command ends first, it says that the Job continues.
 pub async fn follow(client: &Client, job: &str) -> Result<Exit, Failure> {
-    let listen = |kind| {
-        signal(kind)
-            .map_err(|error| Failure::Crash(format!("unable to listen for signals: {error}")))
-    };
-    let (mut interrupt, mut terminate) = (
-        listen(SignalKind::interrupt())?,
-        listen(SignalKind::terminate())?,
-    );
+    let mut signals = Signals::listen(&Handle::current())?;
     log::complain(&format!("started Job {job}"));
     let kind = tokio::select! {
         ended = relay(client, job) => return ended,
-        _ = interrupt.recv() => SignalKind::interrupt(),
-        _ = terminate.recv() => SignalKind::terminate(),
+        name = signals.next() => match name {
+            INTERRUPT => SignalKind::interrupt(),
+            _ => SignalKind::terminate(),
+        },
     };
     log::complain(&format!(
         "\n{}",

@@ -2,10 +2,13 @@
 
 use std::task::{Context, Poll, Waker};
 
-use tokio::runtime::Runtime;
+use tokio::runtime::Handle;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::output::failure::Failure;
+
+/// The name under which [`Signals`] reports Ctrl-C.
+pub const INTERRUPT: &str = "SIGINT";
 
 /// Listens for SIGTERM and SIGINT. Each listener receives every signal that arrives after its creation.
 #[derive(Debug)]
@@ -13,7 +16,7 @@ pub struct Signals([(&'static str, Signal); 2]);
 
 impl Signals {
     /// Starts to listen. From then on, these signals no longer end the process by themselves.
-    pub fn listen(runtime: &Runtime) -> Result<Self, Failure> {
+    pub fn listen(runtime: &Handle) -> Result<Self, Failure> {
         let _entered = runtime.enter();
         let listen = |kind| {
             signal(kind)
@@ -21,7 +24,7 @@ impl Signals {
         };
         Ok(Self([
             ("SIGTERM", listen(SignalKind::terminate())?),
-            ("SIGINT", listen(SignalKind::interrupt())?),
+            (INTERRUPT, listen(SignalKind::interrupt())?),
         ]))
     }
 
