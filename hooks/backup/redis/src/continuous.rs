@@ -23,6 +23,11 @@ use crate::threads;
 /// How long a recorder that is running may take to store a write.
 const STORED_WITHIN: Duration = Duration::from_secs(12);
 
+/// Whether a running recorder would have extended the chain by now.
+fn is_stale(chain: &Chain) -> bool {
+    Duration::from_micros(now().abs_diff(chain.head.until)) >= STORED_WITHIN
+}
+
 /// What has been recorded for a release, and the keys to read it.
 #[derive(Clone)]
 pub struct Recording {
@@ -52,8 +57,7 @@ impl Recording {
     pub fn caught_up(&self, control: &Control, time: Option<Timestamp>) -> Result<Self> {
         let goal = time.map_or(i64::MAX, Timestamp::as_microsecond).min(now());
         let is_catching_up = |chain: &&Chain| {
-            let age = Duration::from_micros(now().abs_diff(chain.head.until));
-            chain.head.ended.is_empty() && chain.head.through < goal && age < STORED_WITHIN
+            chain.head.ended.is_empty() && chain.head.through < goal && !is_stale(chain)
         };
         let Some(chain) = self.timeline.chains.last().filter(is_catching_up) else {
             return Ok(self.clone());

@@ -193,7 +193,7 @@ mod tests {
         assert!(!log(900, 0).is_stuck_since(&log(900, 400), &log(900, 0)));
         assert!(
             !log(900, 400).is_stuck_since(&log(900, 400), &log(2000, 0)),
-            "the rest of a large message is on its way"
+            "the rest of a large message is still being transferred"
         );
     }
 

@@ -1,16 +1,15 @@
 //! Resolves a requested moment to a place in a chain.
 
 use std::fmt;
-use std::time::Duration;
 
 use jiff::Timestamp;
 use midships_backup::Result;
-use midships_backup::continuous::{Base, Chain, now, shown};
+use midships_backup::continuous::{Base, Chain, shown};
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
 
 use super::history::{Effect, Search};
-use super::{Recording, STORED_WITHIN};
+use super::{Recording, is_stale};
 
 /// A place in a log: the commands that end before it are restored. Its text is the ID of the event that ends there.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -145,9 +144,8 @@ impl Recording {
             .timeline
             .latest(&self.release)?
             .ok_or_else(|| self.outside(0))?;
-        let is_stale = Duration::from_micros(now().abs_diff(newest.head.until)) > STORED_WITHIN;
         let why = match newest.head.ended.as_str() {
-            "" if is_stale => "the recorder has stored nothing since",
+            "" if is_stale(newest) => "the recorder has stored nothing since",
             ended => ended,
         };
         if !why.is_empty() {

@@ -99,7 +99,10 @@ impl Inspection {
         let is_plain = source.manifest.is_none();
         let passes = 1 + u64::from(is_plain);
         // The ID and time of replayed data are those of the replay, which would mislead.
-        let is_replayed = (source.manifest.iter()).any(|manifest| manifest.trigger == REPLAYED);
+        let is_replayed = source
+            .manifest
+            .as_ref()
+            .is_some_and(|manifest| manifest.trigger == REPLAYED);
         let name = if is_replayed {
             "the replayed data".to_owned()
         } else {
