@@ -8,9 +8,8 @@ use futures::{StreamExt, stream};
 use midships_answers::Problem;
 use midships_client_redis::connection::Answer;
 use midships_client_redis::{CallError, Client, Connection, Credentials};
-use redis::{Pipeline, Value};
+use redis::Pipeline;
 
-use crate::change::{Change, Changing};
 use crate::query::Query;
 
 /// How many servers are asked at the same time.
@@ -70,7 +69,11 @@ impl Network {
         }
     }
 
-    async fn send(&self, address: &str, commands: &Pipeline) -> Result<Vec<Answer>, CallError> {
+    pub(crate) async fn send(
+        &self,
+        address: &str,
+        commands: &Pipeline,
+    ) -> Result<Vec<Answer>, CallError> {
         let connection = self.connection(address).await?;
         let answers = connection.send(commands).await?;
         let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
@@ -89,15 +92,6 @@ impl Servers for Network {
             query.add_to(&mut commands);
         }
         self.send(address, &commands).await
-    }
-}
-
-impl Changing for Network {
-    async fn change(&self, address: &str, change: &Change) -> Result<Answer, CallError> {
-        let mut commands = Pipeline::new();
-        change.add_to(&mut commands);
-        let answer = self.send(address, &commands).await?.pop();
-        Ok(answer.unwrap_or(Ok(Value::Nil)))
     }
 }
 

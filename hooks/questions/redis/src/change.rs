@@ -3,11 +3,11 @@
 use midships_answers::{Problem, Told, with_problems};
 use midships_client_redis::CallError;
 use midships_client_redis::connection::Answer;
-use redis::Pipeline;
+use redis::{Pipeline, Value};
 use serde::Serialize;
 
 use crate::Scope;
-use crate::ask::{Asking, Servers};
+use crate::ask::{Asking, Network, Servers};
 use crate::bytes::Bytes;
 use crate::figures;
 use crate::owner::owner;
@@ -31,7 +31,7 @@ impl Change {
     }
 
     /// Adds it to commands that are sent in one go.
-    pub(crate) fn add_to(&self, commands: &mut Pipeline) {
+    fn add_to(&self, commands: &mut Pipeline) {
         match self {
             Self::Delete(key) => commands.cmd("UNLINK").arg(&key.0),
             Self::Expire(key, seconds) => commands.cmd("EXPIRE").arg(&key.0).arg(*seconds),
@@ -50,6 +50,15 @@ pub trait Changing: Servers {
         address: &str,
         change: &Change,
     ) -> impl Future<Output = Result<Answer, CallError>>;
+}
+
+impl Changing for Network {
+    async fn change(&self, address: &str, change: &Change) -> Result<Answer, CallError> {
+        let mut commands = Pipeline::new();
+        change.add_to(&mut commands);
+        let answer = self.send(address, &commands).await?.pop();
+        Ok(answer.unwrap_or(Ok(Value::Nil)))
+    }
 }
 
 /// What was done.

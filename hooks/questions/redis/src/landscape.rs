@@ -637,3 +637,11 @@ fn watched(
     }
     Ok(sets)
 }
+
+/// The address under which a server is told of, whatever the one by which somebody knows it.
+pub(crate) fn told_as(landscape: &Landscape, known: String) -> String {
+    match landscape.at(&known) {
+        Some(found) => found.address().to_owned(),
+        None => known,
+    }
+}

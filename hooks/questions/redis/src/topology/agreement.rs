@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use midships_answers::Problem;
 use midships_client_redis::{Health, NodeId, Nodes, Role, Slot, Slots};
 
-use crate::landscape::{Found, Landscape, address, address_in, ranges};
+use crate::landscape::{Found, Landscape, address, address_in, ranges, told_as};
 
 /// Where nodes of a cluster disagree, and slots that nobody has.
 pub(super) fn of_nodes(landscape: &Landscape) -> Vec<Problem> {
@@ -149,7 +149,7 @@ pub(super) fn of_sentinels(landscape: &Landscape) -> Vec<Problem> {
         .collect();
     for found in &sentinels {
         for (set, watched) in found.watched.iter().flatten() {
-            let master = address_in(&watched.master).map(|known| super::told_as(landscape, known));
+            let master = address_in(&watched.master).map(|known| told_as(landscape, known));
             let of_set = masters.entry(set).or_default();
             of_set
                 .entry(master.unwrap_or_default())
@@ -225,7 +225,7 @@ fn contradicting<'a>(
     let members: BTreeSet<String> = watched
         .flat_map(|watched| std::iter::once(&watched.master).chain(&watched.replicas))
         .filter_map(address_in)
-        .map(|known| super::told_as(landscape, known))
+        .map(|known| told_as(landscape, known))
         .collect();
     let mut problems = Vec::new();
     for member in &members {

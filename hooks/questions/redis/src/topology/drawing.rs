@@ -3,64 +3,68 @@
 use crate::figures;
 use crate::topology::{Part, Server, State, Topology};
 
-/// The graph, with one line for each node and each edge.
-pub(super) fn graph(topology: &Topology) -> String {
-    let mut text =
-        "digraph topology {\n  rankdir=BT;\n  node [fontname=\"monospace\"];\n".to_owned();
-    for server in &topology.servers {
-        let color = match server.state {
-            State::Well => "black",
-            State::Loading | State::Suspected => "orange",
-            State::Failed | State::Silent => "red",
-        };
-        let line = format!(
-            "  {} [shape={}, color={color}, label={}];\n",
-            quoted(&server.address),
-            if server.part == Part::Master {
-                "box"
-            } else {
-                "ellipse"
-            },
-            quoted(&label(server)),
-        );
-        text.push_str(&line);
-    }
-    for server in &topology.servers {
-        if let Some(master) = &server.master {
-            let style = match server.is_linked {
-                Some(true) => "solid",
-                _ => "dashed",
+impl Topology {
+    /// The servers as a graph in the language of Graphviz: an edge leads from a replica to its master, and from a Sentinel to the
+    /// masters that it watches.
+    #[must_use]
+    pub fn graph(&self) -> String {
+        let mut text =
+            "digraph topology {\n  rankdir=BT;\n  node [fontname=\"monospace\"];\n".to_owned();
+        for server in &self.servers {
+            let color = match server.state {
+                State::Well => "black",
+                State::Loading | State::Suspected => "orange",
+                State::Failed | State::Silent => "red",
             };
-            let label = server
-                .behind_bytes
-                .filter(|bytes| *bytes > 0)
-                .map(figures::bytes);
-            text.push_str(&edge(
-                &server.address,
-                master,
-                style,
-                &label.unwrap_or_default(),
-            ));
+            let line = format!(
+                "  {} [shape={}, color={color}, label={}];\n",
+                quoted(&server.address),
+                if server.part == Part::Master {
+                    "box"
+                } else {
+                    "ellipse"
+                },
+                quoted(&label(server)),
+            );
+            text.push_str(&line);
         }
-    }
-    for sentinel in &topology.sentinels {
-        let color = if sentinel.is_answering {
-            "black"
-        } else {
-            "red"
-        };
-        let name = quoted(&sentinel.address);
-        let label = quoted(&format!("{}\nSentinel", sentinel.address));
-        let line = format!("  {name} [shape=diamond, color={color}, label={label}];\n");
-        text.push_str(&line);
-        for set in &sentinel.sets {
-            if let Some(master) = &set.master {
-                text.push_str(&edge(&sentinel.address, master, "dotted", &set.name));
+        for server in &self.servers {
+            if let Some(master) = &server.master {
+                let style = match server.is_linked {
+                    Some(true) => "solid",
+                    _ => "dashed",
+                };
+                let label = server
+                    .behind_bytes
+                    .filter(|bytes| *bytes > 0)
+                    .map(figures::bytes);
+                text.push_str(&edge(
+                    &server.address,
+                    master,
+                    style,
+                    &label.unwrap_or_default(),
+                ));
             }
         }
+        for sentinel in &self.sentinels {
+            let color = if sentinel.is_answering {
+                "black"
+            } else {
+                "red"
+            };
+            let name = quoted(&sentinel.address);
+            let label = quoted(&format!("{}\nSentinel", sentinel.address));
+            let line = format!("  {name} [shape=diamond, color={color}, label={label}];\n");
+            text.push_str(&line);
+            for set in &sentinel.sets {
+                if let Some(master) = &set.master {
+                    text.push_str(&edge(&sentinel.address, master, "dotted", &set.name));
+                }
+            }
+        }
+        text.push_str("}\n");
+        text
     }
-    text.push_str("}\n");
-    text
 }
 
 fn edge(from: &str, to: &str, style: &str, label: &str) -> String {

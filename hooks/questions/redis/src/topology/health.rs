@@ -4,8 +4,8 @@ use midships_answers::Problem;
 use midships_client_redis::{Health, Information, Migration, Nodes};
 
 use crate::figures;
-use crate::landscape::{Found, Landscape, address};
-use crate::topology::{Part, Server, State, behind};
+use crate::landscape::{Found, Landscape, address, told_as};
+use crate::topology::server::{Part, Server, State, behind};
 
 /// From how much of the memory that a server may use it is told.
 const MUCH_MEMORY_PERCENT: u64 = 90;
@@ -53,7 +53,7 @@ fn said_by_sentinels(landscape: &Landscape, address: &str) -> Option<State> {
         for watched in watched.values() {
             for fields in std::iter::once(&watched.master).chain(&watched.replicas) {
                 let is_it = crate::landscape::address_in(fields)
-                    .is_some_and(|known| super::told_as(landscape, known) == address);
+                    .is_some_and(|known| told_as(landscape, known) == address);
                 let flags = fields.get("flags").filter(|_| is_it);
                 let says =
                     |flag| flags.is_some_and(|flags| flags.split(',').any(|has| has == flag));
