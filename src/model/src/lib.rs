@@ -13,6 +13,7 @@ pub mod manifest;
 pub mod midships_console;
 pub mod model;
 pub mod monitoring;
+mod names;
 pub mod nfs_storage;
 pub mod rabbitmq;
 pub mod redis;

@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use crate::change::changes;
 use crate::description::{Description, DescriptionError};
+pub use crate::names::{full_name, release_reference};
 use crate::risk::Assessment;
 use crate::rules::{self, Finding, Release, Rule, RuleText, Severity, Subject};
 
@@ -35,29 +36,6 @@ pub trait ChartValues: Default + DeserializeOwned + JsonSchema + Serialize + 'st
     /// no operation.
     fn estimate(&self, _operations: &[String]) -> Option<u32> {
         None
-    }
-}
-
-/// The name from which the names of a release's objects are made: the release's, if it contains the chart's, else both.
-/// A release with overridden names is written `RELEASE/FULLNAME`.
-#[must_use]
-pub fn full_name(chart: &str, release: &str) -> String {
-    if let Some((_, full_name)) = release.split_once('/') {
-        full_name.to_owned()
-    } else if release.contains(chart) {
-        release.to_owned()
-    } else {
-        format!("{release}-{chart}")
-    }
-}
-
-/// How to refer to a release so that [`full_name`] gives its actual name prefix.
-#[must_use]
-pub fn release_reference(chart: &str, release: &str, actual: &str) -> String {
-    if full_name(chart, release) == actual {
-        release.to_owned()
-    } else {
-        format!("{release}/{actual}")
     }
 }
 

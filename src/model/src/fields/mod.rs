@@ -2,6 +2,7 @@
 
 pub mod certificates;
 pub mod configuration;
+pub(crate) mod defaults;
 pub mod deployment;
 pub mod hook;
 pub mod monitoring;

@@ -4,6 +4,9 @@
 use schemars::{Schema, SchemaGenerator, json_schema};
 use serde_json::{Map, Value, json};
 
+/// A string that can render to a manifest: it has a `kind` or a template action.
+pub const MANIFEST_PATTERN: &str = r#"kind"?:|\{\{"#;
+
 /// A mapping with a closed set of keys, given as space-separated names for each JSON type. It avoids `properties`, which would make the
 /// field a group with a form control and a default for every key.
 fn closed_mapping(keys: &[(&str, &str)]) -> Schema {
@@ -80,7 +83,7 @@ pub(super) fn manifests_schema(_: &mut SchemaGenerator) -> Schema {
         "type": "array",
         "items": {
             "type": ["string", "object"],
-            "pattern": super::MANIFEST_PATTERN,
+            "pattern": MANIFEST_PATTERN,
             "required": ["apiVersion", "kind", "metadata"]
         }
     })

@@ -30,14 +30,12 @@ use self::egress::{OperationPolicy, Policy};
 use self::fields::{OtherResources, PodAdditions, Root, Security, ServerChecks};
 use self::fleet::FleetRoot;
 pub use self::fleet::describe_fleet_pattern;
+pub use self::kubernetes::MANIFEST_PATTERN;
 use self::log_files::LogFilesRoot;
 use self::moving::ExtraNameServers;
 use self::operating::{HealingRestarts, Resize, Stop};
 use self::servers::{EnvironmentSources, Liveness, Readiness, ServerRoot};
 use crate::fields::quantity::BYTES_OR_ZERO_PATTERN;
-
-/// A string that can render to a manifest: it has a `kind` or a template action.
-pub const MANIFEST_PATTERN: &str = r#"kind"?:|\{\{"#;
 
 /// Fields to add to a group.
 struct Extension {

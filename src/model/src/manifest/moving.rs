@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::rocketmq::Address;
+use crate::rocketmq::address::Address;
 
 /// Fields of `nameServers` in the RocketMQ chart.
 #[derive(Default, JsonSchema, Serialize)]

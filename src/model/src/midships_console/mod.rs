@@ -8,14 +8,13 @@ use std::collections::BTreeMap;
 use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 
+use crate::fields::defaults::{image, resources};
 use crate::fields::deployment::DeploymentPod;
 use crate::fields::network::{HOST_OR_EMPTY_PATTERN, NetworkPolicy, ServiceType};
 use crate::fields::{
-    Bytes, Cpu, IMAGE_REGISTRY_PATTERN, Image, Limits, NAME_OR_EMPTY_PATTERN, NAME_PATTERN,
-    PullPolicy, Requests, Resources, annotations_schema, labels_schema, reword, rolled_out,
+    IMAGE_REGISTRY_PATTERN, Image, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, Resources,
+    annotations_schema, labels_schema, reword, rolled_out,
 };
-use crate::model::ChartValues;
-use crate::rules::Rule;
 
 /// The chart's name.
 pub const CHART: &str = "midships-console";
@@ -220,11 +219,6 @@ fn adapted(schema: &mut Schema) {
     );
 }
 
-impl ChartValues for Values {
-    const CHART: &'static str = CHART;
-    const RULES: &'static [Rule<Self>] = rules::RULES;
-}
-
 impl Default for Values {
     /// The chart's defaults: the only place where they stand.
     fn default() -> Self {
@@ -249,21 +243,8 @@ impl Default for Values {
                     body_mebibytes: 8,
                     request_seconds: 30,
                 },
-                image: Image {
-                    repository: "midships/console".to_owned(),
-                    tag: env!("CARGO_PKG_VERSION").to_owned(),
-                    pull_policy: PullPolicy::IfNotPresent,
-                },
-                resources: Resources {
-                    requests: Requests {
-                        cpu: Cpu("20m".to_owned()),
-                        memory: Bytes("64Mi".to_owned()),
-                    },
-                    limits: Limits {
-                        cpu: Cpu(String::new()),
-                        memory: Bytes("256Mi".to_owned()),
-                    },
-                },
+                image: image("midships/console", env!("CARGO_PKG_VERSION")),
+                resources: resources("20m", "64Mi", "256Mi"),
                 pod: DeploymentPod::default(),
             },
             service: Service {

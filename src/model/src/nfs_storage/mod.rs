@@ -8,13 +8,12 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::fields::defaults::{image, resources};
 use crate::fields::deployment::DeploymentPod;
 use crate::fields::{
-    Bytes, Cpu, IMAGE_REGISTRY_PATTERN, Image, Limits, NAME_OR_EMPTY_PATTERN, NAME_PATTERN,
-    PullPolicy, Requests, Resources, annotations_schema, labels_schema, rolled_out,
+    IMAGE_REGISTRY_PATTERN, Image, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, Resources,
+    annotations_schema, labels_schema, rolled_out,
 };
-use crate::model::ChartValues;
-use crate::rules::Rule;
 
 /// The chart's name.
 pub const CHART: &str = "nfs-storage";
@@ -198,11 +197,6 @@ pub struct Values {
     pub network_policy: NetworkPolicy,
 }
 
-impl ChartValues for Values {
-    const CHART: &'static str = CHART;
-    const RULES: &'static [Rule<Self>] = rules::RULES;
-}
-
 impl Default for Values {
     /// The chart's defaults: the only place where they stand.
     fn default() -> Self {
@@ -229,21 +223,8 @@ impl Default for Values {
                 replicas: 1,
                 run_as_user: 65534,
                 run_as_group: 65534,
-                image: Image {
-                    repository: "sig-storage/nfs-subdir-external-provisioner".to_owned(),
-                    tag: APP_VERSION.to_owned(),
-                    pull_policy: PullPolicy::IfNotPresent,
-                },
-                resources: Resources {
-                    requests: Requests {
-                        cpu: Cpu("10m".to_owned()),
-                        memory: Bytes("32Mi".to_owned()),
-                    },
-                    limits: Limits {
-                        cpu: Cpu(String::new()),
-                        memory: Bytes("128Mi".to_owned()),
-                    },
-                },
+                image: image("sig-storage/nfs-subdir-external-provisioner", APP_VERSION),
+                resources: resources("10m", "32Mi", "128Mi"),
                 pod: DeploymentPod::default(),
             },
             network_policy: NetworkPolicy { enabled: true },

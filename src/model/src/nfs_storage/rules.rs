@@ -1,6 +1,7 @@
 //! The rule table of the chart `nfs-storage`.
 
 use super::{CHART, Values};
+use crate::model::ChartValues;
 use crate::rules::prelude::*;
 use crate::rules::text::text_is_printable;
 use crate::rules::{common, shared};
@@ -178,6 +179,11 @@ pub const RULES: &[Rule<Values>] = &[
         ),
     ]),
 ];
+
+impl ChartValues for Values {
+    const CHART: &'static str = CHART;
+    const RULES: &'static [Rule<Self>] = RULES;
+}
 
 #[cfg(test)]
 mod tests {

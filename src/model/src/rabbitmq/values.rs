@@ -14,6 +14,7 @@ use super::small_node;
 use super::topology::Topology;
 use super::version::Version;
 use crate::backup::{Backup, Restore};
+use crate::fields::defaults::{hook, resources};
 use crate::fields::hook::Hook;
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::NetworkPolicy;
@@ -26,9 +27,7 @@ use crate::monitoring::rabbitmq::RabbitmqAlerts;
 use crate::monitoring::values::GrafanaDashboard;
 use crate::redis::outside::Outside;
 use crate::redis::server::ServerImage;
-use crate::redis::{
-    DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, OPERATION_SECONDS, hook, resources,
-};
+use crate::redis::{DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, OPERATION_SECONDS};
 use crate::zones::Zones;
 
 /// The chart's name.

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{image, resources};
+use crate::fields::defaults::{image, resources};
 use crate::fields::{Image, Resources};
 use crate::redis_sentinel::sentinels::SentinelPod;
 

@@ -22,6 +22,7 @@ pub(crate) mod shared_rules;
 pub(crate) mod shared_values;
 pub mod small_volume;
 pub mod takeover;
+mod timing;
 pub mod tls;
 pub mod tuning;
 pub mod version;
@@ -37,16 +38,16 @@ use self::metrics::Metrics;
 use self::outside::Outside;
 use self::persistence::{Flush, Persistence, PersistenceMode, SavePoint};
 use self::server::{Eviction, Memory, Server, ServerImage, ServerPod};
-use self::servers::Servers;
 use self::shared_values::redis_values;
+pub use self::timing::{
+    DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, MEGABYTES_A_SECOND, OPERATION_SECONDS,
+    STOP_SECONDS,
+};
 use self::tuning::Tuning;
-use crate::fields::hook::{Hook, OutputLogs};
+use crate::fields::defaults::{image, resources, storage};
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::restarts;
-use crate::fields::{
-    AccessMode, Bytes, Cpu, Image, Limits, PullPolicy, Requests, Resources, Retention, Storage,
-    StorageMode, reword,
-};
+use crate::fields::{PullPolicy, reword};
 use crate::redis::replication::Replication;
 use crate::redis::takeover::Takeover;
 
@@ -56,16 +57,6 @@ pub const CHART: &str = "redis";
 pub const PORT: u16 = 6379;
 /// The port for clients that speak TLS.
 pub const TLS_PORT: u16 = 6380;
-/// Seconds that a server may take to stop, beside those in which it writes its data.
-pub const STOP_SECONDS: u32 = 60;
-/// Memory in MB for each of which a server may take a second longer to stop: a slow disk takes as much.
-pub const MEGABYTES_A_SECOND: u64 = 32;
-/// Seconds that an operation takes beside a restart.
-pub const OPERATION_SECONDS: u32 = 600;
-/// The least time in seconds after which a hook Job is ended, unless a field says otherwise.
-pub const LEAST_DEADLINE_SECONDS: u32 = 3600;
-/// Seconds that a hook Job may run longer than the estimate, unless a field says otherwise.
-pub const DEADLINE_MARGIN_SECONDS: u32 = 600;
 
 redis_values! {
     /// Values of the `redis` chart.
@@ -98,9 +89,6 @@ redis_values! {
             takeover: Takeover = Takeover::default(),
         }
     }
-    chart: CHART,
-    rules: rules::RULES,
-    risks: risks::standalone,
     backup: RedisBackup,
     tuning: Tuning::default(),
 
@@ -147,41 +135,6 @@ fn reworded(schema: &mut Schema) {
 /// What the hook program reads at start: the release's names and its values.
 pub type Desired = crate::desired::Desired<Values>;
 
-pub(crate) fn resources(cpu: &str, memory: &str, memory_limit: &str) -> Resources {
-    Resources {
-        requests: Requests {
-            cpu: Cpu(cpu.to_owned()),
-            memory: Bytes(memory.to_owned()),
-        },
-        limits: Limits {
-            cpu: Cpu(String::new()),
-            memory: Bytes(memory_limit.to_owned()),
-        },
-    }
-}
-
-pub(crate) fn image(repository: &str, tag: &str) -> Image {
-    Image {
-        repository: repository.to_owned(),
-        tag: tag.to_owned(),
-        pull_policy: PullPolicy::IfNotPresent,
-    }
-}
-
-/// The program that carries out operations, as the charts have it by default.
-pub(crate) fn hook() -> Hook {
-    Hook {
-        image: image("midships/hook", env!("CARGO_PKG_VERSION")),
-        resources: resources("20m", "32Mi", "128Mi"),
-        deadline_seconds: 0,
-        output_logs: OutputLogs::Auto,
-        labels: BTreeMap::new(),
-        annotations: BTreeMap::new(),
-        node_selector: BTreeMap::new(),
-        tolerations: Vec::new(),
-    }
-}
-
 impl Default for Server {
     fn default() -> Self {
         Self {
@@ -216,16 +169,7 @@ impl Default for Persistence {
             flush: Flush::EverySecond,
             rewrite_percent: 100,
             rewrite_least_megabytes: 64,
-            storage: Storage {
-                mode: StorageMode::StorageClass,
-                size: Bytes("8Gi".to_owned()),
-                class_name: String::new(),
-                access_mode: AccessMode::ReadWriteOnce,
-                host_path: String::new(),
-                lost_nodes: Vec::new(),
-                on_scale_in: Retention::Retain,
-                on_uninstall: Retention::Retain,
-            },
+            storage: storage("8Gi"),
         }
     }
 }
@@ -248,6 +192,8 @@ impl Default for Metrics {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fields::Bytes;
+    use crate::redis::servers::Servers;
 
     #[test]
     fn memory_for_data_is_less_where_a_second_process_writes() {

@@ -214,6 +214,8 @@ pub const RULES: &[Rule<Values>] = &[
     rule!(backup::DRILL_CAN_DECRYPT),
 ];
 
+shared_rules::chart_values!(CHART, RULES, super::risks::standalone);
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -7,13 +7,14 @@ use serde::Serialize;
 use super::metrics::Metrics;
 use super::persistence::{Persistence, PersistenceMode};
 use super::server::{MEMORY_PERCENT, MEMORY_PERCENT_OF_WRITERS, Memory, Server};
+use super::settings::{ONLINE, word, yes_or_no};
+use super::small_volume;
+use super::timing::{
+    DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, MEGABYTES_A_SECOND, STOP_SECONDS,
+};
 use super::tls::Tls;
 use super::tuning::Tuning;
 use super::version::Version;
-use super::{
-    DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, MEGABYTES_A_SECOND, STOP_SECONDS, settings,
-    small_volume,
-};
 use crate::fields::hook::Hook;
 use crate::fields::network::NetworkPolicy;
 
@@ -97,6 +98,113 @@ pub trait Servers: 'static {
 
     /// What a running server shall have of the keys that it takes while it runs: what is set, else what it has anyway.
     fn online_settings(&self) -> BTreeMap<String, String> {
-        settings::online(&self.groups(), self.data_megabytes())
+        online(&self.groups(), self.data_megabytes())
     }
+}
+
+impl Tuning {
+    /// What a running server shall have by these fields alone, but for what only some versions know.
+    pub(super) fn online_settings(&self) -> Vec<(&'static str, String)> {
+        let lazy = || yes_or_no(self.lazy_freeing).to_owned();
+        vec![
+            ("timeout", self.timeout_seconds.to_string()),
+            ("tcp-keepalive", self.tcp_keepalive_seconds.to_string()),
+            ("maxclients", self.max_clients.to_string()),
+            (
+                "slowlog-log-slower-than",
+                self.slow_microseconds.to_string(),
+            ),
+            ("slowlog-max-len", self.slow_remembered.to_string()),
+            (
+                "latency-monitor-threshold",
+                self.latency_milliseconds.to_string(),
+            ),
+            ("notify-keyspace-events", self.keyspace_events.clone()),
+            ("lazyfree-lazy-eviction", lazy()),
+            ("lazyfree-lazy-expire", lazy()),
+            ("lazyfree-lazy-server-del", lazy()),
+            ("replica-lazy-flush", lazy()),
+            (
+                "activedefrag",
+                yes_or_no(self.active_defragmentation).to_owned(),
+            ),
+            (
+                "hash-max-ziplist-entries",
+                self.compact_hash_fields.to_string(),
+            ),
+            (
+                "hash-max-ziplist-value",
+                self.compact_hash_bytes.to_string(),
+            ),
+            (
+                "zset-max-ziplist-entries",
+                self.compact_sorted_set_members.to_string(),
+            ),
+            (
+                "zset-max-ziplist-value",
+                self.compact_sorted_set_bytes.to_string(),
+            ),
+        ]
+    }
+}
+
+/// What a running server shall have of the keys that it takes while it runs, with so much memory in MB for data.
+pub(crate) fn online(groups: &Groups<'_>, data_megabytes: Option<u64>) -> BTreeMap<String, String> {
+    let tuning = groups.tuning;
+    let set = &tuning.configuration;
+    let others = ONLINE.iter().map(|(key, otherwise)| {
+        let text = set.get(*key).map(word);
+        (*key, text.unwrap_or_else(|| (*otherwise).to_owned()))
+    });
+    let mut settings = tuning.online_settings();
+    settings.extend(others);
+    let lazy = yes_or_no(tuning.lazy_freeing);
+    if groups.version.has_lazy_deletes() {
+        settings.push(("lazyfree-lazy-user-del", lazy.to_owned()));
+    }
+    if groups.version.has_lazy_flushes() {
+        settings.push(("lazyfree-lazy-user-flush", lazy.to_owned()));
+    }
+    settings.extend(of_memory(groups.memory, data_megabytes));
+    settings.extend(of_persistence(groups.persistence));
+    let settings = settings.into_iter();
+    settings.map(|(key, text)| (key.to_owned(), text)).collect()
+}
+
+fn of_memory(memory: &Memory, data_megabytes: Option<u64>) -> Vec<(&'static str, String)> {
+    let policy = serde_json::to_value(memory.policy).ok();
+    let policy = policy.and_then(|policy| policy.as_str().map(ToOwned::to_owned));
+    let megabytes = data_megabytes.map(|megabytes| format!("{megabytes}mb"));
+    let settings = [("maxmemory-policy", policy), ("maxmemory", megabytes)];
+    let settings = settings.into_iter();
+    settings
+        .filter_map(|(key, text)| Some((key, text?)))
+        .collect()
+}
+
+fn of_persistence(persistence: &Persistence) -> Vec<(&'static str, String)> {
+    let points = persistence.save_points.iter();
+    let points: Vec<String> = points
+        .map(|point| format!("{} {}", point.seconds, point.changes))
+        .collect();
+    let points = if persistence.mode.has_snapshots() {
+        points.join(" ")
+    } else {
+        String::new()
+    };
+    let mut settings = vec![("save", points)];
+    if persistence.mode.has_append_only_file() {
+        settings.extend([
+            ("appendfsync", persistence.flush.word().to_owned()),
+            (
+                "auto-aof-rewrite-percentage",
+                persistence.rewrite_percent.to_string(),
+            ),
+            (
+                "auto-aof-rewrite-min-size",
+                format!("{}mb", persistence.rewrite_least_megabytes),
+            ),
+        ]);
+    }
+    settings
 }

@@ -61,3 +61,29 @@ pub(crate) const fn text_is_printable<V: Serialize>() -> Rule<V> {
         },
     )
 }
+
+/// Implements `ChartValues` for the `Values` of a Redis chart.
+macro_rules! chart_values {
+    ($chart:expr, $rules:expr, $risks:path) => {
+        impl $crate::model::ChartValues for Values {
+            const CHART: &'static str = $chart;
+            const RULES: &'static [$crate::rules::Rule<Self>] = $rules;
+            const ADVISORIES: &'static [$crate::rules::Rule<Self>] =
+                &[$crate::redis::image_rules::image_matches_version()];
+
+            fn managed_keys() -> Vec<(String, String)> {
+                let online = $crate::redis::servers::Servers::online_settings(&Self::default());
+                $crate::redis::settings::managed_keys(online)
+            }
+
+            fn assess(&self, new: &Self, assessment: &mut $crate::risk::Assessment) {
+                $risks(self, new, assessment);
+            }
+
+            fn estimate(&self, _: &[String]) -> Option<u32> {
+                Some($crate::redis::servers::Servers::estimate_seconds(self))
+            }
+        }
+    };
+}
+pub(crate) use chart_values;

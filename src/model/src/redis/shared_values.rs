@@ -2,7 +2,7 @@
 
 use schemars::Schema;
 
-/// Declares a Redis chart's `Values`, with `Default`, `Servers` and `ChartValues`.
+/// Declares a Redis chart's `Values`, with `Default` and `Servers`.
 ///
 /// The chart's own fields are written `name: Type = default`, in blocks that place them between the shared fields, because forms and
 /// `values.yaml` follow the field order. `topology` must contain `server`.
@@ -15,9 +15,6 @@ macro_rules! redis_values {
             access { $($(#[$access_meta:meta])* $access:ident: $access_type:ty = $access_default:expr,)* }
             sites { $($(#[$sites_meta:meta])* $sites:ident: $sites_type:ty = $sites_default:expr,)* }
         }
-        chart: $chart:expr,
-        rules: $rules:expr,
-        risks: $risks:path,
         backup: $backup:ty,
         tuning: $tuning:expr,
         impl Servers { $($method:item)* }
@@ -128,7 +125,7 @@ macro_rules! redis_values {
                     self_healing: $crate::fields::self_healing::SelfHealing::default(),
                     backup: <$backup>::default(),
                     restore: $crate::backup::Restore::default(),
-                    hook: $crate::redis::hook(),
+                    hook: $crate::fields::defaults::hook(),
                 }
             }
         }
@@ -150,25 +147,6 @@ macro_rules! redis_values {
             }
 
             $($method)*
-        }
-
-        impl $crate::model::ChartValues for Values {
-            const CHART: &'static str = $chart;
-            const RULES: &'static [$crate::rules::Rule<Self>] = $rules;
-            const ADVISORIES: &'static [$crate::rules::Rule<Self>] =
-                &[$crate::redis::image_rules::image_matches_version()];
-
-            fn managed_keys() -> Vec<(String, String)> {
-                $crate::redis::settings::managed_keys(Self::default().online_settings())
-            }
-
-            fn assess(&self, new: &Self, assessment: &mut $crate::risk::Assessment) {
-                $risks(self, new, assessment);
-            }
-
-            fn estimate(&self, _: &[String]) -> Option<u32> {
-                Some(self.estimate_seconds())
-            }
         }
     };
 }

@@ -16,7 +16,7 @@ use self::shards::Shards;
 use crate::fields::{restarts, reword};
 use crate::redis::backup::ClusterBackup;
 use crate::redis::server::Server;
-use crate::redis::servers::Servers;
+use crate::redis::servers::online;
 use crate::redis::shared_values::{self, redis_values};
 use crate::redis::tuning::Tuning;
 use crate::redis::{OPERATION_SECONDS, settings};
@@ -66,15 +66,12 @@ redis_values! {
             zones: Zones = Zones::default(),
         }
     }
-    chart: CHART,
-    rules: rules::RULES,
-    risks: risks::assess,
     backup: ClusterBackup,
     tuning: Tuning { databases: DATABASES, ..Tuning::default() },
 
     impl Servers {
         fn online_settings(&self) -> BTreeMap<String, String> {
-            let mut settings = settings::online(&self.groups(), self.data_megabytes());
+            let mut settings = online(&self.groups(), self.data_megabytes());
             let shards = &self.shards;
             let coverage = settings::yes_or_no(shards.require_full_coverage);
             let timeout = shards.node_timeout_milliseconds.to_string();
@@ -175,6 +172,7 @@ pub type Desired = crate::desired::Desired<Values>;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::redis::servers::Servers;
     use crate::redis::version::Version;
 
     #[test]

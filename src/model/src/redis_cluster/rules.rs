@@ -288,6 +288,8 @@ pub const RULES: &[Rule<Values>] = &[
     rule!(backup::WRITE_PAUSE_IS_POSSIBLE),
 ];
 
+shared_rules::chart_values!(CHART, RULES, super::risks::assess);
+
 #[cfg(test)]
 mod tests {
     #[test]

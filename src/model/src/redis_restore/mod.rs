@@ -15,10 +15,7 @@ use crate::fields::hook::Hook;
 use crate::fields::{
     IMAGE_REGISTRY_PATTERN, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, annotations_schema, labels_schema,
 };
-use crate::model::ChartValues;
 use crate::redis::authentication::{PASSWORD_KEY, SECRET_KEY_PATTERN};
-use crate::risk::{Assessment, RiskKind};
-use crate::rules::Rule;
 
 /// The chart's name.
 pub const CHART: &str = "redis-restore";
@@ -192,32 +189,7 @@ impl Default for Values {
             image_pull_secrets: Vec::new(),
             common_labels: BTreeMap::new(),
             common_annotations: BTreeMap::new(),
-            hook: crate::redis::hook(),
-        }
-    }
-}
-
-impl ChartValues for Values {
-    const CHART: &'static str = CHART;
-    const RULES: &'static [Rule<Self>] = rules::RULES;
-
-    fn assess(&self, new: &Self, assessment: &mut Assessment) {
-        if new.overwrite != Overwrite::Never {
-            let text = (
-                "The restore overwrites data in the target.",
-                "恢复会覆盖目标中的数据。",
-            );
-            let paths = [
-                "target",
-                "liveSource",
-                "release",
-                "backup",
-                "files",
-                "overwrite",
-                "backupFirst",
-                "skipMemoryCheck",
-            ];
-            assessment.warn(RiskKind::DataLoss, &paths, text);
+            hook: crate::fields::defaults::hook(),
         }
     }
 }

@@ -1,6 +1,8 @@
 //! Validation rules of the `redis-restore` chart.
 
-use super::{CHART, Values};
+use super::{CHART, Overwrite, Values};
+use crate::model::ChartValues;
+use crate::risk::{Assessment, RiskKind};
 use crate::rules::prelude::*;
 use crate::rules::text::text_is_printable;
 use crate::rules::{common, shared};
@@ -71,6 +73,31 @@ pub const RULES: &[Rule<Values>] = &[
         ),
     ]),
 ];
+
+impl ChartValues for Values {
+    const CHART: &'static str = CHART;
+    const RULES: &'static [Rule<Self>] = RULES;
+
+    fn assess(&self, new: &Self, assessment: &mut Assessment) {
+        if new.overwrite != Overwrite::Never {
+            let text = (
+                "The restore overwrites data in the target.",
+                "恢复会覆盖目标中的数据。",
+            );
+            let paths = [
+                "target",
+                "liveSource",
+                "release",
+                "backup",
+                "files",
+                "overwrite",
+                "backupFirst",
+                "skipMemoryCheck",
+            ];
+            assessment.warn(RiskKind::DataLoss, &paths, text);
+        }
+    }
+}
 
 #[cfg(test)]
 mod tests {

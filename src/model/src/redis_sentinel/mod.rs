@@ -18,15 +18,15 @@ use self::outside::Outside;
 use self::sentinels::Sentinels;
 use self::servers::SentinelServers;
 use crate::fields::{restarts, reword};
+use crate::redis::OPERATION_SECONDS;
 use crate::redis::backup::RedisBackup;
 use crate::redis::haproxy::Haproxy;
 use crate::redis::replication::Replication;
 use crate::redis::server::Server;
-use crate::redis::servers::Servers;
+use crate::redis::servers::online;
 use crate::redis::shared_values::{self, redis_values};
 use crate::redis::takeover::Takeover;
 use crate::redis::tuning::Tuning;
-use crate::redis::{OPERATION_SECONDS, settings};
 use crate::zones::Zones;
 
 /// The chart's name.
@@ -95,15 +95,12 @@ redis_values! {
             takeover: Takeover = Takeover::default(),
         }
     }
-    chart: CHART,
-    rules: rules::RULES,
-    risks: risks::assess,
     backup: RedisBackup,
     tuning: Tuning::default(),
 
     impl Servers {
         fn online_settings(&self) -> BTreeMap<String, String> {
-            let mut settings = settings::online(&self.groups(), self.data_megabytes());
+            let mut settings = online(&self.groups(), self.data_megabytes());
             let servers = &self.servers;
             for (key, value) in [
                 ("min-replicas-to-write", servers.min_replicas),
@@ -175,6 +172,7 @@ pub type Desired = crate::desired::Desired<Values>;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::redis::servers::Servers;
 
     #[test]
     fn times_follow_from_the_number_of_servers_and_sentinels() {

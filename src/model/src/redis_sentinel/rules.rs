@@ -304,6 +304,8 @@ pub const RULES: &[Rule<Values>] = &[
     rule!(backup::DRILL_CAN_DECRYPT),
 ];
 
+shared_rules::chart_values!(CHART, RULES, super::risks::assess);
+
 #[cfg(test)]
 mod tests {
     #[test]

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::fields::defaults::{resources, storage};
 use crate::fields::{
-    AccessMode, AntiAffinity, Bytes, NAME_OR_EMPTY_PATTERN, Passed, Resources, Retention, Spread,
-    Storage, StorageMode, annotations_schema, labels_schema,
+    AntiAffinity, NAME_OR_EMPTY_PATTERN, Passed, Resources, Spread, Storage, annotations_schema,
+    labels_schema,
 };
-use crate::redis::resources;
 
 /// The fewest Sentinels of which one may be missing.
 pub const FEWEST_SENTINELS: u32 = 3;
@@ -127,16 +127,7 @@ impl Default for Sentinels {
             metrics: false,
             // Far more CPU than one uses: on a busy node the request is its share, and writers wait for it in a failover.
             resources: resources("100m", "32Mi", "64Mi"),
-            storage: Storage {
-                mode: StorageMode::StorageClass,
-                size: Bytes("64Mi".to_owned()),
-                class_name: String::new(),
-                access_mode: AccessMode::ReadWriteOnce,
-                host_path: String::new(),
-                lost_nodes: Vec::new(),
-                on_scale_in: Retention::Retain,
-                on_uninstall: Retention::Retain,
-            },
+            storage: storage("64Mi"),
             pod: SentinelPod::default(),
         }
     }

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::fields::defaults::{image, resources};
 use crate::fields::{Image, NAME_OR_EMPTY_PATTERN, Pod, Resources};
 
 /// The port at which the console answers browsers.
@@ -50,8 +51,8 @@ impl Default for Console {
         Self {
             enabled: false,
             users_secret_name: String::new(),
-            image: super::image("apacherocketmq/rocketmq-dashboard", "2.1.0"),
-            resources: super::resources("100m", "512Mi", "", "768Mi"),
+            image: image("apacherocketmq/rocketmq-dashboard", "2.1.0"),
+            resources: resources("100m", "512Mi", "768Mi"),
             heap_megabytes: 0,
             pod: Pod::default(),
         }

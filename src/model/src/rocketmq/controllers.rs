@@ -3,8 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::APP_VERSION;
-use crate::fields::{AntiAffinity, Image, Pod, Resources, Storage};
+use crate::fields::{Image, Pod, Resources, Storage};
 
 /// The port at which brokers and operations ask a controller. With [`Consensus::DLedger`] controllers talk to each other there, too.
 pub const CONTROLLER_PORT: u16 = 9878;
@@ -66,24 +65,4 @@ pub struct Controllers {
     /// Scheduling, metadata and other pod settings.
     #[schemars(title = "Pod settings", extend("x-visible-if" = ".enabled == true", "x-title-zh" = "Pod 设置", "x-help-zh" = "调度、元数据及其他 Pod 设置。"))]
     pub pod: Pod,
-}
-
-impl Default for Controllers {
-    /// None; where they are wanted, three, as far from each other as nodes allow.
-    fn default() -> Self {
-        Self {
-            enabled: false,
-            count: 3,
-            consensus: Consensus::DLedger,
-            image: super::image("apache/rocketmq", APP_VERSION),
-            resources: super::resources("50m", "256Mi", "", "512Mi"),
-            heap_megabytes: 0,
-            jvm_options: Vec::new(),
-            storage: super::storage("2Gi"),
-            pod: Pod {
-                anti_affinity: AntiAffinity::Soft,
-                ..Pod::default()
-            },
-        }
-    }
 }

@@ -1,6 +1,7 @@
 //! The values of the chart `rocketmq`: name servers, brokers, controllers, proxies, the console and the hook program.
 
 pub mod access_control;
+pub(crate) mod address;
 pub mod advertising;
 mod backup;
 pub mod console;
@@ -19,19 +20,21 @@ mod zone_rules;
 
 use std::collections::BTreeMap;
 
-use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 
 use self::access_control::AccessControl;
+pub use self::address::Address;
 use self::advertising::Advertise;
 use self::console::Console;
-use self::controllers::Controllers;
+use self::controllers::{Consensus, Controllers};
 use self::tls::Tls;
 use self::topics::{ConsumerGroup, Topic};
 use crate::backup::{Backup, Restore};
 use crate::description::{Description, DescriptionError};
 use crate::fields::configuration::ConfigurationValue;
-use crate::fields::hook::{Hook, OutputLogs};
+use crate::fields::defaults::{hook, image, resources, storage};
+use crate::fields::hook::Hook;
 use crate::fields::monitoring::ServiceMonitor;
 use crate::fields::network::{
     FIRST_NODE_PORT, HOST_OR_EMPTY_PATTERN, KEY_OR_EMPTY_PATTERN, NetworkPolicy, RANGE_PATTERN,
@@ -40,15 +43,11 @@ use crate::fields::network::{
 use crate::fields::restarts;
 use crate::fields::self_healing::SelfHealing;
 use crate::fields::{
-    AccessMode, AntiAffinity, Bytes, Cpu, IMAGE_REGISTRY_PATTERN, Image, Limits, NAME_PATTERN, Pod,
-    PullPolicy, Requests, Resources, Retention, Storage, StorageMode, annotations_schema,
-    labels_schema, rolled_out,
+    AntiAffinity, IMAGE_REGISTRY_PATTERN, Image, NAME_PATTERN, Pod, Resources, Storage,
+    annotations_schema, labels_schema, rolled_out,
 };
-use crate::model::ChartValues;
 use crate::monitoring::rocketmq::RocketmqAlerts;
 use crate::monitoring::values::GrafanaDashboard;
-use crate::risk::Assessment;
-use crate::rules::Rule;
 use crate::zones::Zones;
 
 /// The chart's name.
@@ -99,8 +98,6 @@ pub const RESTART_SECONDS: u32 = 120;
 pub const OPERATION_SECONDS: u32 = 600;
 /// The least time in seconds after which a hook Job is ended, unless a field says otherwise.
 pub const LEAST_DEADLINE_SECONDS: u32 = 3600;
-/// The operation that waits for consumers, so that an upgrade takes longer.
-const REMOVE_BROKERS: &str = "remove_brokers";
 /// Seconds that a hook Job may run longer than the estimate, unless a field says otherwise.
 pub const DEADLINE_MARGIN_SECONDS: u32 = 600;
 /// The namespace of name servers' key-value configuration that every operation copies: the order configuration.
@@ -151,28 +148,6 @@ pub struct OtherRelease {
     #[schemars(title = "Name server count", range(min = 1, max = 9))]
     #[schemars(extend("x-title-zh" = "NameServer 数量", "x-help-zh" = "另一个 Release 的 NameServer 数量。", "x-level" = "advanced", "x-mutability" = "change_name_servers"))]
     pub count: u32,
-}
-
-/// The address of a name server, `host:port`.
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct Address(pub String);
-
-impl JsonSchema for Address {
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "Address".into()
-    }
-
-    fn inline_schema() -> bool {
-        true
-    }
-
-    fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({
-            "type": "string",
-            "maxLength": 260,
-            "pattern": "^[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$"
-        })
-    }
 }
 
 /// The name servers: which ones, and those of this release.
@@ -628,40 +603,6 @@ pub fn description() -> Result<Description, DescriptionError> {
 /// What the hook program reads at start: the release's names and its values.
 pub type Desired = crate::desired::Desired<Values>;
 
-fn image(repository: &str, tag: &str) -> Image {
-    Image {
-        repository: repository.to_owned(),
-        tag: tag.to_owned(),
-        pull_policy: PullPolicy::IfNotPresent,
-    }
-}
-
-fn resources(cpu: &str, memory: &str, cpu_limit: &str, memory_limit: &str) -> Resources {
-    Resources {
-        requests: Requests {
-            cpu: Cpu(cpu.to_owned()),
-            memory: Bytes(memory.to_owned()),
-        },
-        limits: Limits {
-            cpu: Cpu(cpu_limit.to_owned()),
-            memory: Bytes(memory_limit.to_owned()),
-        },
-    }
-}
-
-fn storage(size: &str) -> Storage {
-    Storage {
-        mode: StorageMode::StorageClass,
-        size: Bytes(size.to_owned()),
-        class_name: String::new(),
-        access_mode: AccessMode::ReadWriteOnce,
-        host_path: String::new(),
-        lost_nodes: Vec::new(),
-        on_scale_in: Retention::Retain,
-        on_uninstall: Retention::Retain,
-    }
-}
-
 impl Default for Values {
     /// The chart's defaults: the only place where they stand.
     fn default() -> Self {
@@ -693,7 +634,7 @@ impl Default for Values {
                 remoting_host: String::new(),
                 jvm_options: Vec::new(),
                 image: image("apache/rocketmq", APP_VERSION),
-                resources: resources("100m", "512Mi", "", "1Gi"),
+                resources: resources("100m", "512Mi", "1Gi"),
                 heap_megabytes: 0,
                 pod: Pod::default(),
             },
@@ -725,21 +666,28 @@ impl Default for Values {
             self_healing: SelfHealing::default(),
             backup: Backup::default(),
             restore: Restore::default(),
-            hook: default_hook(),
+            hook: hook(),
         }
     }
 }
 
-fn default_hook() -> Hook {
-    Hook {
-        image: image("midships/hook", env!("CARGO_PKG_VERSION")),
-        resources: resources("20m", "32Mi", "", "128Mi"),
-        deadline_seconds: 0,
-        output_logs: OutputLogs::Auto,
-        labels: BTreeMap::new(),
-        annotations: BTreeMap::new(),
-        node_selector: BTreeMap::new(),
-        tolerations: Vec::new(),
+impl Default for Controllers {
+    /// None; where they are wanted, three, as far from each other as nodes allow.
+    fn default() -> Self {
+        Self {
+            enabled: false,
+            count: 3,
+            consensus: Consensus::DLedger,
+            image: image("apache/rocketmq", APP_VERSION),
+            resources: resources("50m", "256Mi", "512Mi"),
+            heap_megabytes: 0,
+            jvm_options: Vec::new(),
+            storage: storage("2Gi"),
+            pod: Pod {
+                anti_affinity: AntiAffinity::Soft,
+                ..Pod::default()
+            },
+        }
     }
 }
 
@@ -757,7 +705,7 @@ fn default_name_servers() -> NameServers {
         configuration: BTreeMap::new(),
         jvm_options: Vec::new(),
         image: image("apache/rocketmq", APP_VERSION),
-        resources: resources("100m", "256Mi", "", "512Mi"),
+        resources: resources("100m", "256Mi", "512Mi"),
         heap_megabytes: 0,
         storage: storage("1Gi"),
         pod: Pod::default(),
@@ -784,7 +732,7 @@ fn default_brokers() -> Brokers {
         commit_log_file_megabytes: 1024,
         configuration: BTreeMap::new(),
         image: image("apache/rocketmq", APP_VERSION),
-        resources: resources("250m", "1Gi", "", "2Gi"),
+        resources: resources("250m", "1Gi", "2Gi"),
         heap_megabytes: 0,
         direct_memory_megabytes: 0,
         jvm_options: Vec::new(),
@@ -839,6 +787,20 @@ impl Values {
 }
 
 impl Brokers {
+    /// What brokers shall have of the keys that they take while they run: what is set, else what they have anyway.
+    #[must_use]
+    pub fn online_settings(&self) -> BTreeMap<String, String> {
+        settings::ONLINE
+            .iter()
+            .map(|(key, otherwise)| {
+                let set = self.configuration.get(*key);
+                let text =
+                    set.map_or_else(|| (*otherwise).to_owned(), ConfigurationValue::to_string);
+                ((*key).to_owned(), text)
+            })
+            .collect()
+    }
+
     /// The heap of each broker in MB: as set, else two fifths of the memory limit.
     #[must_use]
     pub fn heap(&self) -> Option<u64> {
@@ -907,28 +869,5 @@ impl Proxy {
     #[must_use]
     pub const fn stop_seconds() -> u32 {
         PROXY_LEAVE_SECONDS + PROXY_CALLS_SECONDS + PROXY_STOP_SECONDS
-    }
-}
-
-impl ChartValues for Values {
-    const CHART: &'static str = CHART;
-    const RULES: &'static [Rule<Self>] = rules::RULES;
-    const ADVISORIES: &'static [Rule<Self>] = properties::ADVISORIES;
-
-    fn managed_keys() -> Vec<(String, String)> {
-        properties::managed_keys()
-    }
-
-    fn assess(&self, new: &Self, assessment: &mut Assessment) {
-        risks::assess(self, new, assessment);
-    }
-
-    fn estimate(&self, operations: &[String]) -> Option<u32> {
-        let removes = operations.iter().any(|name| name == REMOVE_BROKERS);
-        Some(if removes {
-            self.removal_seconds()
-        } else {
-            self.estimate_seconds()
-        })
     }
 }

@@ -15,12 +15,17 @@ pub use self::configuration::{
     ACCESS_CONFIGURATION, METRICS_CONFIGURATION, OWNED_CONFIGURATION, OWNED_PROXY_CONFIGURATION,
 };
 pub use self::pods::{OWNED_MOUNT_PATHS, OWNED_VOLUMES};
-use super::Values;
+use super::{CHART, Values, properties, risks};
 use crate::backup::rules as backup_rules;
+use crate::model::ChartValues;
 use crate::monitoring::rules as alerts;
+use crate::risk::Assessment;
 use crate::rules::prelude::*;
 use crate::rules::text::text_is_printable;
 use crate::rules::{common, schedule, shared};
+
+/// The operation that waits for consumers, so that an upgrade takes longer.
+const REMOVE_BROKERS: &str = "remove_brokers";
 
 /// The rules.
 pub const RULES: &[Rule<Values>] = &[
@@ -149,6 +154,29 @@ pub const RULES: &[Rule<Values>] = &[
     backup_rules::schedules_ascend(),
     schedule::ranges_ascend(),
 ];
+
+impl ChartValues for Values {
+    const CHART: &'static str = CHART;
+    const RULES: &'static [Rule<Self>] = RULES;
+    const ADVISORIES: &'static [Rule<Self>] = properties::ADVISORIES;
+
+    fn managed_keys() -> Vec<(String, String)> {
+        properties::managed_keys()
+    }
+
+    fn assess(&self, new: &Self, assessment: &mut Assessment) {
+        risks::assess(self, new, assessment);
+    }
+
+    fn estimate(&self, operations: &[String]) -> Option<u32> {
+        let removes = operations.iter().any(|name| name == REMOVE_BROKERS);
+        Some(if removes {
+            self.removal_seconds()
+        } else {
+            self.estimate_seconds()
+        })
+    }
+}
 
 #[cfg(test)]
 mod tests {

@@ -12,10 +12,8 @@ use crate::fields::hook::Hook;
 use crate::fields::{
     IMAGE_REGISTRY_PATTERN, NAME_OR_EMPTY_PATTERN, NAME_PATTERN, annotations_schema, labels_schema,
 };
-use crate::model::ChartValues;
+use crate::rocketmq::Address;
 use crate::rocketmq::names::{Names, full_name};
-use crate::rocketmq::{self, Address};
-use crate::rules::Rule;
 
 /// The chart's name.
 pub const CHART: &str = "rocketmq-topic-transfer";
@@ -314,15 +312,6 @@ pub struct Values {
     pub hook: Hook,
 }
 
-impl ChartValues for Values {
-    const CHART: &'static str = CHART;
-    const RULES: &'static [Rule<Self>] = rules::RULES;
-
-    fn estimate(&self, _operations: &[String]) -> Option<u32> {
-        Some(self.estimate_seconds())
-    }
-}
-
 /// What the hook program reads at start: the release's names and its values.
 pub type Desired = crate::desired::Desired<Values>;
 
@@ -358,7 +347,7 @@ impl Default for Values {
             cluster_domain: "cluster.local".to_owned(),
             common_labels: BTreeMap::new(),
             common_annotations: BTreeMap::new(),
-            hook: rocketmq::Values::default().hook,
+            hook: crate::fields::defaults::hook(),
         }
     }
 }

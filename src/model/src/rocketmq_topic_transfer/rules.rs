@@ -1,6 +1,7 @@
 //! The rule table of the chart `rocketmq-topic-transfer`.
 
 use super::{CHART, Values};
+use crate::model::ChartValues;
 use crate::rules::prelude::*;
 use crate::rules::text::text_is_printable;
 use crate::rules::{common, shared};
@@ -195,6 +196,15 @@ pub const RULES: &[Rule<Values>] = &[
         ),
     ]),
 ];
+
+impl ChartValues for Values {
+    const CHART: &'static str = CHART;
+    const RULES: &'static [Rule<Self>] = RULES;
+
+    fn estimate(&self, _operations: &[String]) -> Option<u32> {
+        Some(self.estimate_seconds())
+    }
+}
 
 #[cfg(test)]
 mod tests {

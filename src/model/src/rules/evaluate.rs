@@ -9,7 +9,7 @@ use super::checks::{Action, Check};
 use super::expression::{Bool, Index, Kind, Node};
 use super::{Release, Violation};
 use crate::condition::at;
-use crate::model::full_name;
+use crate::names::full_name;
 
 /// The data that a check reads.
 pub(crate) struct Input<'a> {

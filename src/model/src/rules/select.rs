@@ -85,20 +85,3 @@ impl Serializer for Selector<'_> {
         serialize_struct_variant(&str, u32, &str, usize) -> SerializeStructVariant
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::model::Model;
-    use crate::redis_cluster::Values;
-
-    #[test]
-    fn every_field_has_the_same_value_as_in_the_whole_document() {
-        let values = Values::default();
-        let whole = serde_json::to_value(&values).unwrap();
-        for field in Model::of::<Values>().description().unwrap().fields() {
-            let expected = at(&whole, field.path).cloned().unwrap_or_default();
-            assert_eq!(select(&values, field.path), expected, "{}", field.path);
-        }
-    }
-}

@@ -1,0 +1,57 @@
+//! Constructors for the default values of the shared field groups.
+
+use std::collections::BTreeMap;
+
+use super::hook::{Hook, OutputLogs};
+use super::{
+    AccessMode, Bytes, Cpu, Image, Limits, PullPolicy, Requests, Resources, Retention, Storage,
+    StorageMode,
+};
+
+pub(crate) fn image(repository: &str, tag: &str) -> Image {
+    Image {
+        repository: repository.to_owned(),
+        tag: tag.to_owned(),
+        pull_policy: PullPolicy::IfNotPresent,
+    }
+}
+
+pub(crate) fn resources(cpu: &str, memory: &str, memory_limit: &str) -> Resources {
+    Resources {
+        requests: Requests {
+            cpu: Cpu(cpu.to_owned()),
+            memory: Bytes(memory.to_owned()),
+        },
+        limits: Limits {
+            cpu: Cpu(String::new()),
+            memory: Bytes(memory_limit.to_owned()),
+        },
+    }
+}
+
+pub(crate) fn storage(size: &str) -> Storage {
+    Storage {
+        mode: StorageMode::StorageClass,
+        size: Bytes(size.to_owned()),
+        class_name: String::new(),
+        access_mode: AccessMode::ReadWriteOnce,
+        host_path: String::new(),
+        lost_nodes: Vec::new(),
+        on_scale_in: Retention::Retain,
+        on_uninstall: Retention::Retain,
+    }
+}
+
+/// The program that carries out operations, as the charts have it by default.
+pub(crate) fn hook() -> Hook {
+    Hook {
+        image: image("midships/hook", env!("CARGO_PKG_VERSION")),
+        resources: resources("20m", "32Mi", "128Mi"),
+        deadline_seconds: 0,
+        output_logs: OutputLogs::Auto,
+        labels: BTreeMap::new(),
+        annotations: BTreeMap::new(),
+        node_selector: BTreeMap::new(),
+        tolerations: Vec::new(),
+    }
+}
