@@ -17,8 +17,12 @@ use snafu::{ResultExt, Snafu, ensure};
 use crate::docs_url::{self, DocsUrl};
 use crate::forms::{self, Language};
 use crate::lint::{self, LintError};
-use crate::offering::{Completion, short};
+use crate::offering::completion::Completion;
+use crate::offering::file::offering_schema;
+use crate::offering::short;
+use crate::own_image::{CONSOLE_IMAGE, HOOK_IMAGE, OwnImage};
 use crate::registry::{ABOUT, ABOUT_OFFERING, CHARTS, Entry};
+use crate::rendered::Chart;
 use crate::template::{Context, Renderer};
 use crate::{definitions, normalize, readme, schema, values_file, versions};
 
@@ -68,33 +72,6 @@ pub enum Error {
         wrong: Vec<String>,
     },
 }
-
-/// A chart: what Helm installs.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Chart {
-    /// Its name.
-    pub name: String,
-    /// Its version.
-    pub version: String,
-    /// Its files by their paths in the chart, such as `templates/brokers.yaml`.
-    pub files: BTreeMap<String, Vec<u8>>,
-}
-
-/// An image of one of this project's programs that charts name by default.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct OwnImage {
-    /// The field whose default it becomes, in charts that have it: [`HOOK_IMAGE`] or [`CONSOLE_IMAGE`].
-    pub field: &'static str,
-    /// The repository, with its registry: `registry.example/midships/hook`.
-    pub repository: String,
-    /// The tag, with a digest if wanted: `0.1.0@sha256:…`.
-    pub tag: String,
-}
-
-/// The field of the hook program's image.
-pub const HOOK_IMAGE: &str = "hook.image";
-/// The field of the console's image.
-pub const CONSOLE_IMAGE: &str = "console.image";
 
 /// The versions of Kubernetes that charts run on.
 const KUBERNETES: &str = ">=1.29.0-0";
@@ -200,7 +177,7 @@ pub fn outputs() -> Result<BTreeMap<String, Vec<u8>>, Error> {
     for entry in CHARTS {
         files.extend(outputs_of(entry)?);
     }
-    let offering = crate::offering_schema().context(DescribeSnafu)?;
+    let offering = offering_schema().context(DescribeSnafu)?;
     let schemas = [
         ("offering", definitions::share(offering)),
         ("post-render-policy", midships_post_render::schema()),

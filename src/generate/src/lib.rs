@@ -15,9 +15,11 @@ mod lint;
 mod monitoring;
 mod normalize;
 mod offering;
+mod own_image;
 mod readme;
 mod redact;
 mod registry;
+mod rendered;
 mod report;
 mod review;
 mod schema;
@@ -29,10 +31,7 @@ mod versions;
 mod yaml;
 
 pub use change::{Answer, ChangeError, Changes, Side, change, shown};
-pub use chart::{
-    CONSOLE_IMAGE, Chart, Error, HOOK_IMAGE, OwnImage, charts, charts_with, outputs,
-    published_charts,
-};
+pub use chart::{Error, charts, charts_with, outputs, published_charts};
 pub use disk::{Difference, DiskError, OutputPlan, check, check_files, write, write_files};
 pub use docs_url::{DocsUrl, DocsUrlError};
 pub use lint::{LintError, lint};
@@ -41,7 +40,9 @@ pub use midships_model::model::Model;
 pub use midships_model::risk::{Risk, RiskKind};
 pub use midships_model::rules::{Finding, Place, Related, Release, Severity, Suggestion};
 pub use offering::{Icon, Offering, OfferingError, Reading, icon_of, offering_schema};
+pub use own_image::{CONSOLE_IMAGE, HOOK_IMAGE, OwnImage};
 pub use registry::models;
+pub use rendered::Chart;
 pub use report::{Report, render, report_schema};
 pub use review::{Review, review};
 pub use totals::Totals;

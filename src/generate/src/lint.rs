@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use midships_model::description::{Description, DescriptionError, is_within};
 use snafu::{OptionExt, ResultExt, Snafu};
 
-use crate::chart::Chart;
 use crate::registry::{self, Entry};
+use crate::rendered::Chart;
 
 /// Why a chart could not be looked at.
 #[derive(Debug, Snafu)]

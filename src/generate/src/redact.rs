@@ -109,13 +109,4 @@ mod tests {
         let text = "usePassword: true\npasswordSecret: a\npassword:\n  secretName: b\ntoken: {name: c}\nurl: http://host:80/a@b\n";
         assert_eq!(source(text), text);
     }
-
-    #[test]
-    fn reports_do_not_quote_credentials() {
-        let text = "password: hunter2\npassword: hunter3\n";
-        let findings = crate::yaml::compose(text).findings;
-        let report = crate::render(&findings, text, "values.yaml", false);
-        assert!(report.contains("2 | password: *******"), "{report}");
-        assert!(!report.contains("hunter"), "{report}");
-    }
 }

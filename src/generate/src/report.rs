@@ -224,3 +224,15 @@ pub fn report_schema() -> Value {
         .into_root_schema_for::<Report<'static>>()
         .to_value()
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn reports_do_not_quote_credentials() {
+        let text = "password: hunter2\npassword: hunter3\n";
+        let findings = crate::yaml::compose(text).findings;
+        let report = super::render(&findings, text, "values.yaml", false);
+        assert!(report.contains("2 | password: *******"), "{report}");
+        assert!(!report.contains("hunter"), "{report}");
+    }
+}

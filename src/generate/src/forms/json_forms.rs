@@ -7,9 +7,9 @@ use midships_model::condition::{Condition, word};
 use midships_model::description::Description;
 use serde_json::{Map, Value, json};
 
+use super::fields::{LEVELS, groups, options, plain};
 use super::prose::plain_text;
 use super::texts::Language;
-use super::{LEVELS, groups, options, plain};
 use crate::schema::{all_of, allowed, holds, nested, object, requirements};
 
 /// The schema: all fields, and the conditions under which they must not be empty.

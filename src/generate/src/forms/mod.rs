@@ -3,6 +3,7 @@
 //! Every dialect shows, requires and hides the same fields for the same values. A field that does not matter is hidden; its
 //! value stays as it is and has no effect, so that nothing is lost when the field matters again.
 
+mod fields;
 mod json_forms;
 mod prose;
 mod published;
@@ -14,40 +15,11 @@ mod texts;
 use std::collections::BTreeMap;
 
 use midships_model::description::Description;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 pub(crate) use prose::plain_descriptions;
 pub(crate) use rancher::questions;
 pub(crate) use texts::Language;
-
-/// The levels of fields in the order of forms: who needs them.
-const LEVELS: [&str; 3] = ["basic", "advanced", "expert"];
-
-/// The groups at the root in the order of their fields.
-fn groups(description: &Description) -> Vec<&str> {
-    let mut groups: Vec<&str> = Vec::new();
-    for field in description.fields() {
-        let group = field.schema["x-group"].as_str().unwrap_or_default();
-        if !groups.contains(&group) {
-            groups.push(group);
-        }
-    }
-    groups
-}
-
-/// What a form is told of a field beside its text: its level, what a change takes, its picker and its unit.
-fn options(schema: &Value) -> Map<String, Value> {
-    let keys = [
-        ("x-level", "level"),
-        ("x-mutability", "mutability"),
-        ("x-widget", "picker"),
-        ("x-unit", "unit"),
-    ];
-    let known = keys
-        .iter()
-        .filter_map(|(key, option)| Some(((*option).to_owned(), schema.get(key)?.clone())));
-    known.collect()
-}
 
 /// The schemas and descriptions of every dialect that is JSON, by the last part of the file's name.
 /// The fields in `set_by_publishing` start empty.
@@ -87,36 +59,4 @@ pub(crate) fn schemas(
             json_forms::catalogue(description, Language::Chinese),
         ),
     ])
-}
-
-/// The schema of a group or field as form libraries want it: without what only other readers know, and without `required`
-/// and closed groups. What is not given has its default, and what is hidden may stay; Helm still refuses unknown fields.
-fn plain(schema: &Value) -> Value {
-    let Some(object) = schema.as_object() else {
-        return schema.clone();
-    };
-    // The entries of lists are none of the groups that defaults complete.
-    let is_completed = object.contains_key("$schema")
-        || object.contains_key("properties") && object.contains_key("x-group");
-    let is_left_out = |key: &str| {
-        key.starts_with("x-") || is_completed && ["required", "additionalProperties"].contains(&key)
-    };
-    let kept = object.iter().filter(|(key, _)| !is_left_out(key));
-    let kept = kept.map(|(key, value)| {
-        let value = match (key.as_str(), value) {
-            ("properties", Value::Object(properties)) => {
-                let shown = properties
-                    .iter()
-                    .filter(|(_, property)| property["x-hidden"] != true);
-                let shown = shown.map(|(name, property)| (name.clone(), plain(property)));
-                Value::Object(shown.collect())
-            }
-            ("items" | "additionalProperties", inner) => plain(inner),
-            ("description", Value::String(text)) => prose::plain_text(text).into(),
-            ("default", _) => object.get("x-recommended").unwrap_or(value).clone(),
-            _ => value.clone(),
-        };
-        (key.clone(), value)
-    });
-    Value::Object(kept.collect())
 }

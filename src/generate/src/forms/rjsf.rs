@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use midships_model::description::{Description, Field, is_within};
 use serde_json::{Map, Value, json};
 
+use super::fields::{options, plain};
 use super::texts::Language;
-use super::{options, plain};
 use crate::schema::{all_of, filled, holds, nested, object, with};
 
 /// The schema: what always matters at its place, everything else under its condition.

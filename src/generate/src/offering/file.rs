@@ -1,13 +1,15 @@
 //! The file of an offering: what a platform team makes of a chart, as it is written.
 
+use std::collections::BTreeSet;
+
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use midships_model::description::Description;
+use midships_model::description::{Description, DescriptionError};
 
-use super::states::groups;
+use crate::registry::CHARTS;
 
 /// Part of a chart's values, as in its `values.yaml`.
 pub(super) type Excerpt = Map<String, Value>;
@@ -258,8 +260,20 @@ pub(super) fn plain_schema() -> Value {
     schema
 }
 
+/// The schema of the file of an offering, for editors.
+///
+/// # Errors
+/// When the fields of a base chart cannot be described: a fault of this program.
+pub fn offering_schema() -> Result<Value, DescriptionError> {
+    let mut bases = Vec::new();
+    for entry in CHARTS {
+        bases.push((entry.model.chart, entry.description(&[])?));
+    }
+    Ok(schema(&bases))
+}
+
 /// The schema for editors: it also knows the fields of each base chart.
-pub(super) fn schema(bases: &[(&str, Description)]) -> Value {
+fn schema(bases: &[(&str, Description)]) -> Value {
     let mut schema = plain_schema();
     let names: Vec<&str> = bases.iter().map(|(name, _)| *name).collect();
     schema["properties"]["chart"]["enum"] = json!(names);
@@ -322,5 +336,70 @@ fn without_formats(schema: &mut Value) {
         }
         Value::Array(items) => items.iter_mut().for_each(without_formats),
         _ => {}
+    }
+}
+
+/// The paths of all groups of fields.
+pub(super) fn groups(base: &Description) -> BTreeSet<&str> {
+    let mut groups = BTreeSet::new();
+    for field in base.fields() {
+        groups.extend(
+            field
+                .path
+                .match_indices('.')
+                .map(|(end, _)| &field.path[..end]),
+        );
+    }
+    groups
+}
+
+/// Whether the bounds of an exposed field leave a value to it.
+pub(super) fn leaves(entry: &Exposed, value: &Value) -> bool {
+    let number = value.as_i64();
+    let is_in = |bound: Option<i64>, is_wrong: fn(i64, i64) -> bool| !matches!((number, bound), (Some(number), Some(bound)) if is_wrong(number, bound));
+    let is_choice = value.as_str().is_none_or(|text| {
+        entry.choices.is_empty() || entry.choices.iter().any(|choice| choice == text)
+    });
+    is_choice
+        && is_in(entry.minimum, |number, bound| number < bound)
+        && is_in(entry.maximum, |number, bound| number > bound)
+}
+
+/// Tighter bounds for a field.
+pub(super) fn bounds(schema: &mut Value, entry: &Exposed) {
+    let numbers = [("minimum", entry.minimum), ("maximum", entry.maximum)];
+    for (key, number) in numbers {
+        if let Some(number) = number {
+            schema[key] = json!(number);
+        }
+    }
+    let lengths = [
+        ("maxLength", entry.max_length),
+        ("maxItems", entry.max_items),
+    ];
+    for (key, length) in lengths {
+        if let Some(length) = length {
+            schema[key] = json!(length);
+        }
+    }
+    if entry.required {
+        schema["x-required"] = json!(true);
+    }
+    if !entry.choices.is_empty() {
+        let known = schema["enum"].as_array().cloned().unwrap_or_default();
+        for key in ["x-enum-help", "x-enum-help-zh"] {
+            let help = entry.choices.iter().map(|choice| {
+                let place = known.iter().position(|value| value == choice);
+                place.map_or_else(|| json!(""), |place| schema[key][place].clone())
+            });
+            let help: Value = help.collect();
+            schema[key] = help;
+        }
+        schema["enum"] = json!(entry.choices);
+        schema["type"] = json!("string");
+        if let Some(schema) = schema.as_object_mut() {
+            // A picker would offer everything that there is.
+            schema.shift_remove("x-widget");
+        }
     }
 }

@@ -4,8 +4,8 @@
 //! nothing can change it (*locked*), or the chosen size sets it. Its chart has the templates of the base chart; each of them
 //! first sets what the offering sets, so that no value from outside reaches a locked field, and the schema does not have it.
 
-mod completion;
-mod file;
+pub(crate) mod completion;
+pub(crate) mod file;
 mod narrowed;
 pub(crate) mod short;
 mod states;
@@ -22,19 +22,21 @@ use serde_json::{Value, json};
 use snafu::{ResultExt, Snafu};
 
 use crate::change::{Answer, ChangeError};
-use crate::chart::{self, Chart, OwnImage, Plan};
+use crate::chart::{self, Plan};
 use crate::docs_url::{self, DocsUrl};
 use crate::lint::LintError;
-use crate::registry::{self, CHARTS, Entry};
+use crate::own_image::OwnImage;
+use crate::registry::{self, Entry};
+use crate::rendered::Chart;
 use crate::review::Review;
 use crate::validate::{self, Fields, Target, ValidateError, dotted};
 use crate::yaml;
-use completion::Choice;
+use completion::{Choice, Completion};
 use file::File;
 use narrowed::{Reader, narrowed};
 use states::{Findings, States, finding};
 
-pub(crate) use completion::Completion;
+pub use file::offering_schema;
 
 /// The most bytes of a picture: it stands in the chart, which Helm stores in a Secret.
 const MOST_OF_ICON: usize = 64 * 1024;
@@ -84,18 +86,6 @@ pub enum Reading {
     Offering(Box<Offering>),
     /// What is wrong with it, by place.
     Refused(Vec<Finding>),
-}
-
-/// The schema of the file of an offering, for editors.
-///
-/// # Errors
-/// When the fields of a base chart cannot be described: a fault of this program.
-pub fn offering_schema() -> Result<Value, DescriptionError> {
-    let mut bases = Vec::new();
-    for entry in CHARTS {
-        bases.push((entry.model.chart, entry.description(&[])?));
-    }
-    Ok(file::schema(&bases))
 }
 
 /// The name of the picture beside it that the file of an offering asks for; none where it asks for none, cannot be read, or names a place

@@ -1,13 +1,12 @@
 //! The description of the fields that an offering leaves to its users, made from that of its base chart.
 
 use midships_model::change::words;
-use midships_model::condition::{Condition, Term};
 use midships_model::description::{Description, is_within};
 use serde_json::{Map, Value, json};
 
 use super::completion::put;
-use super::file::{Exposed, File};
-use super::states::{State, States};
+use super::file::{Exposed, File, bounds};
+use super::states::{State, States, simplified};
 
 /// Which fields a description is for.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -16,58 +15,6 @@ pub(super) enum Reader {
     Forms,
     /// Those that read values.
     Values,
-}
-
-/// A condition of the base chart for the offering's values; none where it never holds.
-pub(super) fn simplified(condition: &Condition, states: &States<'_>) -> Option<Condition> {
-    let mut simple = Condition::default();
-    for term in &condition.terms {
-        let term = match states.of(&term.path) {
-            Some(State::Locked(value)) if term.values.contains(value) => continue,
-            Some(State::Locked(_)) | None => return None,
-            Some(State::Sized(values)) => {
-                let sizes = states.sizes()?;
-                let names = sizes.choices.iter().map(|size| json!(size.name));
-                let (held, others): (Vec<_>, Vec<_>) = names
-                    .zip(values)
-                    .partition(|(_, value)| term.values.contains(value));
-                Term {
-                    path: sizes.field.clone(),
-                    values: held.into_iter().map(|(name, _)| name).collect(),
-                    others: others.into_iter().map(|(name, _)| name).collect(),
-                }
-            }
-            Some(State::Exposed(entry)) => {
-                let is_left = |value: &&Value| leaves(entry, value);
-                Term {
-                    path: term.path.clone(),
-                    values: term.values.iter().filter(is_left).cloned().collect(),
-                    others: term.others.iter().filter(is_left).cloned().collect(),
-                }
-            }
-            Some(State::Hidden) => term.clone(),
-        };
-        if term.values.is_empty() {
-            return None;
-        }
-        if !term.others.is_empty() {
-            simple = simple.and(&Condition { terms: vec![term] });
-        }
-    }
-    let holds_sometimes = simple.terms.iter().all(|term| !term.values.is_empty());
-    holds_sometimes.then_some(simple)
-}
-
-/// Whether the bounds of an exposed field leave a value to it.
-fn leaves(entry: &Exposed, value: &Value) -> bool {
-    let number = value.as_i64();
-    let is_in = |bound: Option<i64>, is_wrong: fn(i64, i64) -> bool| !matches!((number, bound), (Some(number), Some(bound)) if is_wrong(number, bound));
-    let is_choice = value.as_str().is_none_or(|text| {
-        entry.choices.is_empty() || entry.choices.iter().any(|choice| choice == text)
-    });
-    is_choice
-        && is_in(entry.minimum, |number, bound| number < bound)
-        && is_in(entry.maximum, |number, bound| number > bound)
 }
 
 /// The schema and the defaults of the fields that are left.
@@ -279,45 +226,6 @@ fn texts(schema: &mut Value, entry: &Exposed) {
     for (key, text) in texts {
         if let Some(text) = text {
             schema[key] = json!(text);
-        }
-    }
-}
-
-/// Tighter bounds for a field.
-pub(super) fn bounds(schema: &mut Value, entry: &Exposed) {
-    let numbers = [("minimum", entry.minimum), ("maximum", entry.maximum)];
-    for (key, number) in numbers {
-        if let Some(number) = number {
-            schema[key] = json!(number);
-        }
-    }
-    let lengths = [
-        ("maxLength", entry.max_length),
-        ("maxItems", entry.max_items),
-    ];
-    for (key, length) in lengths {
-        if let Some(length) = length {
-            schema[key] = json!(length);
-        }
-    }
-    if entry.required {
-        schema["x-required"] = json!(true);
-    }
-    if !entry.choices.is_empty() {
-        let known = schema["enum"].as_array().cloned().unwrap_or_default();
-        for key in ["x-enum-help", "x-enum-help-zh"] {
-            let help = entry.choices.iter().map(|choice| {
-                let place = known.iter().position(|value| value == choice);
-                place.map_or_else(|| json!(""), |place| schema[key][place].clone())
-            });
-            let help: Value = help.collect();
-            schema[key] = help;
-        }
-        schema["enum"] = json!(entry.choices);
-        schema["type"] = json!("string");
-        if let Some(schema) = schema.as_object_mut() {
-            // A picker would offer everything that there is.
-            schema.shift_remove("x-widget");
         }
     }
 }

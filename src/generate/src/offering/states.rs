@@ -1,15 +1,14 @@
 //! What an offering makes of each field of its base chart, and what of it makes no sense.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use midships_model::condition::at;
+use midships_model::condition::{Condition, Term, at};
 use midships_model::description::{Description, Field, OF_PARENTS, is_empty, is_within};
 use midships_model::rules::Finding;
 use serde_json::{Map, Value, json};
 
 use super::completion::Setting;
-use super::file::{Excerpt, Exposed, File, Others, Sizes};
-use super::narrowed::{bounds, simplified};
+use super::file::{Excerpt, Exposed, File, Others, Sizes, bounds, groups, leaves};
 use crate::schema;
 use crate::validate::{dotted, nearest};
 
@@ -591,20 +590,6 @@ fn empty_groups(file: &File, base: &Description, findings: &mut Findings) {
     }
 }
 
-/// The paths of all groups of fields.
-pub(super) fn groups(base: &Description) -> BTreeSet<&str> {
-    let mut groups = BTreeSet::new();
-    for field in base.fields() {
-        groups.extend(
-            field
-                .path
-                .match_indices('.')
-                .map(|(end, _)| &field.path[..end]),
-        );
-    }
-    groups
-}
-
 /// Finds paths that the base chart does not have, and paths that stand twice.
 fn known_paths(file: &File, base: &Description, findings: &mut Findings) {
     let mut known: Vec<&str> = groups(base).into_iter().collect();
@@ -784,4 +769,44 @@ fn sized(file: &File, base: &Description, findings: &mut Findings) -> BTreeMap<S
         );
     }
     values_of
+}
+
+/// A condition of the base chart for the offering's values; none where it never holds.
+pub(super) fn simplified(condition: &Condition, states: &States<'_>) -> Option<Condition> {
+    let mut simple = Condition::default();
+    for term in &condition.terms {
+        let term = match states.of(&term.path) {
+            Some(State::Locked(value)) if term.values.contains(value) => continue,
+            Some(State::Locked(_)) | None => return None,
+            Some(State::Sized(values)) => {
+                let sizes = states.sizes()?;
+                let names = sizes.choices.iter().map(|size| json!(size.name));
+                let (held, others): (Vec<_>, Vec<_>) = names
+                    .zip(values)
+                    .partition(|(_, value)| term.values.contains(value));
+                Term {
+                    path: sizes.field.clone(),
+                    values: held.into_iter().map(|(name, _)| name).collect(),
+                    others: others.into_iter().map(|(name, _)| name).collect(),
+                }
+            }
+            Some(State::Exposed(entry)) => {
+                let is_left = |value: &&Value| leaves(entry, value);
+                Term {
+                    path: term.path.clone(),
+                    values: term.values.iter().filter(is_left).cloned().collect(),
+                    others: term.others.iter().filter(is_left).cloned().collect(),
+                }
+            }
+            Some(State::Hidden) => term.clone(),
+        };
+        if term.values.is_empty() {
+            return None;
+        }
+        if !term.others.is_empty() {
+            simple = simple.and(&Condition { terms: vec![term] });
+        }
+    }
+    let holds_sometimes = simple.terms.iter().all(|term| !term.values.is_empty());
+    holds_sometimes.then_some(simple)
 }

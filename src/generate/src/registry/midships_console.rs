@@ -4,7 +4,8 @@ use midships_model::midships_console::Values;
 use midships_model::model::Model;
 use serde_json::{Value, json};
 
-use super::{Entry, Facts, reference, requested, sources, version};
+use super::entry::{Entry, sources};
+use super::facts::{Facts, reference, requested, version};
 
 /// The chart in the registry.
 pub(super) const ENTRY: Entry = Entry {

@@ -4,7 +4,8 @@ use midships_model::model::Model;
 use midships_model::nfs_storage::Values;
 use serde_json::{Value, json};
 
-use super::{Entry, Facts, reference, requested, sources, version};
+use super::entry::{Entry, sources};
+use super::facts::{Facts, reference, requested, version};
 
 /// The chart in the registry.
 pub(super) const ENTRY: Entry = Entry {

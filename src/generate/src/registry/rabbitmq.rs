@@ -8,7 +8,8 @@ use midships_model::redis::authentication::PASSWORD_KEY;
 use midships_model::redis::{DEADLINE_MARGIN_SECONDS, LEAST_DEADLINE_SECONDS, OPERATION_SECONDS};
 use serde_json::{Value, json};
 
-use super::{Entry, Facts, reference, requested, secret_of_tls, sources, version};
+use super::entry::{Entry, sources};
+use super::facts::{Facts, reference, requested, secret_of_tls, version};
 
 /// The repository of the official image.
 const REPOSITORY: &str = "library/rabbitmq";

@@ -10,10 +10,58 @@ use midships_model::redis::{
 };
 use serde_json::{Value, json};
 
-use super::{Entry, Facts, reference, requested, secret_of_tls, sources, version};
+use super::entry::Entry;
+use super::facts::{Facts, reference, requested, secret_of_tls, version};
 
 /// The user and the group of the server in the official images.
 const USER: u32 = 999;
+
+/// The template sources of all three Redis charts, followed by those given as for `sources!`.
+macro_rules! family_sources {
+    ($($own:tt)+) => {
+        $crate::registry::entry::sources!(
+            "shared":
+            "scripts/namespace.sh";
+            "servers":
+            "templates/certificate-expiry.yaml",
+            "templates/certificate.yaml",
+            "templates/connection.yaml",
+            "templates/extra-services.yaml",
+            "templates/receivers.yaml";
+            "redis":
+            "macros",
+            "scripts/certificates.sh",
+            "scripts/cli.sh",
+            "scripts/data.sh",
+            "scripts/exporter.sh",
+            "scripts/gate.sh",
+            "scripts/logs.sh",
+            "scripts/preflight.sh",
+            "scripts/probe.sh",
+            "scripts/repair.sh",
+            "scripts/server.sh",
+            "scripts/start.sh",
+            "scripts/modules.sh",
+            "scripts/users.sh",
+            "templates/_names.tpl",
+            "templates/_rules.tpl",
+            "templates/backup.yaml",
+            "templates/recorder.yaml",
+            "templates/check.yaml",
+            "templates/configuration.yaml",
+            "templates/hooks.yaml",
+            "templates/metrics.yaml",
+            "templates/monitoring.yaml",
+            "templates/network-policy.yaml",
+            "templates/operations.yaml",
+            "templates/password.yaml",
+            "templates/preflight.yaml",
+            "templates/service-account.yaml";
+            $($own)+
+        )
+    };
+}
+pub(super) use family_sources;
 
 /// The chart in the registry.
 pub(super) const ENTRY: Entry = Entry {
@@ -29,52 +77,17 @@ pub(super) const ENTRY: Entry = Entry {
         "middleware",
     ],
     icon: include_str!("../templates/redis/icon.svg"),
-    sources: sources!(
-        "shared": "scripts/namespace.sh";
-        "servers":
-        "templates/certificate-expiry.yaml",
-        "templates/certificate.yaml",
-        "templates/connection.yaml",
-        "templates/extra-services.yaml",
-        "templates/receivers.yaml";
+    sources: family_sources!(
         "redis":
-        "macros",
         "about.md",
         "Chart.yaml",
-        "scripts/certificates.sh",
-        "scripts/cli.sh",
-        "scripts/data.sh",
-        "scripts/exporter.sh",
-        "scripts/gate.sh",
         "scripts/haproxy.sh",
-        "scripts/logs.sh",
-        "scripts/preflight.sh",
-        "scripts/probe.sh",
-        "scripts/repair.sh",
-        "scripts/server.sh",
-        "scripts/start.sh",
-        "scripts/modules.sh",
         "scripts/standby.sh",
-        "scripts/users.sh",
         "templates/NOTES.txt",
-        "templates/_names.tpl",
-        "templates/_rules.tpl",
         "templates/standby.yaml",
-        "templates/backup.yaml",
-        "templates/recorder.yaml",
-        "templates/check.yaml",
-        "templates/configuration.yaml",
         "templates/haproxy.yaml",
-        "templates/hooks.yaml",
-        "templates/metrics.yaml",
-        "templates/monitoring.yaml",
-        "templates/network-policy.yaml",
-        "templates/operations.yaml",
-        "templates/password.yaml",
-        "templates/preflight.yaml",
         "templates/outside.yaml",
         "templates/server.yaml",
-        "templates/service-account.yaml",
     ),
     read_by_the_hook: &[
         "persistence.storage.onScaleIn",

@@ -5,8 +5,9 @@ use midships_model::redis::servers::Servers;
 use midships_model::redis_cluster::{self, Values, shards};
 use serde_json::{Value, json};
 
-use super::redis::Family;
-use super::{Entry, Facts, sources};
+use super::entry::Entry;
+use super::facts::Facts;
+use super::redis::{Family, family_sources};
 
 /// The chart in the registry.
 pub(super) const ENTRY: Entry = Entry {
@@ -23,14 +24,7 @@ pub(super) const ENTRY: Entry = Entry {
         "middleware",
     ],
     icon: include_str!("../templates/redis/icon.svg"),
-    sources: sources!(
-        "shared": "scripts/namespace.sh";
-        "servers":
-        "templates/certificate-expiry.yaml",
-        "templates/certificate.yaml",
-        "templates/connection.yaml",
-        "templates/extra-services.yaml",
-        "templates/receivers.yaml";
+    sources: family_sources!(
         "redis-cluster":
         "about.md",
         "Chart.yaml",
@@ -41,35 +35,7 @@ pub(super) const ENTRY: Entry = Entry {
         "templates/outside.yaml",
         "templates/servers.yaml";
         "redis":
-        "macros",
-        "scripts/certificates.sh",
-        "scripts/cli.sh",
-        "scripts/data.sh",
-        "scripts/exporter.sh",
-        "scripts/gate.sh",
-        "scripts/logs.sh",
-        "scripts/preflight.sh",
-        "scripts/probe.sh",
-        "scripts/repair.sh",
-        "scripts/server.sh",
-        "scripts/start.sh",
-        "scripts/modules.sh",
-        "scripts/users.sh",
-        "templates/_names.tpl",
-        "templates/_rules.tpl",
-        "templates/backup.yaml",
-        "templates/recorder.yaml",
-        "templates/check.yaml",
-        "templates/configuration.yaml",
-        "templates/hooks.yaml",
-        "templates/metrics.yaml",
-        "templates/monitoring.yaml",
-        "templates/network-policy.yaml",
         "templates/nodes.yaml",
-        "templates/operations.yaml",
-        "templates/password.yaml",
-        "templates/preflight.yaml",
-        "templates/service-account.yaml",
     ),
     read_by_the_hook: &[],
     facts,

@@ -5,7 +5,8 @@ use midships_model::redis::authentication::PASSWORD_KEY;
 use midships_model::redis_restore::Values;
 use serde_json::{Value, json};
 
-use super::{Entry, Facts, reference, requested, secret_of_tls, sources, version};
+use super::entry::{Entry, sources};
+use super::facts::{Facts, reference, requested, secret_of_tls, version};
 
 /// The chart in the registry.
 pub(super) const ENTRY: Entry = Entry {

@@ -8,8 +8,9 @@ use midships_model::rocketmq::{
 };
 use serde_json::{Value, json};
 
-use super::{
-    Entry, Facts, administrator_and_accounts, reference, requested, secret_of_tls, sources, version,
+use super::entry::{Entry, sources};
+use super::facts::{
+    Facts, administrator_and_accounts, reference, requested, secret_of_tls, version,
 };
 
 /// The chart in the registry.

@@ -4,7 +4,8 @@ use midships_model::model::Model;
 use midships_model::rocketmq_topic_transfer::{self as transfer, Values};
 use serde_json::{Value, json};
 
-use super::{Entry, Facts, administrator, reference, requested, secret_of_tls, sources, version};
+use super::entry::{Entry, sources};
+use super::facts::{Facts, administrator, reference, requested, secret_of_tls, version};
 
 /// The chart in the registry.
 pub(super) const ENTRY: Entry = Entry {

@@ -5,7 +5,10 @@ use midships_model::rocketmq::properties;
 use midships_model::rules::{Finding, Suggestion};
 use serde_json::Value;
 
-use super::{BYTE_ORDER_MARK, Target, laid_over, nearest, placed};
+use super::merge::{BYTE_ORDER_MARK, laid_over};
+use super::nearest::nearest;
+use super::places::placed;
+use super::target::{Target, ValidateError};
 use crate::yaml;
 
 /// All violations, as warnings: a values file does not say whether its release exists.
@@ -42,7 +45,7 @@ pub(crate) fn introduced(target: &Target<'_>, old: &Value, text: &str) -> Vec<Fi
 ///
 /// # Errors
 /// When no chart has that name.
-pub fn end_of_life(chart: &str, text: &str) -> Result<Vec<Finding>, super::ValidateError> {
+pub fn end_of_life(chart: &str, text: &str) -> Result<Vec<Finding>, ValidateError> {
     Ok(end_of_life_of(&Target::named(chart)?, text))
 }
 

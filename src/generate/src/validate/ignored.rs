@@ -4,9 +4,13 @@ use midships_model::description::{Description, is_empty};
 use midships_model::rules::{Finding, Severity};
 use serde_json::Value;
 
-use super::{NO_EFFECT, nearest, placed};
+use super::nearest::nearest;
+use super::places::placed;
 use crate::normalize::globals;
 use crate::yaml::Node;
+
+/// The rule about values of fields that do not matter.
+pub(super) const NO_EFFECT: &str = "no-effect";
 
 /// The warnings for a document, given its complete values.
 pub(super) fn warnings(description: &Description, root: &Node, values: &Value) -> Vec<Finding> {

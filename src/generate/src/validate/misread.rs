@@ -2,7 +2,7 @@
 
 use midships_model::rules::{Finding, Suggestion};
 
-use super::dotted;
+use super::places::dotted;
 use crate::normalize::Shape;
 use crate::yaml::{Content, Node};
 

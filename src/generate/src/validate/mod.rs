@@ -3,62 +3,38 @@
 pub(crate) mod advisories;
 mod bitnami;
 mod ignored;
+mod judge;
+mod merge;
 mod misread;
 mod nearest;
+mod places;
 mod rabbitmq;
 mod refusals;
 mod size;
+mod target;
 mod unit;
 
-use std::sync::OnceLock;
-
-use jsonschema::Validator;
-use jsonschema::error::ValidationErrorKind;
 use midships_model::change::{Effect, GROW_VOLUMES, field_words};
 use midships_model::condition::at;
-use midships_model::description::{Description, DescriptionError, OF_PARENTS};
-use midships_model::rules::{self, Finding, Place, Related, Release, Severity};
+use midships_model::description::OF_PARENTS;
+use midships_model::rules::{self, Finding, Release, Severity};
 use serde_json::Value;
-use snafu::{OptionExt, ResultExt, Snafu};
 
-use crate::normalize::{Shape, globals};
-use crate::offering::Completion;
-use crate::registry::{self, CHARTS, Entry};
+use crate::normalize::globals;
 use crate::yaml;
-use crate::yaml::{Found, Lines, Node};
-use refusals::{Refusals, kind_of};
+use crate::yaml::{Lines, Node};
+use ignored::NO_EFFECT;
+use merge::BYTE_ORDER_MARK;
+use places::placed;
+use refusals::kind_of;
 
+pub(crate) use judge::judge;
+pub(crate) use merge::laid_over;
 pub(crate) use nearest::nearest;
+pub(crate) use places::{dotted, place_of, sorted};
 pub use refusals::CHECKS;
-
-/// Why values could not be checked at all.
-#[derive(Debug, Snafu)]
-pub enum ValidateError {
-    /// There is no chart of that name.
-    #[snafu(display("unknown chart `{name}`; available charts: {}", registry::names()))]
-    NoChart {
-        /// The name that was asked for.
-        name: String,
-    },
-    /// The chart's own schema is at fault.
-    #[snafu(display("the chart's schema cannot be used: {message}; this is a bug"))]
-    Schema {
-        /// Why.
-        message: String,
-    },
-    /// The chart's own fields are at fault.
-    #[snafu(display("the chart's fields cannot be described: {source}; this is a bug"))]
-    Describe {
-        /// Why.
-        source: DescriptionError,
-    },
-    /// Values that were read do not become JSON again.
-    #[snafu(display("the values cannot be used: {source}; this is a bug"))]
-    Values {
-        /// Why.
-        source: serde_json::Error,
-    },
-}
+pub use target::ValidateError;
+pub(crate) use target::{Fields, Target, compiled};
 
 /// Checks a values file of a chart. The findings are sorted by their place in the text; none means that the values are good.
 /// Rules about names need the release.
@@ -71,103 +47,6 @@ pub fn validate(
     release: Option<&Release>,
 ) -> Result<Vec<Finding>, ValidateError> {
     check(&Target::named(chart)?, text, release)
-}
-
-/// The fields of a chart, ready to be asked: to compile their schema takes longer than to check values with it.
-#[derive(Debug)]
-pub(crate) struct Fields {
-    /// What is known of them.
-    pub description: Description,
-    validator: Validator,
-}
-
-impl Fields {
-    /// Compiles the schema of some fields.
-    ///
-    /// # Errors
-    /// When the schema is at fault.
-    pub(crate) fn new(description: Description) -> Result<Self, ValidateError> {
-        let validator = compiled(description.schema())?;
-        Ok(Self {
-            description,
-            validator,
-        })
-    }
-
-    /// Asks the schema what it refuses of a document that is laid over the defaults.
-    pub(crate) fn judge(&self, root: &Node, given: &Value) -> Judged {
-        let (schema, defaults) = (self.description.schema(), self.description.defaults());
-        judge(&self.validator, schema, defaults, root, given)
-    }
-}
-
-/// A schema that can be asked.
-///
-/// # Errors
-/// When it is at fault.
-pub(crate) fn compiled(schema: &Value) -> Result<Validator, ValidateError> {
-    jsonschema::validator_for(schema).map_err(|error| ValidateError::Schema {
-        message: error.to_string(),
-    })
-}
-
-/// What values are for.
-#[derive(Clone, Copy)]
-pub(crate) struct Target<'a> {
-    /// The chart of this project whose rules hold.
-    pub entry: &'static Entry,
-    /// The fields that can be set.
-    pub fields: &'a Fields,
-    /// The fields of the chart that the rules are about.
-    pub base: &'a Description,
-    /// What makes values of the one values of the other.
-    pub completion: &'a Completion,
-}
-
-impl<'a> Target<'a> {
-    /// A chart as the model has it.
-    ///
-    /// # Errors
-    /// When no chart has that name.
-    pub(crate) fn named(chart: &str) -> Result<Self, ValidateError> {
-        let entry = registry::named(chart).context(NoChartSnafu { name: chart })?;
-        let fields = fields(entry)?;
-        Ok(Self {
-            entry,
-            fields,
-            base: &fields.description,
-            completion: const { &Completion::NOTHING },
-        })
-    }
-
-    /// Values of the base chart, of values with their defaults.
-    pub(crate) fn complete(&self, values: &Value) -> Value {
-        midships_model::manifest::with_issued_secret(self.completion.complete(values))
-    }
-
-    /// What is known of the fields that can be set.
-    pub(crate) fn described(&self) -> &'a Description {
-        &self.fields.description
-    }
-
-    /// What the rules say of values, defaults included; the findings have no places yet. Values that are none of the base
-    /// chart's are passed over.
-    pub(crate) fn rules(
-        &self,
-        values: &Value,
-        release: Option<&Release>,
-    ) -> Result<Vec<Finding>, ValidateError> {
-        let completed = self.complete(values);
-        let model = &self.entry.model;
-        let found = model.check(&completed, release, self.base);
-        let mut found = found.context(ValuesSnafu)?;
-        for field in self.described().missing(values) {
-            if found.iter().all(|finding| finding.path != field.path) {
-                found.push(Finding::missing(&field));
-            }
-        }
-        Ok(found)
-    }
 }
 
 /// Checks a file of values. The findings are sorted by their place in the text.
@@ -326,71 +205,8 @@ pub(crate) fn forbidden(target: &Target<'_>, old: &str, new: &str) -> Vec<Findin
     )
 }
 
-/// The rule about values of fields that do not matter.
-const NO_EFFECT: &str = "no-effect";
 /// The rule about changes that a release cannot make.
 const FORBIDDEN_CHANGE: &str = "forbidden-change";
-
-/// What a schema says of a document.
-pub(crate) struct Judged {
-    /// What it refuses.
-    pub findings: Vec<Finding>,
-    /// The document over the defaults, with what is refused put back to them.
-    pub merged: Value,
-    /// The paths of what is refused.
-    pub refused: Vec<String>,
-}
-
-/// Asks a schema what it refuses of a document that is laid over defaults.
-pub(crate) fn judge(
-    validator: &Validator,
-    schema: &Value,
-    defaults: &Value,
-    root: &Node,
-    given: &Value,
-) -> Judged {
-    let mut merged = defaults.clone();
-    lay_over(&mut merged, given.clone());
-    let mut misread = Vec::new();
-    // An offering file, which has no defaults, is not Helm values.
-    if !midships_model::description::is_empty(defaults) {
-        let shape = Shape::of(schema);
-        shape.normalize(&mut merged);
-        misread = misread::findings(&shape, root, &[]);
-    }
-    let refusals = Refusals { root, schema };
-    let mut findings = Vec::new();
-    let mut repairs = Vec::new();
-    let errors: Vec<_> = validator.iter_errors(&merged).collect();
-    for error in &errors {
-        let steps = steps(&error.instance_path().to_string());
-        // Of a value of the wrong type, nothing else is worth a word.
-        let is_mistyped = errors
-            .iter()
-            .any(|other| is_of_type(other) && other.instance_path() == error.instance_path());
-        if is_of_type(error) || !is_mistyped {
-            findings.extend(refusals.of(&steps, error));
-        }
-        repairs.push(steps);
-    }
-    drop(errors);
-    findings.retain(|finding| misread.iter().all(|other| other.path != finding.path));
-    findings.extend(misread);
-    findings.extend(refusals.of_readers_that_differ());
-
-    // What the schema refuses is put back to its default, so that the rules can say what they find in the rest.
-    for steps in &repairs {
-        repair(&mut merged, defaults, steps);
-    }
-    Judged {
-        findings,
-        merged,
-        refused: repairs.iter().map(|steps| dotted(steps)).collect(),
-    }
-}
-
-/// The mark with which some editors begin a text; Helm reads over it.
-const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// The text of a file of values.
 ///
@@ -416,77 +232,6 @@ pub fn decode(bytes: &[u8]) -> Result<&str, Box<Finding>> {
     })
 }
 
-/// Sorts findings by their place in the text; those that have none, not even a related one, come last.
-pub(crate) fn sorted(mut findings: Vec<Finding>) -> Vec<Finding> {
-    findings.sort_by_cached_key(|finding| {
-        let related = finding.related.iter().find_map(|related| related.place);
-        let place = finding.place.or(related);
-        (place.is_none(), place, finding.clone())
-    });
-    findings.dedup();
-    findings
-}
-
-/// Adds the places to what a rule has found; of fields that are not in the text, their defaults.
-fn placed(mut finding: Finding, root: &Node, defaults: &Value) -> Finding {
-    let place = |path: &str| {
-        let found = root.at_path(path)?;
-        match found.entry {
-            // The key itself is refused.
-            Some(entry) if entry.key == finding.found => Some(entry.place),
-            _ => Some(place_of(found)),
-        }
-    };
-    let absent = |path: &str| {
-        let default = defaults.pointer(&format!("/{}", path.replace('.', "/")))?;
-        Some(format!("is not set and defaults to {default}"))
-    };
-    let mut related = finding.related.clone();
-    for other in &mut related {
-        other.place = place(&other.path);
-        if let Some(words) = absent(&other.path).filter(|_| other.place.is_none()) {
-            other.label = words;
-        }
-    }
-    let found = place(&finding.path);
-    if let Some(label) = absent(&finding.path).filter(|_| found.is_none()) {
-        let path = finding.path.clone();
-        let place = None;
-        related.insert(0, Related { path, place, label });
-    }
-    finding.place = found;
-    finding.related = related;
-    finding
-}
-
-/// Where a value is to be looked for: at the value, or at the key of one that is empty or begins in a later line.
-pub(crate) fn place_of(found: Found<'_>) -> Place {
-    match found.entry {
-        Some(entry) if found.node.value().is_null() => entry.place,
-        Some(entry)
-            if found.node.scalar().is_none() && found.node.place.line != entry.place.line =>
-        {
-            entry.place
-        }
-        _ => found.node.place,
-    }
-}
-
-/// The fields of a chart, compiled once.
-fn fields(entry: &Entry) -> Result<&'static Fields, ValidateError> {
-    static KNOWN: [OnceLock<Fields>; CHARTS.len()] = [const { OnceLock::new() }; CHARTS.len()];
-    let chart = entry.model.chart;
-    let place = CHARTS.iter().position(|known| known.model.chart == chart);
-    let known = place.and_then(|place| KNOWN.get(place));
-    let known = known.context(NoChartSnafu { name: chart })?;
-    if let Some(fields) = known.get() {
-        return Ok(fields);
-    }
-    let description = entry.description(&[]).context(DescribeSnafu)?;
-    let fields = Fields::new(description)?;
-    Ok(known.get_or_init(|| fields))
-}
-
 /// The values of a file laid over the chart's defaults, as Helm does: mappings are merged, everything else is replaced, and
 /// `null` resets. What is no mapping changes nothing. [Manifest fields](midships_model::manifest) appear only if they are changed.
 ///
@@ -495,25 +240,6 @@ fn fields(entry: &Entry) -> Result<&'static Fields, ValidateError> {
 pub fn merged(chart: &str, text: &str) -> Result<Value, ValidateError> {
     let values = laid_over(Target::named(chart)?.described(), text);
     Ok(midships_model::manifest::strip_defaults(values))
-}
-
-/// The values of a file laid over the defaults of some fields.
-pub(crate) fn laid_over(description: &Description, text: &str) -> Value {
-    let mut merged = description.defaults().clone();
-    let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
-    if let given @ Value::Object(_) = yaml::compose(text).root.value() {
-        lay_over(&mut merged, given);
-        Shape::of(description.schema()).normalize(&mut merged);
-        globals::apply(description, &mut merged);
-    }
-    if let Some(values) = merged.as_object_mut() {
-        values.retain(|key, _| !OF_PARENTS.contains(&key.as_str()));
-    }
-    merged
-}
-
-fn is_of_type(error: &jsonschema::ValidationError<'_>) -> bool {
-    matches!(error.kind(), ValidationErrorKind::Type { .. })
 }
 
 /// What to do about a file of values that is no mapping.
@@ -531,110 +257,10 @@ pub(crate) fn document_finding(root: &Node, given: &Value, hint: &str) -> Findin
     }
 }
 
-/// Lays values over others as Helm does: mappings are merged, everything else is replaced, and `null` removes.
-fn lay_over(base: &mut Value, over: Value) {
-    let Value::Object(over) = over else {
-        if !over.is_null() {
-            *base = over;
-        }
-        return;
-    };
-    let Value::Object(base) = base else {
-        *base = Value::Object(over);
-        return;
-    };
-    for (key, value) in over {
-        if value.is_null() {
-            // Of a field that has no default, Helm hands the null on.
-            if base.remove(&key).is_none() {
-                base.insert(key, Value::Null);
-            }
-        } else if let Some(inner) = base.get_mut(&key) {
-            lay_over(inner, value);
-        } else {
-            base.insert(key, value);
-        }
-    }
-}
-
-/// The steps of a JSON pointer.
-fn steps(pointer: &str) -> Vec<String> {
-    pointer
-        .split('/')
-        .skip(1)
-        .map(|step| step.replace("~1", "/").replace("~0", "~"))
-        .collect()
-}
-
-/// Steps as a path for people: `a.b[0]`.
-pub(crate) fn dotted(steps: &[String]) -> String {
-    let mut path = String::new();
-    for step in steps {
-        if !path.is_empty() && step.bytes().all(|byte| byte.is_ascii_digit()) {
-            path = format!("{path}[{step}]");
-        } else {
-            path = if path.is_empty() {
-                step.clone()
-            } else {
-                format!("{path}.{step}")
-            };
-        }
-    }
-    path
-}
-
-fn join(path: &str, name: &str) -> String {
-    if path.is_empty() {
-        name.to_owned()
-    } else {
-        format!("{path}.{name}")
-    }
-}
-
-/// Puts the value at some steps back to its default; a key that has none is taken out, and an entry that has none takes its
-/// whole list with it.
-fn repair(merged: &mut Value, defaults: &Value, steps: &[String]) {
-    for length in (0..=steps.len()).rev() {
-        let pointer = pointer(&steps[..length]);
-        let Some(place) = merged.pointer_mut(&pointer) else {
-            continue;
-        };
-        match (place, defaults.pointer(&pointer)) {
-            (Value::Object(place), Some(Value::Object(default))) if length < steps.len() => {
-                place.remove(&steps[length]);
-                fill(place, default);
-                return;
-            }
-            // A mapping with wrong members: unknown ones go, missing ones come back, good ones stay.
-            (Value::Object(place), Some(Value::Object(default))) if !default.is_empty() => {
-                place.retain(|key, _| default.contains_key(key));
-                fill(place, default);
-                return;
-            }
-            (place, Some(default)) => {
-                *place = default.clone();
-                return;
-            }
-            (_, None) => {}
-        }
-    }
-}
-
-fn fill(place: &mut serde_json::Map<String, Value>, default: &serde_json::Map<String, Value>) {
-    for (key, value) in default {
-        place.entry(key).or_insert_with(|| value.clone());
-    }
-}
-
-fn pointer(steps: &[String]) -> String {
-    steps.iter().fold(String::new(), |pointer, step| {
-        pointer + "/" + &step.replace('~', "~0").replace('/', "~1")
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::registry;
 
     fn found(text: &str) -> Vec<String> {
         let release = Release {

@@ -8,7 +8,8 @@ use midships_model::rules::{Finding, Place, Suggestion, containers};
 use serde_json::Value;
 
 use super::nearest::{is_alike, nearest};
-use super::{dotted, join, place_of, unit};
+use super::places::{dotted, join, place_of};
+use super::unit;
 use crate::schema;
 use crate::yaml::{self, Found, Node, Scalar};
 
