@@ -9,7 +9,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
 use tokio::time;
 
-use crate::{Error, SystemSnafu};
+use crate::outcome::{Error, SystemSnafu};
 
 /// Waits for the end. With a number of seconds, standard input is not read.
 pub async fn end(seconds: Option<u64>) -> Result<(), Error> {

@@ -12,8 +12,8 @@ use tokio::time::{self, Instant};
 
 use crate::arguments::Fill;
 use crate::connection::Connection;
+use crate::outcome::{CommandSnafu, Error, Verdict};
 use crate::output::say;
-use crate::{CommandSnafu, Error, Verdict};
 
 const MEGABYTE: u64 = 1_000_000;
 /// How many keys are named that do not hold what they must.

@@ -8,6 +8,7 @@ mod fill;
 mod gaps;
 mod judge;
 mod latency;
+mod outcome;
 mod output;
 mod processor;
 mod record;
@@ -19,47 +20,14 @@ mod tally;
 use std::process::ExitCode;
 
 use clap::Parser;
-use snafu::{ResultExt, Snafu};
+use snafu::ResultExt;
 use tokio::task::LocalSet;
 
 use crate::arguments::{Action, Arguments};
+use crate::outcome::{Error, SystemSnafu, Verdict};
 
 /// The exit code for servers that could not be reached or used.
 const UNUSABLE: u8 = 3;
-
-/// Why nothing was found out.
-#[derive(Debug, Snafu)]
-pub enum Error {
-    /// Servers cannot be used.
-    #[snafu(display("{source}"), context(false))]
-    Connect {
-        /// What is wrong.
-        source: connection::ConnectError,
-    },
-    /// A command that has to succeed has failed.
-    #[snafu(display("{what}: {source}"))]
-    Command {
-        /// Which one.
-        what: String,
-        /// What is wrong.
-        source: redis::RedisError,
-    },
-    /// The system does not give what is needed.
-    #[snafu(display("{source}"))]
-    System {
-        /// What is wrong.
-        source: std::io::Error,
-    },
-}
-
-/// Whether all that was acknowledged was read back.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
-    /// All of it.
-    Whole,
-    /// Something was not.
-    Broken,
-}
 
 fn main() -> ExitCode {
     // Clap ends the process itself for --help, --version and wrong usage.

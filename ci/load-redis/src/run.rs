@@ -12,13 +12,13 @@ use crate::arguments::Run;
 use crate::connection::Connection;
 use crate::end::end;
 use crate::judge::{Counter, Key};
+use crate::outcome::{Error, Verdict};
 use crate::output::say;
 use crate::processor::processor;
 use crate::record::{Found, Record};
 use crate::slots::{part, slot};
 use crate::summary::{Moments, Progress, Summary};
 use crate::tally::Tally;
-use crate::{Error, Verdict};
 
 /// Each write of so many is an increment.
 const INCREMENT_EVERY: u64 = 16;

@@ -7,8 +7,8 @@ use crate::document::{Document, Id};
 use crate::edit::{Editor, OddLayout};
 use crate::image::Reference;
 use crate::lock::Lock;
-use crate::object::Object;
-use crate::policy::{Identity, Policy, Selector, Unlocked};
+use crate::object::{Identity, Object};
+use crate::policy::{Policy, Selector, Unlocked};
 
 /// The annotation with which Helm leaves an object.
 const KEEP: (&str, &str) = ("helm.sh/resource-policy", "keep");

@@ -1,8 +1,7 @@
 //! Paths of fields in objects: what stands there, and how the place is named.
 
 use crate::document::{Document, Id};
-use crate::object::Object;
-use crate::scalar;
+use crate::object::{Object, joined};
 
 /// One part of a path.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -141,17 +140,6 @@ fn follow(
                 );
             }
         }
-    }
-}
-
-/// A path with one name more.
-pub(crate) fn joined(path: &str, name: &str) -> String {
-    if !scalar::is_plain(name) || name.contains('.') {
-        format!("{path}[\"{name}\"]")
-    } else if path.is_empty() {
-        name.to_owned()
-    } else {
-        format!("{path}.{name}")
     }
 }
 

@@ -1,6 +1,7 @@
 //! References of images: as they are written, in full, and under a mirror.
 
-use crate::policy::Mirror;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 /// The registry of references that name none.
 const DEFAULT_REGISTRY: &str = "docker.io";
@@ -10,6 +11,16 @@ const DEFAULT_REGISTRY_NAMES: [&str; 2] = ["index.docker.io", "registry-1.docker
 const DEFAULT_DIRECTORY: &str = "library";
 /// The tag of references that name neither tag nor digest.
 const DEFAULT_TAG: &str = "latest";
+
+/// A registry mirror.
+#[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Mirror {
+    /// Registry and optional path to replace: `docker.io`, `quay.io/prometheus`.
+    pub from: String,
+    /// Replacement prefix: `registry.example.org/hub`.
+    pub to: String,
+}
 
 /// A reference with everything that is left out when it is written short.
 #[derive(Clone, Debug, Eq, PartialEq)]

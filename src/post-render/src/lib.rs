@@ -25,10 +25,11 @@ mod stream;
 mod yaml;
 
 pub use deny::Violation;
+pub use image::Mirror;
 pub use lock::{Lock, LockError};
 pub use policy::{
-    Annotations, Check, Deny, Digests, ImageCheck, Images, Labels, Mirror, Placement, Policy,
-    PolicyError, PullSecrets, Selector, Toleration, Unlocked,
+    Annotations, Check, Deny, Digests, ImageCheck, Images, Labels, Placement, Policy, PolicyError,
+    PullSecrets, Selector, Toleration, Unlocked,
 };
 pub use schema::schema;
 pub use stream::{Faulty, PostRenderer, Refusal};

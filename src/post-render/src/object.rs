@@ -1,8 +1,7 @@
 //! Kubernetes objects in a document: one, or the items of a list; and where each has its pods and containers.
 
 use crate::document::{Document, Id};
-use crate::field::joined;
-use crate::policy::Identity;
+use crate::scalar;
 
 /// The lists of containers in a pod's spec.
 const CONTAINER_LISTS: [&str; 3] = ["initContainers", "containers", "ephemeralContainers"];
@@ -162,5 +161,30 @@ impl Object<'_> {
             namespace: self.namespace.or(namespace),
             label: &label,
         })
+    }
+}
+
+/// What selectors look at.
+pub(crate) struct Identity<'a> {
+    /// `apiVersion`.
+    pub(crate) api_version: &'a str,
+    /// `kind`.
+    pub(crate) kind: &'a str,
+    /// `metadata.name`.
+    pub(crate) name: &'a str,
+    /// The namespace, if it is known.
+    pub(crate) namespace: Option<&'a str>,
+    /// The value of a label.
+    pub(crate) label: &'a dyn Fn(&str) -> Option<String>,
+}
+
+/// A path with one name more.
+pub(crate) fn joined(path: &str, name: &str) -> String {
+    if !scalar::is_plain(name) || name.contains('.') {
+        format!("{path}[\"{name}\"]")
+    } else if path.is_empty() {
+        name.to_owned()
+    } else {
+        format!("{path}.{name}")
     }
 }

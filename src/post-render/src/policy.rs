@@ -8,7 +8,8 @@ use serde_json::Value;
 use snafu::{OptionExt, Snafu, ensure};
 
 use crate::field::Field;
-use crate::image::{has_registry, rest};
+use crate::image::{Mirror, has_registry, rest};
+use crate::object::Identity;
 use crate::pattern::{matches, matches_any};
 use crate::yaml;
 
@@ -116,16 +117,6 @@ pub struct Images {
     pub mirrors: Vec<Mirror>,
     /// Digest pinning from the lock file (`--lock`).
     pub digests: Digests,
-}
-
-/// A registry mirror.
-#[derive(Clone, Debug, Deserialize, JsonSchema, PartialEq, Serialize)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Mirror {
-    /// Registry and optional path to replace: `docker.io`, `quay.io/prometheus`.
-    pub from: String,
-    /// Replacement prefix: `registry.example.org/hub`.
-    pub to: String,
 }
 
 /// Digest pinning from the lock file (`--lock`).
@@ -383,20 +374,6 @@ impl Selector {
                 (object.label)(key).is_some_and(|value| matches(pattern, &value))
             })
     }
-}
-
-/// What selectors look at.
-pub(crate) struct Identity<'a> {
-    /// `apiVersion`.
-    pub(crate) api_version: &'a str,
-    /// `kind`.
-    pub(crate) kind: &'a str,
-    /// `metadata.name`.
-    pub(crate) name: &'a str,
-    /// The namespace, if it is known.
-    pub(crate) namespace: Option<&'a str>,
-    /// The value of a label.
-    pub(crate) label: &'a dyn Fn(&str) -> Option<String>,
 }
 
 fn is_prefix(text: &str) -> bool {

@@ -6,8 +6,6 @@ use oci_client::manifest::OCI_IMAGE_MEDIA_TYPE;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use crate::{Image, Package};
-
 /// Bytes with their media type and digest.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Blob {
@@ -166,31 +164,9 @@ impl Artifact {
     }
 }
 
-impl From<&Package> for Artifact {
-    /// The form in which Helm keeps a chart in a registry (helm 3.22 and 4.3, `pkg/registry/constants.go`).
-    fn from(package: &Package) -> Self {
-        let metadata = package.metadata();
-        let config = json!(metadata).to_string().into_bytes();
-        Self::new(
-            metadata.name.clone(),
-            metadata.tag(),
-            Blob::new("application/vnd.cncf.helm.config.v1+json", config),
-            vec![package.archive().clone()],
-            &metadata.annotations(package.created()),
-        )
-    }
-}
-
-impl From<&Image> for Artifact {
-    fn from(image: &Image) -> Self {
-        image.artifact().clone()
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Timestamp;
 
     #[test]
     fn a_digest_is_that_of_sha256() {
@@ -199,31 +175,5 @@ mod tests {
             digest(b""),
             "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
         );
-    }
-
-    #[test]
-    fn a_chart_has_the_media_types_of_helm() {
-        let files = [(
-            "Chart.yaml".to_owned(),
-            b"apiVersion: v2\nname: example\nversion: 1.2.3+4\n".to_vec(),
-        )];
-        let package = Package::new(&files.into(), Timestamp::DEFAULT).unwrap();
-        let artifact = Artifact::from(&package);
-        assert_eq!((artifact.name(), artifact.tag()), ("example", "1.2.3_4"));
-        assert_eq!(
-            artifact.config().bytes(),
-            br#"{"name":"example","version":"1.2.3+4","apiVersion":"v2"}"#
-        );
-        let manifest: Value = serde_json::from_slice(artifact.manifest().bytes()).unwrap();
-        assert_eq!(
-            manifest["config"]["mediaType"],
-            "application/vnd.cncf.helm.config.v1+json"
-        );
-        assert_eq!(
-            manifest["layers"][0]["mediaType"],
-            "application/vnd.cncf.helm.chart.content.v1.tar+gzip"
-        );
-        assert_eq!(manifest["layers"][0]["digest"], package.archive().digest());
-        assert_eq!(artifact, Artifact::from(&package));
     }
 }

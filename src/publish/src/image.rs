@@ -357,6 +357,12 @@ impl Image {
     }
 }
 
+impl From<&Image> for Artifact {
+    fn from(image: &Image) -> Self {
+        image.artifact().clone()
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use std::io::Read;

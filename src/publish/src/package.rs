@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use serde_json::json;
 use snafu::{OptionExt, ResultExt, Snafu, ensure};
 
 use crate::archive::{self, Content, Entry};
 use crate::metadata::{self, Metadata};
-use crate::{Blob, Timestamp};
+use crate::{Artifact, Blob, Timestamp};
 
 /// Why files are no chart that Helm accepts.
 #[derive(Debug, Snafu)]
@@ -137,6 +138,21 @@ impl Package {
     }
 }
 
+impl From<&Package> for Artifact {
+    /// The form in which Helm keeps a chart in a registry (helm 3.22 and 4.3, `pkg/registry/constants.go`).
+    fn from(package: &Package) -> Self {
+        let metadata = package.metadata();
+        let config = json!(metadata).to_string().into_bytes();
+        Self::new(
+            metadata.name.clone(),
+            metadata.tag(),
+            Blob::new("application/vnd.cncf.helm.config.v1+json", config),
+            vec![package.archive().clone()],
+            &metadata.annotations(package.created()),
+        )
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use std::io::Read;
@@ -210,5 +226,32 @@ mod tests {
             .unwrap_err()
             .to_string();
         assert!(message.starts_with("Chart.yaml: missing"), "{message}");
+    }
+
+    #[test]
+    fn a_chart_has_the_media_types_of_helm() {
+        let files = [(
+            "Chart.yaml".to_owned(),
+            b"apiVersion: v2\nname: example\nversion: 1.2.3+4\n".to_vec(),
+        )];
+        let package = Package::new(&files.into(), Timestamp::DEFAULT).unwrap();
+        let artifact = Artifact::from(&package);
+        assert_eq!((artifact.name(), artifact.tag()), ("example", "1.2.3_4"));
+        assert_eq!(
+            artifact.config().bytes(),
+            br#"{"name":"example","version":"1.2.3+4","apiVersion":"v2"}"#
+        );
+        let manifest: serde_json::Value =
+            serde_json::from_slice(artifact.manifest().bytes()).unwrap();
+        assert_eq!(
+            manifest["config"]["mediaType"],
+            "application/vnd.cncf.helm.config.v1+json"
+        );
+        assert_eq!(
+            manifest["layers"][0]["mediaType"],
+            "application/vnd.cncf.helm.chart.content.v1.tar+gzip"
+        );
+        assert_eq!(manifest["layers"][0]["digest"], package.archive().digest());
+        assert_eq!(artifact, Artifact::from(&package));
     }
 }

@@ -8,6 +8,7 @@ mod parser;
 pub mod point;
 pub mod recorder;
 pub mod replay;
+mod resolve;
 
 use std::time::{Duration, Instant};
 

@@ -43,7 +43,7 @@ const DIRECTIVES: Table = &[
             "tuning.configuration/client-output-buffer-limit",
         ),
     ),
-    ("requirepass", With(password, "")),
+    ("requirepass", With(super::security::password, "")),
     ("user", With(super::security::user, "")),
     ("bind", With(bind, "")),
     (
@@ -369,27 +369,5 @@ fn buffer_limit(draft: &mut Draft, key: &Key, field: &str) {
         .filter(|one| one.field == field)
     {
         assignment.value = joined.trim().into();
-    }
-}
-
-pub(super) fn password(draft: &mut Draft, key: &Key, _: &str) {
-    if unquoted(&key.text()).is_empty() {
-        return key.not_needed("empty");
-    }
-    let secret = format!("{}-password", draft.name);
-    draft.step(format!(
-        "Create the Secret {secret}, with the value of requirepass under the key password."
-    ));
-    for (field, value) in [
-        ("secretName", secret.as_str()),
-        ("secretKey", "password"),
-        ("source", "Secret"),
-    ] {
-        draft.change(
-            &format!("authentication.{field}"),
-            value,
-            key,
-            "the password is read from a Secret",
-        );
     }
 }

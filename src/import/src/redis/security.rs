@@ -1,6 +1,7 @@
 //! Passwords, ACL users and TLS.
 
 use crate::bitnami::Release;
+use crate::directives::unquoted;
 use crate::prelude::*;
 
 const CERTIFICATE_FILES: Table = &[
@@ -144,7 +145,7 @@ pub(super) fn user(draft: &mut Draft, key: &Key, _: &str) {
             key.unsupported(DEFAULT_USER);
         }
         if !passwords.is_empty() {
-            super::conf::password(draft, key, "");
+            password(draft, key, "");
         }
         key.not_needed("this is the default");
     } else if !is_on {
@@ -218,4 +219,26 @@ pub(super) fn tls(draft: &mut Draft, key: &Key, _: &str) {
         ],
         "",
     );
+}
+
+pub(super) fn password(draft: &mut Draft, key: &Key, _: &str) {
+    if unquoted(&key.text()).is_empty() {
+        return key.not_needed("empty");
+    }
+    let secret = format!("{}-password", draft.name);
+    draft.step(format!(
+        "Create the Secret {secret}, with the value of requirepass under the key password."
+    ));
+    for (field, value) in [
+        ("secretName", secret.as_str()),
+        ("secretKey", "password"),
+        ("source", "Secret"),
+    ] {
+        draft.change(
+            &format!("authentication.{field}"),
+            value,
+            key,
+            "the password is read from a Secret",
+        );
+    }
 }
