@@ -94,7 +94,8 @@ def dependencies(sources: Path) -> dict[str, set[str]]:
     for file in sorted(sources.rglob("*.rs")):
         name = file.relative_to(sources)
         own = name.parent.parts if name.stem in ("lib", "main", "mod") else name.with_suffix("").parts
-        modules[own] = parse(str(name), own, file.read_text())
+        # If both exist, `lib.rs` sorts first and is the root, and `main.rs` is a separate crate.
+        modules.setdefault(own, parse(str(name), own, file.read_text()))
     return {module.file: {file for path in module.used for file in files_on(path, modules)} - {module.file} for module in modules.values()}
 
 
