@@ -24,6 +24,7 @@ mod rabbitmq_chart;
 mod redis_charts;
 mod rendering;
 mod rocketmq_pods;
+mod sample;
 mod server_fields;
 mod trees;
 mod typed_values;
@@ -44,6 +45,22 @@ fn helms() -> Vec<String> {
         .iter()
         .map(|name| std::env::var(name).unwrap_or_else(|_| panic!("set {name} to a Helm program")))
         .collect()
+}
+
+/// Both Helm programs, or one of them in a sample.
+#[track_caller]
+fn sampled_helms() -> Vec<String> {
+    sample::one_of(helms())
+}
+
+/// Each case with each Helm program, or one pair in `stride` in a sample. An odd stride alternates between the programs.
+#[track_caller]
+fn with_helms<T: Clone>(stride: usize, cases: impl IntoIterator<Item = T>) -> Vec<(T, String)> {
+    let pairs = cases.into_iter().flat_map(|case| {
+        let programs = helms().into_iter();
+        programs.map(move |program| (case.clone(), program))
+    });
+    sample::one_in(stride, pairs)
 }
 
 /// What has to be given for a chart at least.

@@ -2,9 +2,14 @@
 //! answers from files.
 #![cfg(test)]
 
+mod sample;
+mod shells;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
+
+use shells::shells;
 
 const OWN: &str = "1111111111111111111111111111111111111111";
 const OTHER: &str = "2222222222222222222222222222222222222222";
@@ -30,22 +35,6 @@ else
   cat "$STATE/$place/$*" 2>/dev/null || echo 'Could not connect to Redis'
 fi
 "#;
-
-/// The shells of this machine in which the scripts are tried.
-fn shells() -> Vec<Vec<&'static str>> {
-    let all = [
-        vec!["sh"],
-        vec!["dash"],
-        vec!["bash"],
-        vec!["busybox", "sh"],
-    ];
-    let runs = |shell: &Vec<&str>| {
-        let mut command = Command::new(shell[0]);
-        command.args(&shell[1..]).args(["-c", "true"]);
-        command.status().is_ok_and(|status| status.success())
-    };
-    all.into_iter().filter(runs).collect()
-}
 
 /// The scripts with places in a directory, and what the client answers.
 struct Pod {
@@ -114,6 +103,7 @@ impl Pod {
     }
 
     /// Whom the server meets, as `address port port`, in each shell.
+    #[track_caller]
     fn met(&self) -> Vec<String> {
         let met = self.root.path().join("met");
         let all = shells().into_iter().map(|shell| {
@@ -128,6 +118,7 @@ impl Pod {
     }
 
     /// Whether a function says yes.
+    #[track_caller]
     fn says(&self, program: &str) -> bool {
         let program = format!(". scripts/server.sh; . scripts/cluster.sh; {program}");
         let mut all: Vec<bool> = shells()
@@ -313,6 +304,7 @@ fn a_server_is_not_ready_until_it_has_joined_the_cluster() {
 }
 
 /// What a server that stops commands itself and others, as `place command`, in each shell.
+#[track_caller]
 fn commanded(pod: &Pod, before: &[(&str, &str)]) -> Vec<String> {
     let commanded = pod.root.path().join("commanded");
     let all = shells().into_iter().map(|shell| {

@@ -2,10 +2,15 @@
 //! and a client that answers from files.
 #![cfg(test)]
 
+mod sample;
+mod shells;
+
 use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
+
+use shells::shells;
 
 /// Answers for the own server by its socket, and for others by their names, each from the file of the first question; what changes
 /// something is written down, and teaches or promotes.
@@ -51,22 +56,6 @@ case "$question" in
   *) cat "$STATE/$place/$question" 2>/dev/null ;;
 esac
 "#;
-
-/// The shells of this machine in which the scripts are tried.
-fn shells() -> Vec<Vec<&'static str>> {
-    let all = [
-        vec!["sh"],
-        vec!["dash"],
-        vec!["bash"],
-        vec!["busybox", "sh"],
-    ];
-    let runs = |shell: &Vec<&str>| {
-        let mut command = Command::new(shell[0]);
-        command.args(&shell[1..]).args(["-c", "true"]);
-        command.status().is_ok_and(|status| status.success())
-    };
-    all.into_iter().filter(runs).collect()
-}
 
 /// The scripts with places in a directory, and what the client answers.
 struct Pod {
@@ -201,6 +190,7 @@ impl Pod {
     }
 
     /// What the script beside the Sentinel `w0` does by some of its parts after one look, in each shell.
+    #[track_caller]
     fn watches(&self, parts: &str) -> String {
         let program = format!(
             "sed '/^await_announced$/,$d' scripts/watch.sh >scripts/parts.sh; . scripts/parts.sh
@@ -223,6 +213,7 @@ impl Pod {
     }
 
     /// What the server `s0` does in so many looks, with what it has known until, in each shell.
+    #[track_caller]
     fn does(&self, known: u32, looks: u32) -> String {
         let acts = self.root.path().join("done");
         let before: Vec<_> = ["w0", "w1", "w2"]

@@ -3,7 +3,7 @@
 use midships_generate::{merged, models};
 use serde_json::{Value, json};
 
-use super::{checkout, checkout_with_notes, helm_on, helms, least, made, text};
+use super::{checkout, checkout_with_notes, helm_on, helms, least, made, sampled_helms, text};
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
@@ -15,7 +15,7 @@ fn notes_warn_about_advisories_in_the_words_of_the_model() {
             let findings =
                 model.advise(&merged(model.chart, example.values).unwrap(), &description);
             let expected: Vec<_> = findings.iter().map(ToString::to_string).collect();
-            for program in helms() {
+            for program in sampled_helms() {
                 // The placeholder hook image has a warning of its own.
                 let image = ["--set", "hook.image.repository=registry.example/hook"];
                 let rendered = made(model.chart, &program, root.path(), example.values, &image);
@@ -73,7 +73,7 @@ fn with_a_cluster_only_a_new_violation_is_refused() {
             let mut values = values.clone();
             values["global"] =
                 json!({"": {"items": []}, format!("orders-{chart}-after"): config_map});
-            for program in helms() {
+            for program in sampled_helms() {
                 let output = helm_on(
                     chart,
                     &program,

@@ -2,7 +2,7 @@
 
 use midships_generate::{merged, models};
 
-use super::{checkout, helms, made, trees};
+use super::{checkout, helms, made, sample, trees};
 
 /// What a release is made of beside what only says which values it was given.
 fn effect(rendered: &str) -> String {
@@ -74,7 +74,7 @@ fn what_is_hidden_has_no_effect() {
             .filter(|field| !field.visible.holds(&values))
             .collect();
         assert!(!hidden.is_empty(), "{base}");
-        for _ in 0..4 {
+        let variants = (0..4).map(|_| {
             let mut changed = given.clone();
             for field in &hidden {
                 let value = trees::good(field, &mut numbers);
@@ -86,7 +86,9 @@ fn what_is_hidden_has_no_effect() {
                     trees::put(&mut changed, field.path, value);
                 }
             }
-            let changed = changed.to_string();
+            changed.to_string()
+        });
+        for changed in sample::one_of(variants.collect()) {
             assert_eq!(render(&changed), expected, "{base} and {changed}");
         }
     }

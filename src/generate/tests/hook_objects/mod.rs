@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use midships_model::rocketmq::Values;
 
-use super::{checkout, helms, render};
+use super::{checkout, helms, render, sampled_helms};
 
 /// A hook object: when it is made, and what removes it.
 #[derive(Debug, PartialEq)]
@@ -92,7 +92,7 @@ fn what_a_running_job_needs_is_not_removed_and_nothing_stays_after_an_uninstall(
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn who_plays_helms_hooks_in_another_order_finds_every_object_once() {
     let root = checkout();
-    for program in helms() {
+    for program in sampled_helms() {
         let (hooks, templates) = objects(&render(&program, root.path(), WITH_CLEANUP_HOOKS));
         let once: BTreeSet<_> = templates.iter().collect();
         assert_eq!(once.len(), templates.len(), "{templates:#?}");

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use super::hook_objects::objects;
-use super::{checkout, helms, made};
+use super::{checkout, made, sampled_helms};
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn the_provisioner_has_the_rights_that_it_uses_and_its_pod_is_restricted() {
     let root = checkout();
     let least = "nfs: {server: nfs.example, path: /exports}\n";
-    for program in helms() {
+    for program in sampled_helms() {
         let render = |more: &str| {
             let values = format!("{least}{more}");
             made("nfs-storage", &program, root.path(), &values, &[])

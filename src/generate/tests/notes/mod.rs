@@ -1,6 +1,6 @@
 //! The notes that Helm prints after an install.
 
-use super::{checkout_with_notes, helms, made};
+use super::{checkout_with_notes, made, sampled_helms};
 
 /// Charts with values, and two parts of what their notes say then.
 const NOTES: [(&str, &str, &str, &str); 18] = [
@@ -118,7 +118,7 @@ const NOTES: [(&str, &str, &str, &str); 18] = [
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn notes_say_what_the_release_can_do() {
     let root = checkout_with_notes();
-    for program in helms() {
+    for program in sampled_helms() {
         for (chart, values, first, second) in NOTES {
             let rendered = made(chart, &program, root.path(), values, &[]);
             let (_, notes) = rendered.split_once("notes: |").unwrap();

@@ -2,7 +2,7 @@
 
 use midships_generate::{Offering, write_files};
 
-use super::{checkout, examples, helm_on, helms, made, text};
+use super::{checkout, examples, helm_on, made, sampled_helms, text};
 
 /// Values with which each example is tried: of each size, and with fields that it leaves.
 fn values_of_examples() -> Vec<(Offering, Vec<&'static str>)> {
@@ -43,7 +43,7 @@ fn an_offering_is_its_base_chart_with_the_values_that_it_stands_for() {
     for (offering, all_values) in values_of_examples() {
         let name = offering.name();
         write_files(root, name, &offering.outputs().unwrap()).unwrap();
-        for program in helms() {
+        for program in sampled_helms() {
             let output = helm_on(name, &program, root, &["lint", "--strict"], all_values[0]);
             assert!(
                 output.status.success(),
@@ -74,7 +74,7 @@ fn nothing_from_outside_sets_what_an_offering_locks() {
     let offering = examples::named("order-queue");
     write_files(root, "order-queue", &offering.outputs().unwrap()).unwrap();
     let locked = "{size: medium, brokers: {groups: 7, flush: Synchronous, pod: {labels: {a: b}}}, clusterDomain: x.y}";
-    for program in helms() {
+    for program in sampled_helms() {
         let output = helm_on(
             "order-queue",
             &program,
@@ -165,7 +165,7 @@ exposed:
         "nameServers: {source: Own}",
     ] {
         let expected = offering.validate(values, None).unwrap().is_empty();
-        for program in helms() {
+        for program in sampled_helms() {
             let output = helm_on("queue", &program, root, &["template", "orders"], values);
             let context = format!("{values}: {}", self::text(&output.stderr));
             assert_eq!(output.status.success(), expected, "{context}");
@@ -187,7 +187,7 @@ fn named_templates_of_two_offerings_in_one_parent_do_not_meet() {
         write_files(&charts.join("parent"), name, &outputs).unwrap();
     }
     let values = "{order-queue: {size: medium}, shared-name-servers: {nameOverride: shared, nameServers: {count: 4}}}";
-    for program in helms() {
+    for program in sampled_helms() {
         let of = |chart: &str| {
             let output = helm_on("parent", &program, root, &["template", "orders"], values);
             let rendered = text(&output.stdout);

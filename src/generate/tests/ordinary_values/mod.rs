@@ -7,7 +7,9 @@ use midships_generate::{Model, Release, merged, models, validate, without_effect
 use midships_model::manifest;
 use serde_json::{Value, json};
 
-use super::{NAMESPACE, checkout, examples, helm_on, helms, least, made, text, trees};
+use super::{
+    NAMESPACE, checkout, examples, helm_on, helms, least, made, sampled_helms, text, trees,
+};
 
 /// Parses rendered manifests. A duplicate key fails the test.
 pub fn parse(rendered: &str) -> Vec<Value> {
@@ -190,7 +192,7 @@ fn ignored_values_get_a_warning() {
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn helm_agrees_on_ordinary_spellings_and_typos() {
     let root = checkout();
-    for program in helms() {
+    for program in sampled_helms() {
         let objects = render("redis", &program, root.path(), SPELLINGS);
         let set = objects
             .iter()

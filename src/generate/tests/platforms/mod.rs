@@ -7,7 +7,7 @@ use midships_generate::models;
 use serde_json::{Value, json};
 
 use super::ordinary_values::{all_workloads, containers, parse, pods};
-use super::{checkout, helm_on, helms, made, text};
+use super::{checkout, helm_on, helms, made, sampled_helms, text};
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
@@ -152,7 +152,7 @@ fn aliases_need_distinct_names_and_cannot_be_renamed() {
         "global: {imageRegistry: a.example}\ncache: {memory: null}",
     )
     .unwrap();
-    for program in helms() {
+    for program in sampled_helms() {
         let error =
             text(&helm_on("parent", &program, root.path(), &["template", "orders"], "").stderr);
         assert!(

@@ -8,7 +8,7 @@ use midships_model::redis::settings;
 use midships_model::redis::version::Version;
 use midships_model::{redis, redis_cluster};
 
-use super::{checkout, helms, made};
+use super::{checkout, helms, made, sampled_helms};
 
 /// The file that a server of the chart `redis` reads, but for its password.
 fn configuration_of(rendered: &str) -> BTreeSet<&str> {
@@ -166,7 +166,7 @@ fn a_cluster_has_a_stateful_set_for_each_shard_and_its_jobs_may_evict_any_server
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn no_value_opens_a_port_of_plain_text_where_tls_is_enforced() {
     let root = checkout();
-    for program in helms() {
+    for program in sampled_helms() {
         for kind in ["ClusterIP", "NodePort", "LoadBalancer"] {
             let values = format!(
                 "{{tls: {{secretName: certificates, enforced: true}}, outside: {{type: {kind}, nodePort: 30001}}}}"

@@ -3,13 +3,13 @@
 use midships_generate::{merged, validate};
 
 use super::ordinary_values::{parse, render};
-use super::{checkout, helm_on, helms, made, text};
+use super::{checkout, helm_on, helms, made, sampled_helms, text};
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn other_spellings_render_as_the_canonical_one() {
     let root = checkout();
-    for program in helms() {
+    for program in sampled_helms() {
         for (chart, typed, canonical) in [
             ("rabbitmq", "version: 4.2", "version: '4.2'"),
             ("rabbitmq", "version: 4.0", "version: '4.0'"),
@@ -68,7 +68,7 @@ fn ambiguous_and_invalid_numbers_are_refused() {
             findings.len() == 1 && findings[0].to_string().contains(by_check),
             "{findings:?}"
         );
-        for program in helms() {
+        for program in sampled_helms() {
             let output = helm_on(
                 "redis",
                 &program,

@@ -3,21 +3,22 @@
 use midships_generate::{Model, Release, models, validate};
 
 use super::catalogue::{ANSWERS, Answer, Answers};
-use super::{NAMESPACE, catalogue, checkout, helm, helm_on, helms, text, trees};
+use super::{
+    NAMESPACE, catalogue, checkout, helm, helm_on, helms, sample, sampled_helms, text, trees,
+    with_helms,
+};
 
 #[test]
 #[ignore = "renders with the Helms that MIDSHIPS_HELM3 and MIDSHIPS_HELM4 name"]
 fn the_chart_refuses_what_the_rules_refuse_in_the_same_words() {
     let root = checkout();
-    for (model, program) in
-        models().flat_map(|model| helms().into_iter().map(move |one| (model, one)))
-    {
+    for model in models() {
         let chart = model.chart;
         let rules = model.rules();
         let examples = rules
             .iter()
             .flat_map(|rule| rule.examples.iter().map(move |one| (rule.id, one)));
-        for (rule, example) in examples {
+        for ((rule, example), program) in with_helms(7, examples) {
             let release = Release {
                 name: example.release.to_owned(),
                 namespace: NAMESPACE.to_owned(),
@@ -112,7 +113,7 @@ fn the_chart_refuses_what_the_schema_refuses() {
             "/topic",
         ),
     ];
-    for program in helms() {
+    for program in sampled_helms() {
         for (chart, values, place) in refused {
             let arguments = ["template", "orders"];
             let output = helm_on(chart, &program, root.path(), &arguments, values);
@@ -136,6 +137,8 @@ fn the_chart_refuses_what_the_schema_refuses() {
 fn helm_takes_what_a_check_takes_and_says_what_the_catalogue_says() {
     let root = checkout();
     let programs = helms();
+    let rendered = sample::one_in(7, catalogue::all().map(|mistake| mistake.name));
+    let mut recorded = catalogue::answers();
     let mut answers = Answers::new();
     for mistake in catalogue::all() {
         let answer = |program: &String| {
@@ -151,7 +154,10 @@ fn helm_takes_what_a_check_takes_and_says_what_the_catalogue_says() {
                 words,
             }
         };
-        let pair = [answer(&programs[0]), answer(&programs[1])];
+        let pair = match recorded.remove(mistake.name) {
+            Some(pair) if !rendered.contains(&mistake.name) => pair,
+            _ => [answer(&programs[0]), answer(&programs[1])],
+        };
         for answer in &pair {
             let expected = mistake.taken_by_helm.is_some();
             assert_eq!(answer.is_taken, expected, "{}: {answer:?}", mistake.name);
@@ -204,6 +210,7 @@ fn judge_random_values(model: &Model) {
     let mut numbers = trees::Numbers(2);
     let refused = validate(chart, "{}", Some(&release)).unwrap();
     let mut accepted = 0;
+    let mut cases = Vec::new();
     for drawn in 0..3 * TREES {
         // A chart with many rules accepts few random values, so further valid ones are drawn until there are enough.
         let is_extra = drawn >= TREES;
@@ -216,16 +223,19 @@ fn judge_random_values(model: &Model) {
             continue;
         }
         accepted += usize::from(findings.is_empty());
-        for program in helms() {
-            let arguments = ["template", "orders"];
-            let output = helm_on(chart, &program, root.path(), &arguments, &values);
-            let refusal = text(&output.stderr);
-            assert_eq!(
-                output.status.success(),
-                findings.is_empty(),
-                "{program}: {chart}: {values}\nmodel: {findings:#?}\nhelm: {refusal}"
-            );
-        }
+        cases.push((values, findings));
+    }
+    // Few values are valid, so a sample takes a larger share of them.
+    let (valid, invalid): (Vec<_>, Vec<_>) = cases.iter().partition(|case| case.1.is_empty());
+    for ((values, findings), program) in [with_helms(7, valid), with_helms(15, invalid)].concat() {
+        let arguments = ["template", "orders"];
+        let output = helm_on(chart, &program, root.path(), &arguments, values);
+        let refusal = text(&output.stderr);
+        assert_eq!(
+            output.status.success(),
+            findings.is_empty(),
+            "{program}: {chart}: {values}\nmodel: {findings:#?}\nhelm: {refusal}"
+        );
     }
     // Values that are all good or all bad would prove nothing.
     assert!(
