@@ -1,4 +1,4 @@
-"""Runs the stages of ci/test and reports what passed, failed and was skipped."""
+"""Runs the stages of ci/test and reports what passed, failed, was skipped and was left out."""
 
 import re
 import shutil
@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import IO
 
 ROOT = Path(__file__).resolve().parents[2]
+IDLE = ("nice", "-n", "19")
 TESTS = re.compile(r"^(?:test result: \w+\. )?(\d+) passed[;,] (\d+) failed")
 
 
@@ -26,32 +27,47 @@ def spawn(command: tuple[object, ...], output: int | IO[str]) -> subprocess.Pope
 
 @dataclass
 class Stages:
-    """The results so far. In strict mode a skipped stage counts as a failure."""
+    """The results so far. In strict mode a skipped stage counts as a failure, but one that is left out does not."""
 
     strict: bool
     passed: int = 0
     failed: int = 0
     failures: list[str] = field(default_factory=list)
     skipped: dict[str, str] = field(default_factory=dict)
+    left_out: dict[str, str] = field(default_factory=dict)
     seconds: dict[str, float] = field(default_factory=dict)
     background: dict[str, tuple[subprocess.Popen[str], IO[str]]] = field(default_factory=dict)
+    warming: list[subprocess.Popen[str]] = field(default_factory=list)
 
-    def run(self, title: str, *command: object, skip: str = "") -> bool:
-        """Runs a stage unless there is a reason to skip it. Counts its tests, or else the stage itself."""
+    def run(self, title: str, *command: object, skip: str = "", leave_out: str = "") -> bool:
+        """Runs a stage unless it is not needed (`leave_out`) or cannot run (`skip`). Counts its tests, or else the stage itself."""
+        if leave_out:
+            self.left_out[title] = leave_out
+            print(f"== {title}: left out ({leave_out})\n", flush=True)
+            return False
         return not self._skips(title, skip) and self._count(title, *self._follow(title, spawn(command, subprocess.PIPE)))
 
     def start(self, title: str, *command: object, skip: str = "") -> None:
         """Starts a stage on the CPU time that other stages leave idle. `finish` counts it."""
         if not self._skips(title, skip):
             log = tempfile.TemporaryFile("w+", errors="replace")  # noqa: SIM115 (`finish` closes it)
-            self.background[title] = (spawn(("nice", "-n", "19", *command), log), log)
+            self.background[title] = (spawn((*IDLE, *command), log), log)
+
+    def warm(self, *command: object) -> None:
+        """Fills a cache on idle CPU time. The result is ignored: the stage that needs the cache repeats a failed command."""
+        self.warming.append(spawn((*IDLE, *command), subprocess.DEVNULL))
 
     def finish(self) -> None:
-        """Waits for the stages that `start` began, and prints their output."""
+        """Waits for what `start` and `warm` began, and prints the output of the stages."""
         while self.background:
             title, (process, log) = self.background.popitem()
             with log:
                 self._count(title, *self._follow(f"{title}, after the other stages", process, log))
+        if self.warming:
+            begun = time.monotonic()
+            while self.warming:
+                self.warming.pop().wait()
+            self.seconds["build the tools, after the other stages"] = time.monotonic() - begun
 
     def prepare(self, title: str, *command: object) -> str:
         """Runs a set-up command. If it fails, returns the reason to skip the stages that depend on it."""
@@ -93,6 +109,8 @@ class Stages:
         for title, seconds in self.seconds.items():
             print(f"{seconds:6.0f} s  {title}")
         print(f"{sum(self.seconds.values()):6.0f} s  total")
+        for title, reason in self.left_out.items():
+            print(f"left out: {title}: {reason}")
         for title in self.failures:
             print(f"failed: {title}")
         for title, reason in self.skipped.items():

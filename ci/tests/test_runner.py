@@ -23,6 +23,19 @@ class Accounting(unittest.TestCase):
             self.assertEqual(stages.report(), code)
             self.assertTrue(self.output.getvalue().endswith(f"scenarios: could not boot: no cgroups\n{summary}\n"))
 
+    def test_a_stage_that_is_left_out_is_listed_and_does_not_fail_in_ci(self):
+        stages = Stages(strict=True)
+        stages.run("tool", "false", skip="not installed", leave_out="unchanged")
+        stages.run("lint", "true")
+        self.assertEqual(stages.report(), 0)
+        self.assertTrue(self.output.getvalue().endswith("left out: tool: unchanged\n1 passed, 0 failed\n"))
+
+    def test_warming_a_cache_is_awaited_and_not_counted(self):
+        cache = Path(self.enterContext(tempfile.TemporaryDirectory()), "cache")
+        stages = Stages(strict=True)
+        stages.warm("sh", "-c", f"sleep 0.1; touch {cache}; exit 1")
+        self.assertEqual((stages.report(), stages.passed, cache.exists()), (0, 0, True))
+
     def test_a_crash_after_passing_tests_is_a_failure(self):
         stages = Stages(strict=False)
         stages.run("tests", "sh", "-c", "echo 'test result: ok. 4 passed; 0 failed'; exit 1")
