@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::State;
-use midships_questions_releases::actions::{self, Action};
+use midships_actions::Action;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -30,12 +30,7 @@ pub(crate) async fn start(
     Given(request): Given<ActionRequest>,
 ) -> Result<Json<Carried>> {
     let (api, place) = (shared.cluster().asked_by(&caller), which.place());
-    let job = Box::pin(actions::start(
-        &api,
-        &place,
-        request.action,
-        request.pod.as_ref().map(Name::as_str),
-    ))
-    .await?;
+    let pod = request.pod.as_ref().map(Name::as_str);
+    let job = midships_actions::start(&api, &place, request.action, pod.as_slice(), false).await?;
     Ok(Json(Carried { job, plan: None }))
 }

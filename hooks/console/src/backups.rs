@@ -13,7 +13,7 @@ use kube::api::LogParams;
 use midships_questions_releases::Place;
 use midships_questions_releases::api::path;
 use midships_questions_releases::backup_jobs::BackupAction;
-use midships_questions_releases::details::{CLUSTER, JobState, objects, state_of};
+use midships_questions_releases::details::{JobState, state_of};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -156,10 +156,9 @@ async fn templates_and_jobs(
     place: &Place,
 ) -> Result<(Vec<CronJob>, Vec<Job>)> {
     let api = cluster.asked_by(caller);
-    let labels = format!("{CLUSTER}={}", place.full_name);
     Ok(futures::try_join!(
-        objects(&api, (BATCH, "cronjobs"), &place.namespace, &labels),
-        objects(&api, (BATCH, "jobs"), &place.namespace, &labels),
+        place.objects(&api),
+        place.objects(&api)
     )?)
 }
 

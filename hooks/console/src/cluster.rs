@@ -8,10 +8,10 @@ use axum::http::{Request, Response, StatusCode, Uri, header};
 use http_body_util::{BodyExt, Limited};
 use k8s_openapi::api::authentication::v1::SelfSubjectReview;
 use k8s_openapi::api::authorization::v1::SelfSubjectRulesReview;
-use kube::api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions, PropagationPolicy};
 use kube::client::{Body, Connection};
 use kube::config::Config;
-use midships_client_kubernetes::Client;
+use midships_client_kubernetes::caller::resources;
+use midships_client_kubernetes::{Client, Resources};
 use midships_questions_releases::{Api, Refusal};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
@@ -204,14 +204,9 @@ impl Cluster {
     /// # Errors
     /// When the token is not accepted, or there is no answer.
     pub async fn identify(&self, caller: &Caller) -> Result<String> {
-        let object = "SelfSubjectReview";
-        let resource =
-            kube::core::Request::new("/apis/authentication.k8s.io/v1/selfsubjectreviews");
-        let asked = br#"{"apiVersion":"authentication.k8s.io/v1","kind":"SelfSubjectReview"}"#;
-        let request = resource
-            .create(&PostParams::default(), asked.to_vec())
-            .map_err(|error| unreached(object, &error))?;
-        let review: SelfSubjectReview = self.ask(caller, object, request).await?;
+        let api = self.asked_by(caller);
+        let reviews = resources(&api, None).about("SelfSubjectReview");
+        let review = reviews.create(&SelfSubjectReview::default()).await?;
         let user = review.status.and_then(|status| status.user_info);
         // Without an account there is nobody whose rights could count.
         user.and_then(|user| user.username)
@@ -230,16 +225,11 @@ impl Cluster {
     /// # Errors
     /// When the token is not accepted, or there is no answer.
     pub async fn rights(&self, caller: &Caller, namespace: &str) -> Result<String> {
-        let object = "SelfSubjectRulesReview";
-        let resource =
-            kube::core::Request::new("/apis/authorization.k8s.io/v1/selfsubjectrulesreviews");
-        let asked = serde_json::json!({
-            "apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectRulesReview", "spec": {"namespace": namespace}
-        });
-        let request = resource
-            .create(&PostParams::default(), asked.to_string().into_bytes())
-            .map_err(|error| unreached(object, &error))?;
-        Ok(told(self.ask(caller, object, request).await?, caller))
+        let api = self.asked_by(caller);
+        let mut review = SelfSubjectRulesReview::default();
+        review.spec.namespace = Some(namespace.to_owned());
+        let reviews = resources(&api, None).about("SelfSubjectRulesReview");
+        Ok(told(reviews.create(&review).await?, caller))
     }
 
     /// Makes an object for a caller.
@@ -253,10 +243,11 @@ impl Cluster {
         object: &str,
         content: &T,
     ) -> Result<T> {
-        let body = serde_json::to_vec(content).map_err(Problem::bug)?;
-        let request = kube::core::Request::new(path).create(&PostParams::default(), body);
-        self.ask(caller, object, request.map_err(Problem::bug)?)
-            .await
+        let api = self.asked_by(caller);
+        Ok(Resources::at(&api, path, "")
+            .about(object)
+            .create(content)
+            .await?)
     }
 
     /// Deletes an object for a caller, if it still is the same one. What it made goes after it.
@@ -264,20 +255,9 @@ impl Cluster {
     /// # Errors
     /// When the caller may not delete it, another one has its name, or there is no answer. One that is gone is no error.
     pub async fn delete(&self, caller: &Caller, path: &str, name: &str, uid: &str) -> Result<()> {
-        let parameters = DeleteParams {
-            propagation_policy: Some(PropagationPolicy::Background),
-            preconditions: Some(Preconditions {
-                uid: Some(uid.to_owned()),
-                resource_version: None,
-            }),
-            ..DeleteParams::default()
-        };
-        let request = kube::core::Request::new(path).delete(name, &parameters);
-        let request = request.map_err(Problem::bug)?;
-        match self.send(caller, name, request).await {
-            Err(problem) if problem.status != 404 => Err(problem),
-            _ => Ok(()),
-        }
+        let api = self.asked_by(caller);
+        let objects = Resources::<(), _>::at(&api, path, "").about(name);
+        Ok(objects.delete_by_uid(name, Some(uid)).await?)
     }
 
     /// Changes fields of an object for a caller; the change names the object's `uid`, so that it meets no other one.
@@ -291,13 +271,9 @@ impl Cluster {
         name: &str,
         change: &serde_json::Value,
     ) -> Result<()> {
-        let request = kube::core::Request::new(path).patch(
-            name,
-            &PatchParams::default(),
-            &Patch::Merge(change),
-        );
-        let request = request.map_err(Problem::bug)?;
-        self.send(caller, name, request).await.map(drop)
+        let api = self.asked_by(caller);
+        let objects = Resources::<(), _>::at(&api, path, "").about(name);
+        Ok(objects.merge(name, change.clone()).await?)
     }
 }
 

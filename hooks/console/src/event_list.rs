@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::Event;
-use midships_questions_releases::details::objects;
+use midships_client_kubernetes::caller::resources;
 use midships_questions_releases::releases::full_names;
 use midships_questions_releases::scheduled::is_scheduled_job;
 use schemars::JsonSchema;
@@ -40,7 +40,7 @@ pub(crate) async fn listed(shared: &Shared, caller: &Caller, which: &Which) -> R
     let api = shared.cluster().asked_by(caller);
     let namespace = which.namespace.as_str();
     let (all, names) = futures::join!(
-        objects::<Event>(&api, ("/api/v1", "events"), namespace, ""),
+        resources::<Event>(&api, Some(namespace)).list(""),
         full_names(&api, namespace),
     );
     Ok(told(&all?, which.release.as_str(), &names?))

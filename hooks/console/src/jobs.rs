@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
-use midships_questions_releases::Api;
-use midships_questions_releases::details::objects;
+use midships_client_kubernetes::DynApi;
+use midships_client_kubernetes::caller::resources;
 
 use crate::problem::Result;
 
@@ -44,8 +44,8 @@ pub(crate) fn from_template(cron_job: &CronJob, name: String, is_controlled: boo
 }
 
 /// The pods of this Job, without those of an earlier Job with the same name.
-pub(crate) async fn pods(api: &impl Api, namespace: &str, job: &Job) -> Result<Vec<Pod>> {
+pub(crate) async fn pods(api: &dyn DynApi, namespace: &str, job: &Job) -> Result<Vec<Pod>> {
     let uid = job.metadata.uid.as_deref().unwrap_or_default();
     let labels = format!("batch.kubernetes.io/controller-uid={uid}");
-    Ok(objects(api, ("/api/v1", "pods"), namespace, &labels).await?)
+    Ok(resources(api, Some(namespace)).list(&labels).await?)
 }

@@ -6,11 +6,11 @@ use axum::http::StatusCode;
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::Pod;
-use k8s_openapi::api::policy::v1::Eviction;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{DeleteOptions, ObjectMeta, Preconditions};
-use kube::api::PostParams;
-use midships_questions_releases::api::{get, labelled, path};
-use midships_questions_releases::details::{CLUSTER, desired, objects};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use midships_actions::restart::rollout_patch;
+use midships_client_kubernetes::caller::resources;
+use midships_questions_releases::api::{labelled, path};
+use midships_questions_releases::details::{CLUSTER, desired};
 use midships_questions_releases::families;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -26,8 +26,6 @@ use crate::state::Shared;
 
 /// Where the workloads of releases are.
 const APPS: &str = "/apis/apps/v1";
-/// The annotation by which `kubectl rollout restart` makes pods outdated. An upgrade leaves it as it is.
-const RESTARTED: &str = "kubectl.kubernetes.io/restartedAt";
 
 /// Selects a pod.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -44,10 +42,12 @@ impl Whose {
     /// # Errors
     /// When there is none, or the caller may not see it.
     pub async fn find(&self, cluster: &Cluster, caller: &Caller) -> Result<Pod> {
-        let pods = path("/api/v1", Some(self.namespace.as_str()), "pods");
-        let request = get(&pods, self.pod.as_str())?;
-        let object = format!("pod {}", self.pod);
-        cluster.ask(caller, &object, request).await
+        let api = cluster.asked_by(caller);
+        let pods = resources(&api, Some(self.namespace.as_str()));
+        Ok(pods
+            .about(format!("pod {}", self.pod))
+            .get(self.pod.as_str())
+            .await?)
     }
 }
 
@@ -76,10 +76,7 @@ pub async fn evict(
     At(whose): At<Whose>,
     Asked(meant): Asked<Meant>,
 ) -> Result<Json<Going>> {
-    let (name, pods) = (
-        whose.pod.as_str(),
-        path("/api/v1", Some(whose.namespace.as_str()), "pods"),
-    );
+    let (name, api) = (whose.pod.as_str(), shared.cluster().asked_by(&caller));
     let object = format!("pod {name}");
     let found = whose.find(shared.cluster(), &caller).await?;
     if labelled(&found.metadata, CLUSTER).is_none() {
@@ -87,28 +84,10 @@ pub async fn evict(
             format!("{object} does not belong to a midships release; use kubectl to manage it");
         return Err(Problem::new(StatusCode::CONFLICT, detail));
     }
-    let eviction = Eviction {
-        metadata: ObjectMeta {
-            name: Some(name.to_owned()),
-            ..ObjectMeta::default()
-        },
-        delete_options: Some(DeleteOptions {
-            preconditions: Some(Preconditions {
-                uid: Some(meant.uid.to_string()),
-                resource_version: None,
-            }),
-            ..DeleteOptions::default()
-        }),
-    };
-    let body = serde_json::to_vec(&eviction).map_err(Problem::bug)?;
-    let request = kube::core::Request::new(pods).create_subresource(
-        "eviction",
-        name,
-        &PostParams::default(),
-        body,
-    );
-    let request = request.map_err(Problem::bug)?;
-    shared.cluster().send(&caller, &object, request).await?;
+    let pods = resources::<Pod>(&api, Some(whose.namespace.as_str()));
+    pods.about(object)
+        .evict(name, meant.uid.as_str(), false)
+        .await?;
     Ok(Json(Going {
         pod: name.to_owned(),
     }))
@@ -139,10 +118,9 @@ pub async fn restart(
     if let Some(why) = loss(&release.chart, &release.values) {
         return Err(Problem::new(StatusCode::CONFLICT, why));
     }
-    let labels = format!("{CLUSTER}={}", place.full_name);
     let (sets, deployments, work) = futures::join!(
-        objects::<StatefulSet>(&api, (APPS, "statefulsets"), &place.namespace, &labels),
-        objects::<Deployment>(&api, (APPS, "deployments"), &place.namespace, &labels),
+        place.objects::<StatefulSet>(&api),
+        place.objects::<Deployment>(&api),
         Work::of(cluster, &caller, place.clone(), Startable::BringAbout),
     );
     let work = work?;
@@ -172,10 +150,8 @@ pub async fn restart(
     }
     let now = Timestamp::now().to_string();
     for (kind, metadata) in meant {
-        let change = json!({
-            "metadata": {"uid": metadata.uid},
-            "spec": {"template": {"metadata": {"annotations": {RESTARTED: now}}}}
-        });
+        let mut change = rollout_patch(&now);
+        change["metadata"] = json!({"uid": metadata.uid});
         let name = metadata.name.unwrap_or_default();
         let of_kind = path(APPS, Some(&place.namespace), kind);
         cluster.patch(&caller, &of_kind, &name, &change).await?;

@@ -20,10 +20,8 @@ use midships_model::model::release_reference;
 use midships_model::rocketmq::names::Names;
 use midships_model::{rocketmq, rocketmq_topic_transfer as transfer};
 use midships_questions_releases::Place;
-use midships_questions_releases::api::{get, path};
-use midships_questions_releases::details::{
-    CLUSTER, JobState, OF_HOOKS, PLAN, TRANSFER, desired, objects, state_of,
-};
+use midships_questions_releases::api::path;
+use midships_questions_releases::details::{JobState, PLAN, TRANSFER, desired, state_of};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -148,11 +146,10 @@ pub async fn offers(
     At(which): At<Which>,
 ) -> Result<Json<Vec<Offer>>> {
     let (place, api) = (which.place(), shared.cluster().asked_by(&caller));
-    let labels = format!("{CLUSTER}={},{OF_HOOKS}", place.full_name);
     let (release, templates, jobs) = futures::join!(
         desired(&api, &place),
-        objects::<CronJob>(&api, (BATCH, "cronjobs"), &place.namespace, &labels),
-        objects::<Job>(&api, (BATCH, "jobs"), &place.namespace, &labels),
+        place.hook_objects::<CronJob>(&api),
+        place.hook_objects::<Job>(&api),
     );
     let (release, templates, jobs) = (release?, templates?, jobs?);
     let mut offers = Vec::new();
@@ -227,24 +224,18 @@ impl<'a> Work<'a> {
         operation: Startable,
     ) -> Result<Self> {
         let name = operation.job(&place);
-        let of_kind = |kind: &str| path(BATCH, Some(&place.namespace), kind);
-        let (of_template, of_job) = (format!("CronJob {name}"), format!("Job {name}"));
+        let api = cluster.asked_by(caller);
         let (template, job) = futures::join!(
-            cluster.ask::<CronJob>(caller, &of_template, get(&of_kind("cronjobs"), &name)?),
-            cluster.ask::<Job>(caller, &of_job, get(&of_kind("jobs"), &name)?),
+            place.resources::<CronJob>(&api).get(&name),
+            place.resources::<Job>(&api).find(&name),
         );
-        let template = template.map_err(|problem| match problem.status {
+        let template = template.map_err(|refusal| match refusal.status {
             404 => Problem::absent(format!(
-                "{}; the installed chart does not provide this operation, or its version is too old",
-                problem.detail
+                "{refusal}; the installed chart does not provide this operation, or its version is too old"
             )),
-            _ => problem,
+            _ => refusal.into(),
         })?;
-        let job = match job {
-            Ok(job) => Some(job),
-            Err(problem) if problem.status == 404 => None,
-            Err(problem) => return Err(problem),
-        };
+        let job = job?;
         Ok(Self {
             cluster,
             caller,
@@ -373,11 +364,9 @@ impl<'a> Work<'a> {
     async fn plan(&self, values: Map<String, Value>) -> Result<Carried> {
         let told = self.told(values).await?;
         let name = format!("{}{PLAN}", self.name());
-        let request = get(&self.jobs(), &name)?;
-        match self.cluster.ask::<Job>(self.caller, "Jobs", request).await {
-            Ok(left) => self.delete(&left).await?,
-            Err(problem) if problem.status == 404 => {}
-            Err(problem) => return Err(problem),
+        let api = self.cluster.asked_by(self.caller);
+        if let Some(left) = self.place.resources(&api).about("Jobs").find(&name).await? {
+            self.delete(&left).await?;
         }
         let mut job = self.of_template(name.clone(), told);
         if let Some(spec) = &mut job.spec {

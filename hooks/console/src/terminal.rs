@@ -13,7 +13,7 @@ use k8s_openapi::api::authorization::v1::{ResourceAttributes, SelfSubjectAccessR
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::AttachParams;
 use midships_questions_releases::Place;
-use midships_questions_releases::api::{get, labelled, path};
+use midships_questions_releases::api::{labelled, path};
 use midships_questions_releases::details::{CLUSTER, desired, running_containers};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -92,8 +92,11 @@ pub(crate) async fn open(
     authorize(cluster, &caller, &target).await?;
     let pods = path("/api/v1", Some(&place.namespace), "pods");
     let object = format!("pod {}", target.pod);
-    let pod = cluster
-        .ask(&caller, &object, get(&pods, target.pod.as_str())?)
+    let api = cluster.asked_by(&caller);
+    let pod = place
+        .resources(&api)
+        .about(&object)
+        .get(target.pod.as_str())
         .await?;
     let container = running_container(&pod, &target, &options)?;
     let idle_timeout_seconds = settings.idle_timeout_seconds.get();

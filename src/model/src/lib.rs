@@ -9,6 +9,7 @@ pub mod condition;
 pub mod description;
 pub mod desired;
 pub mod fields;
+pub mod input;
 pub mod manifest;
 pub mod midships_console;
 pub mod model;

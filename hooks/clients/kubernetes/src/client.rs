@@ -4,24 +4,20 @@ use std::fmt::Debug;
 use std::future::Future;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use http::Request;
-use k8s_openapi::api::apps::v1 as apps;
 use k8s_openapi::api::batch::v1 as batch;
 use k8s_openapi::api::core::v1 as core;
-use k8s_openapi::api::policy::v1 as policy;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{DeleteOptions, ObjectMeta, Preconditions};
 use kube::Resource;
-use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, PostParams, PropagationPolicy};
+use kube::api::ListParams;
 use kube::config::Config;
-use kube::core::{NamespaceResourceScope, Status};
-use midships_engine::step::Unanswered;
-use midships_engine::world::CommandFault;
-use secrecy::{ExposeSecret, SecretString};
+use kube::core::NamespaceResourceScope;
 use serde::de::DeserializeOwned;
 
 use crate::error::{Error, Result};
 use crate::kubeconfig::Selection;
-use crate::objects::{Answer, CLUSTER_LABEL, Command, ConfigMap, Query};
+use crate::objects::{CLUSTER_LABEL, ConfigMap};
+use crate::resources::{Resources, Transport, read};
 
 /// How long a request may take, connecting included. The engine counts on it: a command that was
 /// sent takes effect within it or not at all as far as a client can bound that.
@@ -163,37 +159,11 @@ impl Client {
         &self.namespace
     }
 
-    /// Makes a Secret with one key for a release, unless there is one of its name: whether it was made.
-    ///
-    /// # Errors
-    /// When there is no answer, or it is no.
-    pub async fn create_secret(
-        &self,
-        name: &str,
-        key: &str,
-        value: &SecretString,
-        cluster: &str,
-    ) -> Result<bool> {
-        let secret = core::Secret {
-            metadata: ObjectMeta {
-                name: Some(name.to_owned()),
-                labels: Some([(CLUSTER_LABEL.to_owned(), cluster.to_owned())].into()),
-                ..ObjectMeta::default()
-            },
-            string_data: Some([(key.to_owned(), value.expose_secret().to_owned())].into()),
-            ..core::Secret::default()
-        };
-        let api: Api<core::Secret> = Api::namespaced(self.api.clone(), &self.namespace);
-        let written = PostParams {
-            field_manager: Some(FIELD_MANAGER.to_owned()),
-            ..PostParams::default()
-        };
-        let object = format!("Secret {name}");
-        match self.bounded(object, api.create(&written, &secret)).await {
-            Ok(_) => Ok(true),
-            Err(Error::Refused { code: 409, .. }) => Ok(false),
-            Err(error) => Err(error),
-        }
+    /// The objects of a kind in the namespace. The API server records this program as the manager of the fields that it writes, so that
+    /// Helm's server-side apply leaves them alone.
+    #[must_use]
+    pub fn resources<K: Namespaced>(&self) -> Resources<'_, K> {
+        Resources::of(self, Some(&self.namespace)).managed_by(FIELD_MANAGER)
     }
 
     /// Bounds one request and sorts its errors.
@@ -221,54 +191,59 @@ impl Client {
         object: &str,
         request: Request<Vec<u8>>,
     ) -> Result<T> {
-        self.bounded(object.to_owned(), self.api.request(request))
-            .await
+        read(self, object, Ok(request)).await
     }
 
-    /// Asks one question. Reads are consistent ones, never from a cache of the API server.
+    /// The object with this name, if it exists.
     ///
     /// # Errors
-    /// When there is no answer; a `ConfigMap` that does not exist is an answer.
-    pub async fn ask(&self, query: &Query) -> Result<Answer> {
-        match query {
-            Query::Pods { cluster } => {
-                let pods = self.of_cluster::<core::Pod, _>("pods", cluster).await?;
-                Ok(Answer::Pods(pods))
-            }
-            Query::StatefulSets { cluster } => {
-                let sets = self.of_cluster::<apps::StatefulSet, _>("StatefulSets", cluster);
-                Ok(Answer::StatefulSets(sets.await?))
-            }
-            Query::Claims { cluster } => {
-                let claims = self.of_cluster::<core::PersistentVolumeClaim, _>("PVCs", cluster);
-                Ok(Answer::Claims(claims.await?))
-            }
-            Query::ConfigMap { name } => {
-                let found = self.get::<core::ConfigMap>(name).await?;
-                Ok(Answer::ConfigMap(found.map(ConfigMap::from)))
-            }
-        }
+    /// When the request fails.
+    pub async fn get<K: Namespaced>(&self, name: &str) -> Result<Option<K>> {
+        self.resources().find(name).await
     }
 
-    /// The objects of a kind that a cluster has.
-    pub(crate) async fn of_cluster<K, T>(&self, kind: &str, cluster: &str) -> Result<Vec<T>>
-    where
-        K: Namespaced,
-        T: From<K>,
-    {
-        let object = format!("{kind} of {cluster}");
-        self.labelled(object, CLUSTER_LABEL, cluster).await
+    /// The objects that match a label selector, sorted by name.
+    ///
+    /// # Errors
+    /// When a request fails.
+    pub async fn list<K: Namespaced>(&self, labels: &str) -> Result<Vec<K>> {
+        self.list_with(labels, Some).await
     }
 
-    /// The objects of a kind with a value of a label, sorted by name.
-    async fn labelled<K, T>(&self, object: String, label: &str, value: &str) -> Result<Vec<T>>
-    where
-        K: Namespaced,
-        T: From<K>,
-    {
-        let selector = ListParams::default().labels(&format!("{label}={value}"));
-        self.pages(object, selector, |item: K| Some(item.into()))
+    /// Like [`Self::list`], but keeps only what `convert` returns for each object.
+    ///
+    /// # Errors
+    /// When a request fails.
+    pub async fn list_with<K: Namespaced, T>(
+        &self,
+        labels: &str,
+        convert: impl Fn(K) -> Option<T>,
+    ) -> Result<Vec<T>> {
+        let selector = ListParams::default().labels(labels);
+        self.pages(format!("{} list", K::kind(&())), selector, convert)
             .await
+    }
+
+    /// The Events of the object with this UID.
+    ///
+    /// # Errors
+    /// When a request fails.
+    pub async fn events(&self, uid: &str) -> Result<Vec<core::Event>> {
+        let selector = ListParams::default().fields(&format!("involvedObject.uid={uid}"));
+        self.pages("Event list".to_owned(), selector, Some).await
+    }
+
+    /// The objects of a kind that a cluster has, sorted by name.
+    pub(crate) async fn of_cluster<K: Namespaced, T: From<K>>(
+        &self,
+        kind: &str,
+        cluster: &str,
+    ) -> Result<Vec<T>> {
+        let selector = ListParams::default().labels(&format!("{CLUSTER_LABEL}={cluster}"));
+        self.pages(format!("{kind} of {cluster}"), selector, |item: K| {
+            Some(item.into())
+        })
+        .await
     }
 
     pub(crate) async fn pages<K: Namespaced, T>(
@@ -277,217 +252,14 @@ impl Client {
         selector: ListParams,
         convert: impl Fn(K) -> Option<T>,
     ) -> Result<Vec<T>> {
-        let api: Api<K> = Api::namespaced(self.api.clone(), &self.namespace);
-        let (mut selector, mut found) = (selector.limit(PAGE), Vec::new());
-        loop {
-            let page = self.bounded(object.clone(), api.list(&selector)).await?;
-            for mut item in page.items {
-                item.meta_mut().managed_fields = None;
-                let name = item.meta().name.clone();
-                found.extend(convert(item).map(|item| (name, item)));
-            }
-            selector.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());
-            if selector.continue_token.is_none() {
-                found.sort_by(|left, right| left.0.cmp(&right.0));
-                return Ok(found.into_iter().map(|(_, item)| item).collect());
-            }
-        }
-    }
-
-    /// Performs one command once.
-    ///
-    /// # Errors
-    /// [`CommandFault::Declined`] when nothing was changed: the pod or the version is another one by
-    /// now, the disruption budget forbids it or a right is missing. [`CommandFault::Unanswered`]
-    /// when that is not known.
-    pub async fn perform(&self, command: &Command) -> Result<(), CommandFault> {
-        let (object, performed) = match command {
-            Command::EvictPod { name, uid } => (
-                format!("pod {name}"),
-                tokio::time::timeout(TIMEOUT, self.evict(name, uid, false)).await,
-            ),
-            Command::SetConfigMapKey {
-                name,
-                version,
-                key,
-                value,
-            } => (
-                format!("ConfigMap {name}"),
-                // Two requests, one limit: the permit of a command covers it as a whole.
-                tokio::time::timeout(TIMEOUT, self.set_key(name, version, key, value.as_deref()))
-                    .await,
-            ),
-            Command::GrowClaim {
-                name,
-                uid,
-                version,
-                mebibytes,
-            } => (
-                format!("PVC {name}"),
-                tokio::time::timeout(TIMEOUT, self.grow(name, uid, version, *mebibytes)).await,
-            ),
-            Command::OrphanPods { name, uid } => (
-                format!("StatefulSet {name}"),
-                tokio::time::timeout(TIMEOUT, self.orphan(name, uid)).await,
-            ),
+        let named = |mut item: K| {
+            item.meta_mut().managed_fields = None;
+            Some((item.meta().name.clone(), convert(item)?))
         };
-        performed.unwrap_or_else(|_| {
-            Err(Error::Late {
-                object,
-                seconds: TIMEOUT.as_secs(),
-            }
-            .command_fault())
-        })
-    }
-
-    /// Checks with a dry run that a pod could be evicted now.
-    ///
-    /// # Errors
-    /// As [`Client::perform`].
-    pub async fn check_eviction(&self, name: &str, uid: &str) -> Result<(), CommandFault> {
-        self.evict(name, uid, true).await
-    }
-
-    async fn evict(&self, name: &str, uid: &str, dry_run: bool) -> Result<(), CommandFault> {
-        let api: Api<core::Pod> = Api::namespaced(self.api.clone(), &self.namespace);
-        // Spelt out here: the library's own call names the options `delete_options`, which the
-        // API server ignores, and with them the precondition.
-        let eviction = policy::Eviction {
-            metadata: ObjectMeta {
-                name: Some(name.to_owned()),
-                ..ObjectMeta::default()
-            },
-            delete_options: Some(DeleteOptions {
-                preconditions: Some(Preconditions {
-                    uid: Some(uid.to_owned()),
-                    resource_version: None,
-                }),
-                ..DeleteOptions::default()
-            }),
-        };
-        let object = format!("pod {name}");
-        let parameters = PostParams {
-            dry_run,
-            ..writing()
-        };
-        let request = api.create_subresource::<_, Status>("eviction", name, &parameters, &eviction);
-        let result = self.bounded(object.clone(), request).await;
-        match result {
-            Ok(_) => Ok(()),
-            Err(Error::Refused { code: 404, .. }) => Err(declined(
-                object,
-                format!("the pod with UID {uid} no longer exists"),
-            )),
-            Err(Error::Refused {
-                code: 409, message, ..
-            }) => Err(declined(
-                object,
-                format!("the pod with UID {uid} was replaced: {message}"),
-            )),
-            Err(error) => Err(error.command_fault()),
-        }
-    }
-
-    async fn set_key(
-        &self,
-        name: &str,
-        version: &str,
-        key: &str,
-        value: Option<&str>,
-    ) -> Result<(), CommandFault> {
-        let object = format!("ConfigMap {name}");
-        let found = self
-            .get::<core::ConfigMap>(name)
-            .await
-            .map_err(|error| error.command_fault())?;
-        let Some(mut found) = found else {
-            return Err(declined(object, "not found".to_owned()));
-        };
-        let current = found
-            .metadata
-            .resource_version
-            .as_deref()
-            .unwrap_or_default();
-        if current != version {
-            return Err(declined(
-                object,
-                format!("modified concurrently: resourceVersion is {current}, expected {version}"),
-            ));
-        }
-        let data = found.data.get_or_insert_default();
-        match value {
-            Some(text) => {
-                data.insert(key.to_owned(), text.to_owned());
-            }
-            None => {
-                data.remove(key);
-            }
-        }
-        let api: Api<core::ConfigMap> = Api::namespaced(self.api.clone(), &self.namespace);
-        found.metadata.managed_fields = None;
-        match self
-            .bounded(object.clone(), api.replace(name, &writing(), &found))
-            .await
-        {
-            Ok(_) => Ok(()),
-            Err(Error::Refused { code: 409, .. }) => Err(declined(
-                object,
-                format!("modified concurrently: resourceVersion is no longer {version}"),
-            )),
-            Err(error) => Err(error.command_fault()),
-        }
-    }
-
-    async fn grow(
-        &self,
-        name: &str,
-        uid: &str,
-        version: &str,
-        mebibytes: u64,
-    ) -> Result<(), CommandFault> {
-        let api: Api<core::PersistentVolumeClaim> =
-            Api::namespaced(self.api.clone(), &self.namespace);
-        let object = format!("PVC {name}");
-        let patch = Patch::Merge(serde_json::json!({
-            "metadata": { "uid": uid, "resourceVersion": version },
-            "spec": { "resources": { "requests": { "storage": format!("{mebibytes}Mi") } } }
-        }));
-        let parameters = PatchParams {
-            field_manager: Some(FIELD_MANAGER.to_owned()),
-            ..PatchParams::default()
-        };
-        let request = api.patch(name, &parameters, &patch);
-        match self.bounded(object.clone(), request).await {
-            Ok(_) => Ok(()),
-            Err(Error::Refused { code: 404, .. }) => Err(declined(object, "not found".to_owned())),
-            Err(Error::Refused { code: 409, .. }) => Err(declined(
-                object,
-                format!("modified concurrently: resourceVersion is no longer {version}"),
-            )),
-            Err(error) => Err(error.command_fault()),
-        }
-    }
-
-    async fn orphan(&self, name: &str, uid: &str) -> Result<(), CommandFault> {
-        let api: Api<apps::StatefulSet> = Api::namespaced(self.api.clone(), &self.namespace);
-        let object = format!("StatefulSet {name}");
-        let parameters = DeleteParams {
-            propagation_policy: Some(PropagationPolicy::Orphan),
-            preconditions: Some(kube::api::Preconditions {
-                uid: Some(uid.to_owned()),
-                resource_version: None,
-            }),
-            ..DeleteParams::default()
-        };
-        let request = api.delete(name, &parameters);
-        match self.bounded(object.clone(), request).await {
-            Ok(_) | Err(Error::Refused { code: 404, .. }) => Ok(()),
-            Err(Error::Refused { code: 409, .. }) => Err(declined(
-                object,
-                format!("the StatefulSet with UID {uid} was replaced"),
-            )),
-            Err(error) => Err(error.command_fault()),
-        }
+        let objects = self.resources().about(object);
+        let mut found = objects.select(selector.limit(PAGE), named).await?;
+        found.sort_by(|left, right| left.0.cmp(&right.0));
+        Ok(found.into_iter().map(|(_, item)| item).collect())
     }
 
     /// The `ConfigMaps` of a Helm release, sorted by name. For people's commands: the Jobs of a
@@ -497,8 +269,9 @@ impl Client {
     /// When there is no answer.
     pub async fn config_maps_of_release(&self, release: &str) -> Result<Vec<ConfigMap>> {
         let object = format!("ConfigMaps of the release {release}");
-        let maps = self.labelled::<core::ConfigMap, _>(object, RELEASE_LABEL, release);
-        maps.await
+        let selector = ListParams::default().labels(&format!("{RELEASE_LABEL}={release}"));
+        self.pages(object, selector, |map: core::ConfigMap| Some(map.into()))
+            .await
     }
 
     /// Like [`Self::config_maps_of_release`], by the cluster's full name.
@@ -506,8 +279,7 @@ impl Client {
     /// # Errors
     /// When the API server does not respond.
     pub async fn config_maps_of_cluster(&self, cluster: &str) -> Result<Vec<ConfigMap>> {
-        let object = format!("ConfigMaps of {cluster}");
-        self.labelled::<core::ConfigMap, _>(object, CLUSTER_LABEL, cluster)
+        self.of_cluster::<core::ConfigMap, _>("ConfigMaps", cluster)
             .await
     }
 
@@ -521,6 +293,19 @@ impl Client {
     }
 }
 
+impl Transport for Client {
+    fn send<'a>(
+        &'a self,
+        object: &'a str,
+        request: Request<Vec<u8>>,
+    ) -> BoxFuture<'a, Result<Vec<u8>>> {
+        Box::pin(async move {
+            let body = self.bounded(object.to_owned(), self.api.request_text(request));
+            Ok(body.await?.into_bytes())
+        })
+    }
+}
+
 /// A Job is finished when its controller says so by a condition; a pod that still runs after that
 /// (a deadline was passed) counts as unfinished, because it may still act.
 pub(crate) fn unfinished(job: &batch::Job) -> bool {
@@ -531,19 +316,6 @@ pub(crate) fn unfinished(job: &batch::Job) -> bool {
         matches!(condition.type_.as_str(), "Complete" | "Failed") && condition.status == "True"
     });
     !ended || status.active.unwrap_or(0) > 0 || status.terminating.unwrap_or(0) > 0
-}
-
-/// Options of a write: the server records this program as the manager of the fields that it sets, so
-/// that Helm's server-side apply leaves them alone.
-pub(crate) fn writing() -> PostParams {
-    PostParams {
-        dry_run: false,
-        field_manager: Some(FIELD_MANAGER.to_owned()),
-    }
-}
-
-fn declined(object: String, why: String) -> CommandFault {
-    CommandFault::Declined(Unanswered { object, why })
 }
 
 #[cfg(test)]

@@ -24,7 +24,8 @@ impl Client {
     /// When the request fails.
     pub async fn record_loss(&self, config_map: &str, pod: &str, text: &str) -> Result<()> {
         let key = format!("{LOSS_PREFIX}{pod}");
-        self.merge_into::<ConfigMap>(config_map, json!({"data": {key: text}}))
+        self.resources::<ConfigMap>()
+            .patch(config_map, json!({"data": {key: text}}))
             .await
     }
 
@@ -39,10 +40,11 @@ impl Client {
         entries: &[(&str, Option<&str>)],
     ) -> Result<()> {
         let data: Value = entries.iter().copied().chain([(KEY, reason)]).collect();
-        self.merge_into::<ConfigMap>(
-            config_map,
-            json!({"metadata": {"annotations": {ANNOTATION: reason}}, "data": data}),
-        )
-        .await
+        self.resources::<ConfigMap>()
+            .patch(
+                config_map,
+                json!({"metadata": {"annotations": {ANNOTATION: reason}}, "data": data}),
+            )
+            .await
     }
 }

@@ -8,9 +8,10 @@ use std::fmt;
 use k8s_openapi::api::apps::v1 as apps;
 use k8s_openapi::api::core::v1 as core;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use kube::api::{Api, ListParams, LogParams};
+use kube::api::LogParams;
 
 use crate::client::{Client, TIMEOUT};
+use crate::fields::{condition, has_condition};
 
 /// The most findings reported at once. Pods of a release usually fail for the same reason.
 const MAX_FINDINGS: usize = 3;
@@ -141,7 +142,7 @@ impl Workloads {
         self.pods.iter().filter(|pod| {
             let labels = pod.metadata.labels.as_ref();
             let component = labels.and_then(|labels| labels.get("midships/component"));
-            component.is_none_or(|component| component != "hook") && !is_true(pod, "Ready")
+            component.is_none_or(|component| component != "hook") && !has_condition(pod, "Ready")
         })
     }
 
@@ -183,9 +184,9 @@ impl Workloads {
             }
         }
         for pod in self.unready_pods() {
-            if is_true(pod, "ContainersReady") {
+            if has_condition(pod, "ContainersReady") {
                 suspect(POD, &pod.metadata, &["NodeNotReady"]);
-            } else if is_true(pod, "PodScheduled")
+            } else if has_condition(pod, "PodScheduled")
                 && pod
                     .status
                     .as_ref()
@@ -204,15 +205,6 @@ impl Workloads {
         }
         suspects
     }
-}
-
-pub(crate) fn condition<'a>(pod: &'a core::Pod, kind: &str) -> Option<&'a core::PodCondition> {
-    let conditions = pod.status.as_ref()?.conditions.as_ref()?;
-    conditions.iter().find(|condition| condition.type_ == kind)
-}
-
-pub(crate) fn is_true(pod: &core::Pod, kind: &str) -> bool {
-    condition(pod, kind).is_some_and(|condition| condition.status == "True")
 }
 
 fn mounts(pod: &core::Pod, claim: &core::PersistentVolumeClaim) -> bool {
@@ -314,15 +306,12 @@ impl Client {
 
     /// Whether one of the last lines of a container's log has one of `phrases`. A log that cannot be read has none.
     pub async fn log_mentions(&self, pod: &str, container: &str, phrases: &[&str]) -> bool {
-        let api: Api<core::Pod> = Api::namespaced(self.api.clone(), &self.namespace);
         let parameters = LogParams {
             container: Some(container.to_owned()),
             tail_lines: Some(3),
             ..LogParams::default()
         };
-        let log = self
-            .bounded(format!("Pod {pod}"), api.logs(pod, &parameters))
-            .await;
+        let log = self.resources::<core::Pod>().log(pod, &parameters).await;
         log.is_ok_and(|log| phrases.iter().any(|phrase| log.contains(phrase)))
     }
 
@@ -340,13 +329,11 @@ impl Client {
         for pod in workloads.unready_pods() {
             add(findings, pod_finding(pod));
         }
-        let events: Api<core::Event> = Api::namespaced(self.api.clone(), &self.namespace);
         for suspect in workloads.suspects() {
             // By UID: Events outlive an object, and its replacement has the same name.
             let uid = suspect.metadata.uid.as_deref().unwrap_or_default();
-            let own = ListParams::default().fields(&format!("involvedObject.uid={uid}"));
-            if let Ok(events) = events.list(&own).await {
-                add(findings, suspect.finding(&events.items));
+            if let Ok(events) = self.events(uid).await {
+                add(findings, suspect.finding(&events));
             }
         }
     }

@@ -1,11 +1,11 @@
-//! Objects as JSON, for code that treats several kinds alike or passes pod templates through unchanged.
+//! Objects as JSON, by a kind that is chosen at run time. These are wrappers around [`Resources`], which new code uses directly.
 
-use kube::api::{DeleteParams, GetParams, ListParams, Patch, PatchParams, Preconditions};
-use kube::core::{Request, request};
+use kube::api::ListParams;
 use serde_json::{Value, json};
 
 use crate::client::{Client, FIELD_MANAGER};
-use crate::error::{Error, Result};
+use crate::error::Result;
+use crate::resources::{Apply, Resources};
 
 /// A namespaced kind.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -82,36 +82,20 @@ impl Client {
     }
 }
 
-impl Objects<'_> {
-    async fn send(
-        self,
-        name: &str,
-        build: impl FnOnce(Request) -> Result<http::Request<Vec<u8>>, request::Error>,
-    ) -> Result<Value> {
-        let Kind { api, name: kind } = self.kind;
-        let path = format!(
-            "/{api}/namespaces/{}/{}s",
-            self.client.namespace,
-            kind.to_lowercase()
-        );
-        let object = format!("{kind} {name}");
-        match build(Request::new(path)) {
-            Ok(request) => self.client.request(&object, request).await,
-            Err(error) => Err(Error::Unreadable {
-                object,
-                why: error.to_string(),
-            }),
-        }
+impl<'a> Objects<'a> {
+    fn resources(self) -> Resources<'a, Value> {
+        let (Kind { api, name }, namespace) = (self.kind, self.client.namespace());
+        let path = format!("/{api}/namespaces/{namespace}/{}s", name.to_lowercase());
+        Resources::at(self.client, &path, name).managed_by(FIELD_MANAGER)
     }
 
     async fn select(self, selector: ListParams) -> Result<Vec<Value>> {
-        let mut list = self.send("list", |path| path.list(&selector)).await?;
-        Ok(list["items"]
-            .as_array_mut()
-            .map(std::mem::take)
-            .unwrap_or_default())
+        let objects = self.resources().about(format!("{} list", self.kind.name));
+        objects.select(selector, Some).await
     }
+}
 
+impl Objects<'_> {
     /// The objects that match a label selector.
     ///
     /// # Errors
@@ -125,10 +109,7 @@ impl Objects<'_> {
     /// # Errors
     /// When the request fails.
     pub async fn get(self, name: &str) -> Result<Option<Value>> {
-        optional(
-            self.send(name, |path| path.get(name, &GetParams::default()))
-                .await,
-        )
+        self.resources().find(name).await
     }
 
     /// Sends a strategic merge patch, if the object exists.
@@ -136,17 +117,7 @@ impl Objects<'_> {
     /// # Errors
     /// When the request fails.
     pub async fn patch(self, name: &str, patch: Value) -> Result<()> {
-        optional(
-            self.send(name, |path| {
-                path.patch(
-                    name,
-                    &PatchParams::apply(FIELD_MANAGER),
-                    &Patch::Strategic(patch),
-                )
-            })
-            .await,
-        )
-        .map(drop)
+        self.resources().patch_existing(name, patch).await
     }
 
     /// Sends a strategic merge patch to a subresource.
@@ -159,12 +130,8 @@ impl Objects<'_> {
         subresource: &str,
         patch: Value,
     ) -> Result<()> {
-        let (parameters, patch) = (PatchParams::apply(FIELD_MANAGER), Patch::Strategic(patch));
-        self.send(name, |path| {
-            path.patch_subresource(subresource, name, &parameters, &patch)
-        })
-        .await
-        .map(drop)
+        let objects = self.resources();
+        objects.patch_subresource(name, subresource, patch).await
     }
 
     /// Merges `metadata` into that of an object. It fails if the object has been replaced.
@@ -182,17 +149,12 @@ impl Objects<'_> {
     /// # Errors
     /// When the request fails.
     pub async fn apply(self, object: &Value, dry_run: bool) -> Result<Value> {
-        let (name, options) = (
-            name_of(object),
-            PatchParams {
-                dry_run,
-                ..PatchParams::apply(FIELD_MANAGER)
-            },
-        );
-        self.send(name, |path| {
-            path.patch(name, &options, &Patch::Apply(object))
-        })
-        .await
+        let mode = if dry_run {
+            Apply::DryRun
+        } else {
+            Apply::Normal
+        };
+        self.resources().apply(object.clone(), mode).await
     }
 
     /// Deletes an object, if it exists. It fails if the object has been replaced.
@@ -200,15 +162,8 @@ impl Objects<'_> {
     /// # Errors
     /// When the request fails.
     pub async fn delete(self, object: &Value) -> Result<()> {
-        let (name, uid) = (
-            name_of(object),
-            object["metadata"]["uid"].as_str().map(str::to_owned),
-        );
-        let options = DeleteParams::background().preconditions(Preconditions {
-            uid,
-            resource_version: None,
-        });
-        optional(self.send(name, |path| path.delete(name, &options)).await).map(drop)
+        let uid = object["metadata"]["uid"].as_str();
+        self.resources().delete_by_uid(name_of(object), uid).await
     }
 }
 
@@ -216,11 +171,4 @@ impl Objects<'_> {
 #[must_use]
 pub fn name_of(object: &Value) -> &str {
     object["metadata"]["name"].as_str().unwrap_or_default()
-}
-
-fn optional(result: Result<Value>) -> Result<Option<Value>> {
-    match result {
-        Err(Error::Refused { code: 404, .. }) => Ok(None),
-        result => result.map(Some),
-    }
 }

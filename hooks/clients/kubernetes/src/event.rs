@@ -3,9 +3,8 @@
 use k8s_openapi::api::core::v1 as core;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use k8s_openapi::jiff::Timestamp;
-use kube::api::Api;
 
-use crate::client::{FIELD_MANAGER, writing};
+use crate::client::FIELD_MANAGER;
 use crate::error::Result;
 use crate::store::Store;
 
@@ -92,15 +91,9 @@ impl Store {
     }
 
     async fn publish(&self, event: core::Event) -> Result<()> {
-        let client = self.client();
-        let api: Api<core::Event> = Api::namespaced(client.api.clone(), &client.namespace);
-        client
-            .bounded(
-                format!("Event {}", event.reason.as_deref().unwrap_or_default()),
-                api.create(&writing(), &event),
-            )
-            .await?;
-        Ok(())
+        let object = format!("Event {}", event.reason.as_deref().unwrap_or_default());
+        let events = self.client().resources().about(object);
+        events.create(&event).await.map(drop)
     }
 }
 

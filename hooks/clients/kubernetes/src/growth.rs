@@ -1,6 +1,7 @@
 //! Volumes grow while their pods go on: what each claim is told, and when a `StatefulSet` may make room for one with larger claims.
 
 use midships_engine::step::Problem;
+use midships_model::input::{self, Rendering};
 use serde::{Deserialize, Serialize};
 
 use crate::objects::{Claim, Command, ConfigMap, Pod, StatefulSet};
@@ -215,19 +216,14 @@ impl Resized<'_> {
 /// lower revision, so the applied `ConfigMap` records that such a tool manages the release.
 #[must_use]
 pub fn allows_smaller_size(wanted: Option<u64>, applied: Option<&ConfigMap>) -> bool {
-    let key = |name: &str| applied?.data.get(name);
-    let rendering =
-        key("rendering.json").and_then(|text| serde_json::from_str::<serde_json::Value>(text).ok());
-    // Charts before 0.3.0 have a key of its own.
-    rendering.is_some_and(|rendering| rendering["gitOps"] == true)
-        || key("gitops").is_some_and(|flag| flag == "true")
-        || is_rollback(wanted, applied)
+    let rendering = Rendering::read(|key| applied?.data.get(key).cloned());
+    rendering.is_ok_and(|rendering| rendering.git_ops) || is_rollback(wanted, applied)
 }
 
 /// Whether a revision is an earlier one than that which stands, of which a `ConfigMap` tells.
 #[must_use]
 pub fn is_rollback(wanted: Option<u64>, stands: Option<&ConfigMap>) -> bool {
-    let stands = stands.and_then(|map| map.data.get("revision")?.parse::<u64>().ok());
+    let stands = input::revision(&|key| stands?.data.get(key).cloned());
     matches!((wanted, stands), (Some(wanted), Some(stands)) if wanted < stands)
 }
 

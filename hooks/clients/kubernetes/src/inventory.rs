@@ -6,23 +6,21 @@
 pub mod zones;
 
 use std::collections::BTreeSet;
-use std::fmt::Debug;
 
 use k8s_openapi::api::apps::v1 as apps;
 use k8s_openapi::api::core::v1 as core;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
 use kube::Resource;
-use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, Preconditions};
-use kube::core::NamespaceResourceScope;
+use kube::api::DeleteParams;
 use midships_engine::step::Moment;
 use midships_engine::world::CommandFault;
-use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use crate::client::{Client, FIELD_MANAGER};
-use crate::error::{Error, Result};
-use crate::objects::{CLUSTER_LABEL, Claim, Command, DataVolume, Pod, StatefulSet};
+use crate::client::Client;
+use crate::error::Result;
+use crate::objects::{Claim, Command, DataVolume, Pod, StatefulSet};
+use crate::resources::preconditions;
 
 /// The container variable that records which node holds each pod's HostPath data, as `pod=node` words.
 pub const DATA_NODES_VARIABLE: &str = "MIDSHIPS_DATA_NODES";
@@ -352,15 +350,6 @@ fn pin_patch(workload: &Workload, record: &str, affinity: &Affinity) -> Value {
     })
 }
 
-pub(crate) trait Namespaced:
-    Resource<Scope = NamespaceResourceScope, DynamicType = ()> + Clone + Debug + DeserializeOwned
-{
-}
-impl Namespaced for apps::StatefulSet {}
-impl Namespaced for core::ConfigMap {}
-impl Namespaced for core::Pod {}
-impl Namespaced for core::PersistentVolumeClaim {}
-
 impl Client {
     /// Lists the StatefulSets, pods and PVCs of a release.
     ///
@@ -368,9 +357,9 @@ impl Client {
     /// When one of the three requests fails.
     pub async fn inventory(&self, cluster: &str) -> Result<Inventory> {
         let (workloads, members, volumes) = tokio::try_join!(
-            self.list_as::<apps::StatefulSet, _>(cluster),
-            self.list_as::<core::Pod, _>(cluster),
-            self.list_as::<core::PersistentVolumeClaim, _>(cluster),
+            self.of_cluster::<apps::StatefulSet, _>("statefulsets", cluster),
+            self.of_cluster::<core::Pod, _>("pods", cluster),
+            self.of_cluster::<core::PersistentVolumeClaim, _>("persistentvolumeclaims", cluster),
         )?;
         Ok(Inventory {
             workloads,
@@ -385,6 +374,8 @@ impl Client {
     /// # Errors
     /// As [`Client::perform`].
     pub async fn change(&self, change: &Change) -> Result<(), CommandFault> {
+        let sets = self.resources::<apps::StatefulSet>();
+        let claims = self.resources::<core::PersistentVolumeClaim>();
         let result = match change {
             Change::OrphanPods(set) => {
                 let (name, uid) = (set.name.clone(), set.uid.clone());
@@ -394,89 +385,32 @@ impl Client {
                 let (name, uid) = (pod.name.clone(), pod.uid.clone());
                 return self.perform(&Command::EvictPod { name, uid }).await;
             }
-            Change::DeleteSet(set) => {
-                self.delete_if::<apps::StatefulSet>(&set.name, &set.uid, None)
-                    .await
-            }
+            Change::DeleteSet(set) => sets.delete_by_uid(&set.name, Some(&set.uid)).await,
             Change::DeleteClaim(claim) => {
-                self.delete_if::<core::PersistentVolumeClaim>(
-                    &claim.name,
-                    &claim.uid,
-                    Some(&claim.version),
-                )
-                .await
+                let unchanged = preconditions(Some(&claim.uid), Some(&claim.version));
+                let options = DeleteParams::background().preconditions(unchanged);
+                claims.delete(&claim.name, &options).await.map(drop)
             }
             Change::SetUnused(claim, at) => {
                 let annotations = json!({UNUSED_ANNOTATION: at.map(|at| at.to_string())});
                 let patch = json!({"metadata": {"uid": claim.uid, "annotations": annotations}});
-                self.merge_into::<core::PersistentVolumeClaim>(&claim.name, patch)
-                    .await
+                claims.patch(&claim.name, patch).await
             }
             Change::Pin {
                 workload,
                 record,
                 affinity,
             } => {
-                self.merge_into::<apps::StatefulSet>(
-                    &workload.set.name,
-                    pin_patch(workload, record, affinity),
-                )
-                .await
+                let patch = pin_patch(workload, record, affinity);
+                sets.patch(&workload.set.name, patch).await
             }
             Change::Relabel(pod, revision) => {
                 let labels = json!({"controller-revision-hash": revision});
                 let patch = json!({"metadata": {"uid": pod.uid, "labels": labels}});
-                self.merge_into::<core::Pod>(&pod.name, patch).await
+                self.resources::<core::Pod>().patch(&pod.name, patch).await
             }
         };
         result.map_err(|error| error.command_fault())
-    }
-
-    async fn list_as<K: Namespaced, T: From<K>>(&self, cluster: &str) -> Result<Vec<T>> {
-        let api: Api<K> = Api::namespaced(self.api.clone(), &self.namespace);
-        let selector = ListParams::default().labels(&format!("{CLUSTER_LABEL}={cluster}"));
-        let list = self
-            .bounded(
-                format!("{} of {cluster}", K::plural(&())),
-                api.list(&selector),
-            )
-            .await?;
-        Ok(list.items.into_iter().map(T::from).collect())
-    }
-
-    pub(crate) async fn merge_into<K: Namespaced>(&self, name: &str, patch: Value) -> Result<()> {
-        let api: Api<K> = Api::namespaced(self.api.clone(), &self.namespace);
-        let parameters = PatchParams {
-            field_manager: Some(FIELD_MANAGER.to_owned()),
-            ..PatchParams::default()
-        };
-        let (object, patch) = (format!("{} {name}", K::kind(&())), Patch::Strategic(patch));
-        self.bounded(object, api.patch(name, &parameters, &patch))
-            .await
-            .map(drop)
-    }
-
-    async fn delete_if<K: Namespaced>(
-        &self,
-        name: &str,
-        uid: &str,
-        version: Option<&str>,
-    ) -> Result<()> {
-        let api: Api<K> = Api::namespaced(self.api.clone(), &self.namespace);
-        let parameters = DeleteParams::background().preconditions(Preconditions {
-            uid: Some(uid.to_owned()),
-            resource_version: version.map(str::to_owned),
-        });
-        match self
-            .bounded(
-                format!("{} {name}", K::kind(&())),
-                api.delete(name, &parameters),
-            )
-            .await
-        {
-            Ok(_) | Err(Error::Refused { code: 404, .. }) => Ok(()),
-            Err(error) => Err(error),
-        }
     }
 }
 

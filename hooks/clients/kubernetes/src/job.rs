@@ -3,7 +3,7 @@
 pub mod manual;
 
 use k8s_openapi::api::batch::v1 as batch;
-use kube::api::{Api, DeleteParams};
+use kube::api::DeleteParams;
 use midships_engine::step::Moment;
 
 use crate::client::{Client, unfinished};
@@ -38,14 +38,8 @@ impl Client {
     /// # Errors
     /// When the request fails.
     pub async fn delete_job(&self, name: &str) -> Result<bool> {
-        let api: Api<batch::Job> = Api::namespaced(self.api.clone(), &self.namespace);
-        let request = async {
-            match api.delete(name, &DeleteParams::background()).await {
-                Err(kube::Error::Api(status)) if status.code == 404 => Ok(false),
-                deleted => deleted.map(|_| true),
-            }
-        };
-        self.bounded(format!("Job {name}"), request).await
+        let jobs = self.resources::<batch::Job>();
+        jobs.delete(name, &DeleteParams::background()).await
     }
 
     /// The Job with this name, if it exists.
@@ -53,10 +47,6 @@ impl Client {
     /// # Errors
     /// When the request fails.
     pub async fn job(&self, name: &str) -> Result<Option<Job>> {
-        let api: Api<batch::Job> = Api::namespaced(self.api.clone(), &self.namespace);
-        let job = self
-            .bounded(format!("Job {name}"), api.get_opt(name))
-            .await?;
-        Ok(job.map(Job::from))
+        Ok(self.get::<batch::Job>(name).await?.map(Job::from))
     }
 }

@@ -1,16 +1,18 @@
-//! The few calls to the Kubernetes API that operations need, each with its precondition.
+//! The Kubernetes API for Jobs, the CLI and the console.
 //!
-//! [`Client`] asks and commands, [`growth`] tells how volumes grow, [`Store`] reads and replaces journal and lease and writes Events,
-//! [`release`] reads Helm's own record of a release for people's commands.
+//! Every request for an object is made by [`Resources`]. A [`Client`] sends it with this process's credentials, and a [`DynApi`] with those
+//! of a user. [`Store`] holds the journal and the lease, and [`release`] reads Helm's record of a release.
 
-mod apply;
+pub mod caller;
 pub mod client;
+mod commands;
 pub mod degradation;
 pub mod diagnosis;
 pub mod dynamic;
 pub mod error;
 pub mod event;
 pub mod exec;
+pub mod fields;
 pub mod forward;
 pub mod growth;
 pub mod inventory;
@@ -20,14 +22,18 @@ pub mod logs;
 pub mod nodes;
 pub mod objects;
 pub mod pinning;
+pub mod place;
 pub mod release;
+pub mod resources;
 pub mod store;
-mod typed;
 
+pub use caller::{DynApi, Refusal};
 pub use client::{Client, TIMEOUT};
 pub use error::Error;
 pub use event::Reason;
 pub use kubeconfig::Selection;
 pub use objects::{Answer, Claim, Command, ConfigMap, DataVolume, Pod, Query, StatefulSet};
+pub use place::Place;
 pub use release::Revision;
+pub use resources::{Apply, Resources};
 pub use store::Store;

@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use kube::api::{Api, ListParams, LogParams};
 use kube::client::Connection;
 
-use crate::client::{Client, writing};
+use crate::client::Client;
 use crate::error::{Error, Result};
 
 /// One log of a container.
@@ -127,12 +127,6 @@ impl Client {
     /// When the request fails.
     pub async fn replace_config_map(&self, map: &ConfigMap) -> Result<()> {
         let name = map.metadata.name.as_deref().unwrap_or_default();
-        let api: Api<ConfigMap> = Api::namespaced(self.api.clone(), &self.namespace);
-        self.bounded(
-            format!("ConfigMap {name}"),
-            api.replace(name, &writing(), map),
-        )
-        .await
-        .map(drop)
+        self.resources().replace(name, map).await.map(drop)
     }
 }

@@ -4,11 +4,11 @@
 
 use k8s_openapi::api::core::v1::{Node, PersistentVolume, PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
-use kube::api::{Api, ListParams};
 
 use crate::client::Client;
-use crate::diagnosis::{condition, is_true};
 use crate::error::Result;
+use crate::fields::{condition, has_condition};
+use crate::resources::Resources;
 
 /// The taint with which an administrator declares that a node is powered off.
 pub const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
@@ -47,7 +47,7 @@ pub fn is_cut_off(pod: &Pod) -> bool {
         .spec
         .as_ref()
         .is_some_and(|spec| spec.readiness_gates.is_some());
-    is_true(pod, "ContainersReady") && !is_true(pod, "Ready") && !has_gates
+    has_condition(pod, "ContainersReady") && !has_condition(pod, "Ready") && !has_gates
 }
 
 /// Whether the scheduler has found no node for a pod.
@@ -129,10 +129,6 @@ impl Client {
         pods: &[Pod],
         claims: &[PersistentVolumeClaim],
     ) -> Result<Vec<Stranded>> {
-        let (volumes, nodes) = (
-            Api::<PersistentVolume>::all(self.api.clone()),
-            Api::<Node>::all(self.api.clone()),
-        );
         let mut found = Vec::new();
         for pod in pods
             .iter()
@@ -144,17 +140,13 @@ impl Client {
             else {
                 continue;
             };
-            let volume = self
-                .bounded(format!("PV {name}"), volumes.get_opt(name))
-                .await?;
+            let volumes = Resources::<PersistentVolume>::of(self, None);
+            let volume = volumes.about(format!("PV {name}")).find(name).await?;
             let Some((key, value)) = volume.as_ref().and_then(node_label) else {
                 continue;
             };
-            let selector = ListParams::default().labels(&format!("{key}={value}"));
-            let holders = self
-                .bounded("Nodes".to_owned(), nodes.list(&selector))
-                .await?
-                .items;
+            let nodes = Resources::<Node>::of(self, None).about("Nodes");
+            let holders = nodes.list(&format!("{key}={value}")).await?;
             if !holders.iter().any(is_ready) {
                 let node = holders
                     .first()

@@ -7,6 +7,8 @@ use k8s_openapi::api::core::v1 as core;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use serde::{Deserialize, Serialize};
 
+use crate::fields::has_condition;
+
 /// The label that names a pod's or a `StatefulSet`'s cluster; its value is the release's full name.
 pub const CLUSTER_LABEL: &str = "midships/cluster";
 
@@ -247,12 +249,8 @@ pub enum Command {
 
 impl From<core::Pod> for Pod {
     fn from(pod: core::Pod) -> Self {
+        let ready = has_condition(&pod, "Ready");
         let status = pod.status.unwrap_or_default();
-        let ready = status
-            .conditions
-            .iter()
-            .flatten()
-            .any(|condition| condition.type_ == "Ready" && condition.status == "True");
         let restarts = status
             .container_statuses
             .iter()

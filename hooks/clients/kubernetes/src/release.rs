@@ -13,11 +13,12 @@ use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1 as core;
-use kube::api::{Api, ListParams};
+use kube::core::{ObjectList, PartialObjectMeta};
 use serde_json::Value;
 
-use crate::client::{Client, writing};
+use crate::client::Client;
 use crate::error::{Error, Result};
+use crate::resources::AS_METADATA;
 
 /// How large a record may be when unpacked. The API allows 1 MiB packed; charts are text and pack about 1:10.
 const LARGEST: u64 = 64 << 20;
@@ -137,12 +138,8 @@ impl Client {
         let Some((number, _)) = self.revisions(release).await?.pop() else {
             return Ok(None);
         };
-        let api: Api<core::Secret> = Api::namespaced(self.api.clone(), &self.namespace);
         let name = format!("sh.helm.release.v1.{release}.v{number}");
-        let secret = self
-            .bounded(format!("Secret {name}"), api.get(&name))
-            .await?;
-        Revision::read(secret).map(Some)
+        Revision::read(self.resources().get(&name).await?).map(Some)
     }
 
     /// The number and the status of each revision that Helm keeps, oldest first.
@@ -150,11 +147,12 @@ impl Client {
     /// # Errors
     /// When the request fails.
     pub async fn revisions(&self, release: &str) -> Result<Vec<(u64, String)>> {
-        let api: Api<core::Secret> = Api::namespaced(self.api.clone(), &self.namespace);
-        let parameters = ListParams::default().labels(&format!("owner=helm,name={release}"));
-        let object = format!("Helm Secrets of release {release}");
+        let secrets = self.resources::<core::Secret>();
         // Metadata alone: the records hold all values of every revision.
-        let list = self.bounded(object, api.list_metadata(&parameters)).await?;
+        let list: ObjectList<PartialObjectMeta<core::Secret>> = secrets
+            .about(format!("Helm Secrets of release {release}"))
+            .list_as(&format!("owner=helm,name={release}"), AS_METADATA)
+            .await?;
         let labels = list
             .items
             .into_iter()
@@ -178,13 +176,7 @@ impl Client {
     pub async fn mark_failed(&self, revision: &Revision, description: &str) -> Result<()> {
         let secret = revision.failed(description)?;
         let name = secret.metadata.name.clone().unwrap_or_default();
-        let api: Api<core::Secret> = Api::namespaced(self.api.clone(), &self.namespace);
-        self.bounded(
-            format!("Secret {name}"),
-            api.replace(&name, &writing(), &secret),
-        )
-        .await?;
-        Ok(())
+        self.resources().replace(&name, &secret).await.map(drop)
     }
 }
 

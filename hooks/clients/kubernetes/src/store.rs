@@ -9,10 +9,9 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1 as core;
 use k8s_openapi::jiff::{Timestamp, Unit};
-use kube::api::Api;
 use midships_engine::world::{LeaseRecord, StoreFault, Stored};
 
-use crate::client::{Client, writing};
+use crate::client::Client;
 use crate::error::{Error, Result};
 
 /// The keys under which the lease is recorded. Texts, for people who look at the object.
@@ -70,9 +69,9 @@ impl Kept {
     }
 
     async fn read(&mut self, client: &Client) -> Result<Stored, StoreFault> {
-        let api: Api<core::ConfigMap> = Api::namespaced(client.api.clone(), &client.namespace);
-        let read = client
-            .bounded(self.object(), api.get(&self.name))
+        let read: core::ConfigMap = client
+            .resources()
+            .get(&self.name)
             .await
             .map_err(|error| error.store_fault())?;
         let stored = stored(&read);
@@ -108,9 +107,9 @@ impl Kept {
         let mut next = seen.clone();
         next.metadata.managed_fields = None;
         next.data = Some(data(&known.data).map_err(|error| error.store_fault())?);
-        let api: Api<core::ConfigMap> = Api::namespaced(client.api.clone(), &client.namespace);
         let written = client
-            .bounded(self.object(), api.replace(&self.name, &writing(), &next))
+            .resources()
+            .replace(&self.name, &next)
             .await
             .map_err(|error| error.store_fault())?;
         let stored = stored(&written);

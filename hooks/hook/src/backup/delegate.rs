@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
-use midships_client_kubernetes::dynamic::Kind;
+use midships_client_kubernetes::Apply;
 use midships_client_kubernetes::job::manual::Run;
 use midships_engine::step::Problem;
 use midships_engine::task::Control;
@@ -34,15 +34,15 @@ pub fn missing_claim(release: &Release, name: &str) -> Result<Option<String>, Pr
 pub fn run(control: &Control, release: &Release, spec: &Value) -> Result<String, Problem> {
     let name = format!("{}-pvc-backup", release.full_name);
     release.request(async |client| {
-        let jobs = client.objects(Kind::JOB);
+        let jobs = client.resources::<Job>();
         let own = client
             .get::<Job>(&format!("{}-pre-backup", release.full_name))
             .await?;
         let metadata =
             json!({"name": name, "ownerReferences": own.iter().map(reference).collect::<Vec<_>>()});
         jobs.apply(
-            &json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": spec}),
-            false,
+            json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": spec}),
+            Apply::Normal,
         )
         .await
     })?;

@@ -60,27 +60,19 @@ pub struct Release {
 pub struct Settings {
     pub file: File,
     pub release: Release,
-    values: Value,
 }
 
 impl Settings {
     pub fn read(path: &Path) -> Result<Self, Failure> {
-        Ok(Self::of(File::read(path)?)?)
+        Ok(Self::of(File::read(path)?))
     }
 
-    pub fn of(file: File) -> Result<Self, Problem> {
-        let desired = file
-            .untyped()
-            .ok_or_else(|| mismatch("unknown structure"))?;
+    pub fn of(file: File) -> Self {
         let release = Release {
-            namespace: desired.namespace,
-            full_name: desired.full_name,
+            namespace: file.desired.namespace.clone(),
+            full_name: file.desired.full_name.clone(),
         };
-        Ok(Self {
-            file,
-            release,
-            values: desired.values,
-        })
+        Self { file, release }
     }
 
     /// Whether the release has Redis or Valkey servers.
@@ -90,7 +82,7 @@ impl Settings {
 
     /// A top-level section of the values.
     pub fn section<T: Default + DeserializeOwned>(&self, name: &str) -> Result<T, Problem> {
-        self.values.get(name).map_or_else(
+        self.file.values().get(name).map_or_else(
             || Ok(T::default()),
             |section| T::deserialize(section).map_err(mismatch),
         )
@@ -269,16 +261,8 @@ impl Release {
             .config_map("after")?
             .map(|map| map.data)
             .unwrap_or_default();
-        data.get("desired.json")
-            .map(|text| {
-                Settings::of(
-                    File::parse(&self.full_name, text.as_bytes(), |key| {
-                        data.get(key).cloned()
-                    })
-                    .map_err(mismatch)?,
-                )
-            })
-            .transpose()
+        let file = File::applied(&self.full_name, &data).map_err(mismatch)?;
+        Ok(file.map(Settings::of))
     }
 
     /// Runs a task under the release's lease. A task that yields starts again after the upgrade.

@@ -44,7 +44,7 @@ pub fn confirm(restore: &Restore, target: &str, keys: Option<u64>) -> Result<(),
 
 /// `None` if the caller may not query the servers, or a master does not respond.
 async fn count_keys(client: &Client, place: &Place) -> Option<u64> {
-    let (family, access) = families::access(&Person(client.clone()), place)
+    let (family, access) = families::access(&Person::of(client.clone()), place)
         .await
         .ok()?;
     let topology = (family.topology)(&access).await.ok()?.json;

@@ -41,7 +41,7 @@ struct Recorder<'a> {
 
 /// The kubelet updates the mounted values, so a scale-out needs no restart, which could leave a gap.
 fn mounted(path: &Path) -> Result<Settings, Problem> {
-    Settings::of(File::read(path).map_err(mismatch)?)
+    Ok(Settings::of(File::read(path).map_err(mismatch)?))
 }
 
 impl Site for Recorder<'_> {
@@ -117,21 +117,13 @@ pub fn run(arguments: &Record) -> Result<(), Failure> {
         .as_deref()
         .map(Settings::read)
         .transpose()?;
-    let mut settings = recorder::Settings::new(storage::spool_directory(), note);
-    if let Some(values) = &values {
-        let number = |field: &str| {
-            values
-                .file
-                .rendering
-                .number(&format!("backup.continuous.{field}"))
-        };
-        settings.directory = storage::SPOOL.into();
-        settings.buffer_bytes =
-            number("bufferMegabytes").map_or(settings.buffer_bytes, |size| size << 20);
-        settings.base_interval =
-            number("baseIntervalHours").map_or(settings.base_interval, Duration::from_hours);
-        settings.retention = number("keepHours").map_or(settings.retention, Duration::from_hours);
-    }
+    let settings = match &values {
+        Some(values) => {
+            let continuous = &values.file.rendering.values.backup.continuous;
+            recorder::Settings::of(continuous, storage::SPOOL.into(), note)
+        }
+        None => recorder::Settings::new(storage::spool_directory(), note),
+    };
     let release = values.map(|values| values.release);
     let installation = release
         .as_ref()

@@ -19,7 +19,7 @@ const TASK: Task = Task {
 
 /// Before an upgrade: a Redis release that already serves clients must not start to reject them.
 pub fn keep_open(file: &File) -> Result<(), Failure> {
-    let settings = Settings::of(file.clone())?;
+    let settings = Settings::of(file.clone());
     if settings.section::<Restore>("restore")?.enabled && settings.is_redis() {
         gate::keep_open(&settings.release)?;
     }
@@ -28,7 +28,7 @@ pub fn keep_open(file: &File) -> Result<(), Failure> {
 
 /// Admits clients after an unfinished restore was turned off. The pods would also notice that, but only after Helm has returned.
 pub fn abandon_restore(file: &File, access: &Access) -> Result<(), Failure> {
-    if Settings::of(file.clone())?.is_redis()
+    if Settings::of(file.clone()).is_redis()
         && let Subject::Redis(servers) = families::release(file)?.backup_subject(access)?
     {
         succeeded(TASK.run_detached(&|control| {

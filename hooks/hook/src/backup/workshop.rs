@@ -66,7 +66,7 @@ impl Tools {
                 release: None,
             });
         };
-        let shards = Settings::of(File::read(desired).map_err(mismatch)?)?
+        let shards = Settings::of(File::read(desired).map_err(mismatch)?)
             .section::<Value>("shards")?["count"]
             .as_u64();
         let configuration = std::fs::read_to_string(SERVER_CONFIGURATION).ok();

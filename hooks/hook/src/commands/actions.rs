@@ -1,9 +1,9 @@
 //! The commands that start one of a release's own Jobs and print its log.
 
 use clap::Subcommand;
+use midships_actions::{Action, start};
 use midships_engine::step::Problem;
 use midships_questions_releases::Place;
-use midships_questions_releases::actions::{Action, start, start_rebuild};
 
 use crate::input::arguments::Named;
 use crate::input::confirmation::{self, Confirmation};
@@ -59,16 +59,13 @@ pub fn run(request: &Request) -> Exit {
         Request::Rebalance(named) => (named, Action::Rebalance, None),
         Request::Rebuild { named, .. } => (named, Action::Rebuild, None),
     };
-    let start = async |person: &_, place: &_| match request {
+    let (pods, accepts_loss): (Vec<_>, _) = match request {
         Request::Rebuild {
             pod,
             accept_data_loss,
             ..
-        } => {
-            let pods: Vec<_> = pod.iter().map(String::as_str).collect();
-            Box::pin(start_rebuild(person, place, &pods, *accept_data_loss)).await
-        }
-        _ => Box::pin(start(person, place, action, pod)).await,
+        } => (pod.iter().map(String::as_str).collect(), *accept_data_loss),
+        _ => (Vec::from_iter(pod), false),
     };
     with_release(
         named.namespace.as_deref(),
@@ -77,8 +74,8 @@ pub fn run(request: &Request) -> Exit {
             if let Err(problem) = confirm(request, place) {
                 return Ok(Failure::Refused(problem).conclude(Clock::start(), None));
             }
-            match start(person, place).await {
-                Ok(job) => Ok(job_log::follow(&person.0, &job)
+            match start(person, place, action, &pods, accepts_loss).await {
+                Ok(job) => Ok(job_log::follow(&person.client, &job)
                     .await
                     .unwrap_or_else(|failure| failure.conclude(Clock::start(), None))),
                 Err(refusal) if refusal.status < 500 => {

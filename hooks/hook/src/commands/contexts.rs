@@ -4,10 +4,8 @@ use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 
 use midships_answers::{Column, Problem, table};
-use midships_client_kubernetes::{Client, Selection};
-use midships_questions_releases::{Api, Refusal};
+use midships_client_kubernetes::Selection;
 use serde::Serialize;
-use serde::de::DeserializeOwned;
 
 use crate::input::arguments::Output;
 use crate::kubernetes::connection::runtime;
@@ -16,59 +14,6 @@ use crate::output::log;
 
 /// After this long without another response, text output shows what has arrived.
 const STRAGGLER: Duration = Duration::from_millis(1500);
-
-/// One cluster, with the caller's permissions.
-pub struct Member {
-    pub client: Client,
-    /// Present if the cluster is one of several.
-    context: Option<String>,
-}
-
-impl Member {
-    /// Connects to the current cluster, or to one of several contexts.
-    pub async fn connect(context: Option<&str>, namespace: Option<&str>) -> Result<Self, String> {
-        let mut selection = Selection::current();
-        selection.context = context.map(str::to_owned);
-        let client = match context {
-            Some(_) => Client::from_selection(&selection, namespace).await,
-            None => Client::connect(namespace).await,
-        };
-        Ok(Self {
-            client: client.map_err(|error| error.to_string())?,
-            context: selection.context,
-        })
-    }
-}
-
-impl Api for Member {
-    async fn ask<T: DeserializeOwned + Send>(
-        &self,
-        object: &str,
-        request: http::Request<Vec<u8>>,
-    ) -> Result<T, Refusal> {
-        Ok(self.client.request(object, request).await?)
-    }
-
-    fn client(&self, namespace: &str) -> Option<Client> {
-        Some(self.client.in_namespace(namespace))
-    }
-
-    fn is_in_cluster(&self) -> bool {
-        Client::is_in_cluster()
-    }
-
-    fn trusts_pod_ips(&self) -> bool {
-        Selection::current().trusts_pod_ips
-    }
-
-    fn is_remote(&self) -> bool {
-        self.context.is_some()
-    }
-
-    fn context(&self) -> Option<&str> {
-        self.context.as_deref()
-    }
-}
 
 /// The contexts to query, or `None` for the ordinary output about one cluster.
 pub fn select(named: &[String], all: bool) -> Result<Option<Vec<String>>, String> {

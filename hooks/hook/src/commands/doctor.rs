@@ -8,14 +8,14 @@ use futures::{StreamExt, stream};
 use midships_answers::{Column, Problem, Told, table, with_problems};
 use midships_questions_releases::doctor::sites::{self, Group, Role, Site, Survey};
 use midships_questions_releases::doctor::{Diagnosis, Severity, examine};
-use midships_questions_releases::{Api, Place, details, families, releases};
+use midships_questions_releases::{Place, details, families, releases};
 use serde::Serialize;
 
 use super::contexts::{self, Found, Response, cluster_table};
 use super::releases::{Releases, found, problem};
 use crate::input::arguments::Output;
 use crate::kubernetes::connection::run_command;
-use crate::kubernetes::lookup::with_release;
+use crate::kubernetes::lookup::{Person, with_release};
 use crate::output::exit::Exit;
 use crate::output::log;
 use crate::output::response::print;
@@ -214,7 +214,7 @@ fn examine_one(namespace: Option<&str>, release: &str, output: Output) -> Exit {
 }
 
 /// The sites of all namespaces if the caller may list them, because the other end of a link may be in any.
-async fn survey(api: &impl Api, namespace: Option<&str>) -> Survey {
+async fn survey(api: &Person, namespace: Option<&str>) -> Survey {
     let listed = match releases(api, None).await {
         Err(_) if namespace.is_some() => releases(api, namespace).await,
         listed => listed,

@@ -128,7 +128,7 @@ impl Logs {
         let redactor = redactor(api, place).await;
         let lines = self.tail.unwrap_or(DEFAULT_LINES);
         let mut texts = stream::iter(&logs)
-            .map(async |log| (log, api.0.log(log, lines, MAX_BYTES, TIMEOUT).await))
+            .map(async |log| (log, api.client.log(log, lines, MAX_BYTES, TIMEOUT).await))
             .buffered(CONCURRENCY);
         let mut problems = Vec::new();
         while let Some((log, text)) = texts.next().await {

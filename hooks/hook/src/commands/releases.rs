@@ -10,9 +10,10 @@ use midships_questions_releases::summaries::{Check, Summary, summarize};
 use midships_questions_releases::{self as questions, Place, releases};
 use serde::Serialize;
 
-use super::contexts::{self, Found, Member, Response, cluster_table};
+use super::contexts::{self, Found, Response, cluster_table};
 use crate::input::arguments::{Drawing, Output};
 use crate::kubernetes::connection::run_command;
+use crate::kubernetes::lookup::Person;
 use crate::kubernetes::lookup::query;
 use crate::output::exit::Exit;
 use crate::output::log;
@@ -195,8 +196,8 @@ where
 pub(super) async fn found(
     Releases { release, whole, .. }: &Releases,
     context: Option<&str>,
-) -> Result<(Member, questions::Releases), String> {
-    let member = Member::connect(context, whole.namespace.as_deref()).await?;
+) -> Result<(Person, questions::Releases), String> {
+    let member = Person::connect(context, whole.namespace.as_deref()).await?;
     let namespace = (!whole.all_namespaces).then_some(member.client.namespace());
     let found = releases(&member, namespace).await;
     let mut found = found.map_err(|refusal| refusal.detail)?;

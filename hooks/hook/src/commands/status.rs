@@ -1,11 +1,11 @@
 //! `status`: prints a release's journal and lease holder.
 
 use clap::Args;
+use midships_actions::ACTION_JOURNAL;
 use midships_client_kubernetes::{Store, degradation};
 use midships_engine::journal;
 use midships_engine::world::LeaseRecord;
 use midships_questions_releases::Place;
-use midships_questions_releases::actions::ACTION_JOURNAL;
 use midships_questions_releases::doctor::{Depth, examine_to};
 
 use crate::kubernetes::connection::run_command;
@@ -86,9 +86,13 @@ async fn describe(
             full_name: full_name.clone(),
         };
         // A transfer's journal belongs to no release of its own, and the caller may be allowed to read only ConfigMaps.
-        let diagnosis = Box::pin(examine_to(&Person(client.clone()), &place, Depth::Objects))
-            .await
-            .unwrap_or_default();
+        let diagnosis = Box::pin(examine_to(
+            &Person::of(client.clone()),
+            &place,
+            Depth::Objects,
+        ))
+        .await
+        .unwrap_or_default();
         let pending = diagnosis
             .findings
             .iter()

@@ -108,7 +108,7 @@ impl LogSaver {
             namespace: client.namespace().to_owned(),
             full_name: self.full_name.clone(),
         };
-        let mut saved = SavedLogs::read(&Person(client.clone()), &place).await?;
+        let mut saved = SavedLogs::read(&Person::of(client.clone()), &place).await?;
         for Captured { pod, logs } in captured {
             saved.add(&pod, Timestamp::now(), logs, &self.redactor)?;
         }

@@ -5,6 +5,7 @@ use std::rc::Rc;
 use futures::future::LocalBoxFuture;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use midships_client_kubernetes::fields::{condition, has_condition};
 use midships_client_kubernetes::inventory::Change;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
 use midships_client_kubernetes::{Client, Error, nodes};
@@ -60,13 +61,9 @@ fn moment(time: Option<&Time>) -> Option<Moment> {
 
 fn describe_pod(member: &mut Member, pod: &Pod) {
     let status = pod.status.clone().unwrap_or_default();
-    let ready = status
-        .conditions
-        .iter()
-        .flatten()
-        .find(|condition| condition.type_ == "Ready");
+    let ready = condition(pod, "Ready");
     member.uid = (!pod.is_terminating()).then(|| pod.uid().to_owned());
-    member.is_ready = member.uid.is_some() && ready.is_some_and(|ready| ready.status == "True");
+    member.is_ready = member.uid.is_some() && has_condition(pod, "Ready");
     if member.is_ready {
         let containers = status.container_statuses.iter().flatten();
         let server = pod.spec.as_ref().and_then(|spec| {

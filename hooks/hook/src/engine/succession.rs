@@ -5,10 +5,10 @@
 //! created before it. Its creation time stays in the lease, which keeps retried pods of those Jobs
 //! out after Helm has deleted it.
 
+use midships_actions::checks::UPGRADE_STARTED;
 use midships_client_kubernetes::{Client, Error, Store};
 use midships_engine::step::Moment;
 use midships_engine::world::{LeaseRecord, Priority};
-use midships_questions_releases::actions::UPGRADE_STARTED;
 
 use crate::input::arguments::job_name;
 

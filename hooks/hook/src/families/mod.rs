@@ -46,7 +46,7 @@ pub fn release(file: &File) -> Result<Box<dyn Release>, desired::Error> {
 /// The desired state of a cluster chart with untyped values. `None` for an operation chart.
 pub fn cluster(file: &File) -> Option<Desired<Value>> {
     chart(file.chart()).filter(|chart| chart.is_cluster)?;
-    file.untyped()
+    Some(file.desired.clone())
 }
 
 /// The user's credentials Secret in a chart's values, if they name one.

@@ -3,11 +3,11 @@
 use std::rc::Rc;
 
 use clap::{ArgMatches, Command, Subcommand};
+use midships_actions::checks::RESTARTS;
 use midships_client_kubernetes::Store;
 use midships_engine::step::{Problem, Step};
 use midships_model::model::{ChartValues, Model};
 use midships_operations_guards::Workload;
-use midships_questions_releases::actions::RESTARTS;
 use serde_json::Value;
 
 use crate::backup::subject::Subject;

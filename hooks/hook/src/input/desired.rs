@@ -1,16 +1,17 @@
-//! Reads a hook ConfigMap: `desired.json`, the Helm revision and `rendering.json`.
+//! Reads the hook's input from its mounted or its applied ConfigMap, and validates the values.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use midships_engine::journal::hash;
 use midships_engine::remedy::Remedy::Upgrade;
 use midships_engine::step::Problem;
-use midships_model::desired::{ANNOTATION, Desired, FORMAT};
+use midships_model::desired::{ANNOTATION, Desired};
+use midships_model::input::{self, DESIRED, Input, Keys, Rendering};
 use midships_model::model::{ChartValues, Model};
 use midships_model::rules::{Release, Subject, check};
-use midships_operations_guards::rendering::Rendering;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
+use serde_json::{Value, json};
 use snafu::{ResultExt, Snafu, ensure};
 
 use super::namespace;
@@ -37,23 +38,13 @@ pub enum Error {
         /// The file.
         path: String,
     },
-    /// The file is no JSON object.
-    #[snafu(display("{path}: invalid JSON: {source}"))]
-    NotJson {
+    /// It is not the input of a chart that this version knows.
+    #[snafu(display("{path}: {source}"))]
+    Invalid {
         /// The file.
         path: String,
         /// What was wrong.
-        source: serde_json::Error,
-    },
-    /// It was written in a format that this program does not know.
-    #[snafu(display(
-        "{path}: format is {found}, but this version of midships-hook supports only format {FORMAT}"
-    ))]
-    UnknownFormat {
-        /// The file.
-        path: String,
-        /// What stands there.
-        found: String,
+        source: input::Error,
     },
     /// It is about a chart that this program does not know.
     #[snafu(display(
@@ -108,10 +99,12 @@ impl Error {
             Self::Absent { .. } => {
                 "start the transfer from the console, or install the rocketmq-topic-transfer chart"
             }
-            Self::NotJson { .. } | Self::UnknownChart { .. } => {
-                "use the desired.json rendered by the chart"
+            Self::Invalid {
+                source: input::Error::NotJson { .. },
+                ..
             }
-            Self::UnknownFormat { .. } | Self::Unfit { .. } | Self::Describe { .. } => {
+            | Self::UnknownChart { .. } => "use the desired.json rendered by the chart",
+            Self::Invalid { .. } | Self::Unfit { .. } | Self::Describe { .. } => {
                 "set `hook.image` to the same midships version as the chart"
             }
             Self::Broken { .. } => &format!("correct these values and {Upgrade} again"),
@@ -136,7 +129,8 @@ impl From<Error> for Failure {
 #[derive(Clone, Debug)]
 pub struct File {
     path: String,
-    document: Value,
+    /// The names and the values.
+    pub desired: Desired<Value>,
     /// The hash of `desired.json` as it was read.
     pub digest: String,
     /// The Helm revision, if known.
@@ -150,50 +144,59 @@ impl File {
     pub fn read(path: &Path) -> Result<Self, Error> {
         let name = path.display().to_string();
         let text = std::fs::read(path).context(UnreadSnafu { path: &name })?;
-        let file = Self::parse(&name, &text, |key| {
-            std::fs::read_to_string(path.with_file_name(key)).ok()
+        let file = Self::parse(&name, &|key| match key {
+            DESIRED => Some(String::from_utf8_lossy(&text).into_owned()),
+            _ => std::fs::read_to_string(path.with_file_name(key)).ok(),
         })?;
         // The kubelet creates this link in the volumes that it projects, which come from the pod's own namespace.
-        if let Some(rendered) = file.document["namespace"]
-            .as_str()
-            .filter(|_| path.with_file_name("..data").exists())
-        {
-            namespace::check(rendered, namespace::own().as_deref())
+        if path.with_file_name("..data").exists() {
+            namespace::check(&file.desired.namespace, namespace::own().as_deref())
                 .map_err(|problem| Error::Copied { problem })?;
         }
         Ok(file)
     }
 
-    /// Parses `desired.json` and the other keys of its ConfigMap. `path` is only used in messages.
-    pub fn parse(
-        path: &str,
-        text: &[u8],
-        key: impl Fn(&str) -> Option<String>,
-    ) -> Result<Self, Error> {
+    /// Reads the data of a ConfigMap from the API server, unless it has no `desired.json`.
+    pub fn applied(name: &str, data: &BTreeMap<String, String>) -> Result<Option<Self>, Error> {
+        data.contains_key(DESIRED)
+            .then(|| Self::parse(name, &|key| data.get(key).cloned()))
+            .transpose()
+    }
+
+    /// `path` is only used in messages.
+    fn parse(path: &str, key: Keys<'_>) -> Result<Self, Error> {
+        let mut input = match Input::read(key) {
+            Err(input::Error::Empty) => return AbsentSnafu { path }.fail(),
+            read => read.context(InvalidSnafu { path })?,
+        };
+        // Helm hands `global` to every chart that another one depends on; it is no value of ours.
+        if let Some(values) = input.desired.values.as_object_mut() {
+            values.remove("global");
+        }
         Ok(Self {
             path: path.to_owned(),
-            document: parse(path, text)?,
-            digest: hash(&String::from_utf8_lossy(text)),
-            revision: key("revision").and_then(|text| text.trim().parse().ok()),
-            rendering: Rendering::read(key).context(UnfitSnafu { path })?,
+            desired: input.desired,
+            digest: hash(&input.text),
+            revision: input.revision,
+            rendering: input.rendering,
         })
     }
 
     /// The values, before validation.
     pub fn values(&self) -> &Value {
-        &self.document["values"]
+        &self.desired.values
     }
 
-    /// Replaces the field at a JSON pointer, if it exists.
+    /// Replaces the value at a JSON pointer, if it exists.
     pub fn set(&mut self, pointer: &str, value: Value) {
-        if let Some(field) = self.document.pointer_mut(pointer) {
+        if let Some(field) = self.desired.values.pointer_mut(pointer) {
             *field = value;
         }
     }
 
-    /// The chart name, or an empty string.
+    /// The chart name.
     pub fn chart(&self) -> &str {
-        self.document["chart"].as_str().unwrap_or_default()
+        &self.desired.chart
     }
 
     /// Deserializes the values and checks the chart's rules.
@@ -204,19 +207,14 @@ impl File {
         if self.chart() != V::CHART {
             return Err(self.unknown_chart(vec![V::CHART]));
         }
-        typed(&self.path, self.document.clone())
-    }
-
-    /// The desired state with its values as JSON.
-    pub fn untyped(&self) -> Option<Desired<Value>> {
-        serde_json::from_value(self.document.clone()).ok()
+        typed(&self.path, json!(self.desired))
     }
 
     /// The error for a chart that is not one of `known`.
     pub fn unknown_chart(&self, known: Vec<&'static str>) -> Error {
         Error::UnknownChart {
             path: self.path.clone(),
-            found: self.document["chart"].to_string(),
+            found: json!(self.chart()).to_string(),
             known,
         }
     }
@@ -225,25 +223,6 @@ impl File {
 /// Whether the chart was rendered without a cluster, as Argo CD does. There is then no Helm release, and `lookup` found nothing.
 pub fn is_offline() -> bool {
     std::env::var_os("MIDSHIPS_RENDERED_OFFLINE").is_some()
-}
-
-/// A file of a known format.
-fn parse(path: &str, text: &[u8]) -> Result<Value, Error> {
-    ensure!(!text.trim_ascii().is_empty(), AbsentSnafu { path });
-    let mut document: Value = serde_json::from_slice(text).context(NotJsonSnafu { path })?;
-    let format = document.get("format").unwrap_or(&Value::Null);
-    ensure!(
-        *format == FORMAT,
-        UnknownFormatSnafu {
-            path,
-            found: format.to_string()
-        }
-    );
-    // Helm hands `global` to every chart that another one depends on; it is no value of ours.
-    if let Some(values) = document.get_mut("values").and_then(Value::as_object_mut) {
-        values.remove("global");
-    }
-    Ok(document)
 }
 
 /// The values of a chart that break none of its rules.
@@ -280,12 +259,14 @@ where
 #[cfg(test)]
 pub mod tests {
     use midships_model::{rocketmq, rocketmq_topic_transfer};
-    use serde_json::json;
 
     use super::*;
 
     fn parse_rocketmq(path: &str, text: &[u8]) -> Result<rocketmq::Desired, Error> {
-        File::parse(path, text, |_| None)?.typed()
+        File::parse(path, &|key| {
+            (key == DESIRED).then(|| String::from_utf8_lossy(text).into_owned())
+        })?
+        .typed()
     }
 
     /// The desired state of a release with the chart's defaults.
@@ -372,8 +353,10 @@ pub mod tests {
 
     /// A document as the file of revision 3.
     pub fn file(document: &Value) -> File {
-        File::parse("desired.json", document.to_string().as_bytes(), |key| {
-            (key == "revision").then(|| "3".to_owned())
+        File::parse("desired.json", &|key| match key {
+            DESIRED => Some(document.to_string()),
+            "revision" => Some("3".to_owned()),
+            _ => None,
         })
         .unwrap()
     }

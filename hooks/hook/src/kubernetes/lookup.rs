@@ -93,8 +93,36 @@ pub fn unread(what: &str, fault: &StoreFault) -> String {
     }
 }
 
-/// The API server with the caller's permissions.
-pub struct Person(pub Client);
+/// One cluster, with the caller's permissions.
+pub struct Person {
+    pub client: Client,
+    /// Present if the cluster is one of several.
+    context: Option<String>,
+}
+
+impl Person {
+    /// The only cluster of a command.
+    pub fn of(client: Client) -> Self {
+        Self {
+            client,
+            context: None,
+        }
+    }
+
+    /// Connects to the current cluster, or to one of several contexts.
+    pub async fn connect(context: Option<&str>, namespace: Option<&str>) -> Result<Self, String> {
+        let mut selection = Selection::current();
+        selection.context = context.map(str::to_owned);
+        let client = match context {
+            Some(_) => Client::from_selection(&selection, namespace).await,
+            None => Client::connect(namespace).await,
+        };
+        Ok(Self {
+            client: client.map_err(|error| error.to_string())?,
+            context: selection.context,
+        })
+    }
+}
 
 impl Api for Person {
     async fn ask<T: DeserializeOwned + Send>(
@@ -102,12 +130,11 @@ impl Api for Person {
         object: &str,
         request: http::Request<Vec<u8>>,
     ) -> Result<T, Refusal> {
-        let answer = self.0.request(object, request).await;
-        Ok(answer?)
+        Ok(self.client.request(object, request).await?)
     }
 
     fn client(&self, namespace: &str) -> Option<Client> {
-        Some(self.0.in_namespace(namespace))
+        Some(self.client.in_namespace(namespace))
     }
 
     fn is_in_cluster(&self) -> bool {
@@ -116,6 +143,14 @@ impl Api for Person {
 
     fn trusts_pod_ips(&self) -> bool {
         Selection::current().trusts_pod_ips
+    }
+
+    fn is_remote(&self) -> bool {
+        self.context.is_some()
+    }
+
+    fn context(&self) -> Option<&str> {
+        self.context.as_deref()
     }
 }
 
@@ -147,7 +182,7 @@ pub fn with_release(
             namespace: client.namespace().to_owned(),
             full_name,
         };
-        Ok(run(&Person(client), &place)
+        Ok(run(&Person::of(client), &place)
             .await
             .map_err(|refusal| refusal.detail)?)
     })

@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::rc::Rc;
 
+use midships_actions::ACTION_JOURNAL;
+use midships_actions::checks::open_plan;
 use midships_client_kubernetes::{Client, Store};
 use midships_engine::runner;
 use midships_engine::step::{Planning, Problem};
 use midships_engine::world::{StoreFault, World};
 use midships_model::desired::Desired;
 use midships_operations_members::{Group, MemberOperation, MemberStep, Request, Role};
-use midships_questions_releases::actions::{ACTION_JOURNAL, open_plan};
 use serde_json::Value;
 
 use crate::engine::execution::Execution;

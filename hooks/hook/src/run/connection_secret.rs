@@ -6,13 +6,12 @@ use std::path::Path;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use midships_client_kubernetes::dynamic::Kind;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
-use midships_client_kubernetes::{Client, Error};
+use midships_client_kubernetes::{Apply, Client, Error};
 use midships_engine::step::Problem;
+use midships_model::input::Connection;
 use midships_operations_guards::Rollout;
 use midships_operations_guards::objects::{Object, reference};
-use midships_operations_guards::rendering::Connection;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 
@@ -83,11 +82,8 @@ async fn owner(
     };
     // The chart has a post-delete hook with this name, for which Helm deletes it.
     let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
-    let created = client.objects(Kind::CONFIG_MAP).apply(&map, false).await?;
-    Ok(serde_json::from_value::<ConfigMap>(created)
-        .ok()
-        .as_ref()
-        .map(reference))
+    let maps = client.resources::<ConfigMap>();
+    Ok(Some(reference(&maps.apply(map, Apply::Normal).await?)))
 }
 
 /// Creates or updates the Secret as far as the stage allows.
@@ -101,7 +97,7 @@ pub async fn reconcile(
         return Ok(());
     };
     let (secrets, name, cluster) = (
-        client.objects(Kind::SECRET),
+        client.resources::<Secret>(),
         &connection.secret,
         &rollout.desired.full_name,
     );
@@ -147,7 +143,7 @@ pub async fn reconcile(
     secret["metadata"]["labels"][CLUSTER_LABEL] = json!(cluster);
     let Some(existing) = existing else {
         secret["data"] = data;
-        return Ok(secrets.apply(&secret, false).await.map(drop)?);
+        return Ok(secrets.apply(secret, Apply::Normal).await.map(drop)?);
     };
     if stage == Stage::Applied {
         // Unlike an apply, this also overwrites manual edits.
@@ -155,7 +151,7 @@ pub async fn reconcile(
         secret["data"]["$patch"] = json!("replace");
     }
     secret["metadata"]["ownerReferences"] = replacing_owners(&owners);
-    secrets.patch(name, secret).await?;
+    secrets.patch_existing(name, secret).await?;
     let former = existing.metadata.owner_references.unwrap_or_default();
     if let Some(early) = connection
         .early_owner
@@ -163,8 +159,8 @@ pub async fn reconcile(
         .filter(|early| former != owners && former.iter().any(|owner| owner.name == **early))
     {
         client
-            .objects(Kind::CONFIG_MAP)
-            .patch(early, json!({"metadata": {"ownerReferences": owners}}))
+            .resources::<ConfigMap>()
+            .patch_existing(early, json!({"metadata": {"ownerReferences": owners}}))
             .await?;
     }
     Ok(())

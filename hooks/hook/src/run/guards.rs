@@ -4,13 +4,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use k8s_openapi::api::apps::v1::ControllerRevision;
+use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use k8s_openapi::api::batch::v1::Job;
-use k8s_openapi::api::core::v1::{ConfigMap, Service};
+use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, Service, ServiceAccount};
+use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use midships_client_kubernetes::client::Namespaced;
 use midships_client_kubernetes::inventory::Change;
 use midships_client_kubernetes::objects::CLUSTER_LABEL;
-use midships_client_kubernetes::{self as kubernetes, Client, Error, Store, dynamic};
+use midships_client_kubernetes::{self as kubernetes, Apply, Client, Error, Resources, Store};
 use midships_engine::journal::Journal;
 use midships_engine::runner;
 use midships_engine::step::Unanswered;
@@ -129,44 +131,41 @@ pub async fn check_services(client: &Client, rollout: &Rollout) -> Result<(), Fa
 /// Helm does not delete hook objects at an uninstall, so they get an owner: the pre-upgrade Job for its own objects, and the journal for
 /// the post-install Job, which would otherwise outlive an install that Helm has undone.
 pub async fn own_hook_objects(client: &Client, rollout: &Rollout) -> Result<(), Failure> {
-    use dynamic::Kind as K;
-    let (name, kinds, owner): (_, &[_], _) = if rollout.applied.is_some() {
-        let kinds = &[K::CONFIG_MAP, K::SERVICE_ACCOUNT, K::ROLE, K::ROLE_BINDING];
+    let (name, kinds, owner) = if rollout.applied.is_some() {
+        let kinds = [
+            json::<ConfigMap>,
+            json::<ServiceAccount>,
+            json::<Role>,
+            json::<RoleBinding>,
+        ];
+        let job = client.get::<Job>(&rollout.object("before")).await?;
         (
             "before",
-            kinds,
-            client
-                .get::<Job>(&rollout.object("before"))
-                .await?
-                .as_ref()
-                .map(reference),
+            kinds.map(|kind| kind(client)).into(),
+            job.as_ref().map(reference),
         )
     } else {
+        let journal = client.get::<ConfigMap>(&rollout.object("journal")).await?;
         (
             "after",
-            &[K::JOB],
-            client
-                .get::<ConfigMap>(&rollout.object("journal"))
-                .await?
-                .as_ref()
-                .map(reference),
+            vec![json::<Job>(client)],
+            journal.as_ref().map(reference),
         )
     };
-    for kind in kinds.iter().filter(|_| owner.is_some()) {
-        if let Err(error) = client
-            .objects(*kind)
-            .patch(
-                &rollout.object(name),
-                json!({"metadata": {"ownerReferences": [owner]}}),
-            )
-            .await
-        {
+    for objects in kinds.into_iter().filter(|_| owner.is_some()) {
+        let patch = json!({"metadata": {"ownerReferences": [owner]}});
+        if let Err(error) = objects.patch_existing(&rollout.object(name), patch).await {
             log::note(&format!(
                 "WARNING: an uninstall may leave this object: {error}"
             ));
         }
     }
     Ok(())
+}
+
+/// The objects of a kind as JSON, to treat several kinds alike.
+fn json<K: Namespaced>(client: &Client) -> Resources<'_, Value> {
+    client.resources::<K>().cast()
 }
 
 /// The part of a strategic merge patch that replaces all owners.
@@ -216,8 +215,8 @@ pub fn run(
                     json!({"name": format!("{name}-{suffix}"), "ownerReferences": owners});
                 let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata});
                 client
-                    .objects(dynamic::Kind::CONFIG_MAP)
-                    .apply(&map, false)
+                    .resources::<ConfigMap>()
+                    .apply(map, Apply::Normal)
                     .await?;
             }
             return Ok(has_steps);
@@ -248,8 +247,8 @@ async fn resize(client: &Client, target: &Target) -> Result<(), Error> {
         .iter()
         .map(|(name, resources)| json!({"name": name, "resources": resources}))
         .collect();
-    let pods = client.objects(dynamic::Kind::POD);
-    match pods
+    let pods = || client.resources::<Pod>();
+    match pods()
         .patch_subresource(
             &target.name,
             "resize",
@@ -267,7 +266,7 @@ async fn resize(client: &Client, target: &Target) -> Result<(), Error> {
                 "pod {} cannot be resized in place, so it is restarted: {error}",
                 target.name
             ));
-            pods.patch(&target.name, json!({"metadata": {"uid": target.uid, "annotations": {RESIZE_REFUSED: target.labels.get(REVISION)}}})).await
+            pods().patch_existing(&target.name, json!({"metadata": {"uid": target.uid, "annotations": {RESIZE_REFUSED: target.labels.get(REVISION)}}})).await
         }
         resized => resized,
     }
@@ -288,14 +287,12 @@ impl Adapter for Guards {
     }
 
     async fn perform(&self, client: &Client, command: &Command) -> Result<(), CommandFault> {
-        let objects = |kind| {
-            client.objects(match kind {
-                Kind::StatefulSet => dynamic::Kind::STATEFUL_SET,
-                Kind::Pod => dynamic::Kind::POD,
-                Kind::Claim => dynamic::Kind::CLAIM,
-                Kind::Service => dynamic::Kind::SERVICE,
-                Kind::Job => dynamic::Kind::JOB,
-            })
+        let objects = |kind| match kind {
+            Kind::StatefulSet => json::<StatefulSet>(client),
+            Kind::Pod => json::<Pod>(client),
+            Kind::Claim => json::<PersistentVolumeClaim>(client),
+            Kind::Service => json::<Service>(client),
+            Kind::Job => json::<Job>(client),
         };
         let written = match command {
             Command::DeleteClaim(claim) => {
@@ -311,7 +308,7 @@ impl Adapter for Guards {
             }
             Command::Delete(target) => {
                 objects(target.kind)
-                    .delete(&json!({"metadata": {"name": target.name, "uid": target.uid}}))
+                    .delete_by_uid(&target.name, Some(&target.uid))
                     .await
             }
             Command::Resize(target) => resize(client, target).await,
@@ -321,7 +318,7 @@ impl Adapter for Guards {
                     metadata["ownerReferences"] = replacing_owners(owners);
                 }
                 objects(target.kind)
-                    .patch(&target.name, json!({"metadata": metadata}))
+                    .patch_existing(&target.name, json!({"metadata": metadata}))
                     .await
             }
         };

@@ -3,7 +3,9 @@
 use std::path::Path;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{ConfigMap, Pod};
+use k8s_openapi::api::core::v1::ConfigMap;
+use midships_actions::checks::{doomed_pod, doomed_volume};
+use midships_client_kubernetes::fields::has_condition;
 use midships_client_kubernetes::objects::{CLUSTER_LABEL, RESTART_ANNOTATION};
 use midships_client_kubernetes::{Client, Store};
 use midships_engine::journal::hash;
@@ -16,7 +18,6 @@ use midships_model::desired::Desired;
 use midships_model::model::Model;
 use midships_operations_guards::objects::Object;
 use midships_operations_guards::{Applied, Rollout, Snapshot, assume_relabeled};
-use midships_questions_releases::actions::{doomed_pod, doomed_volume};
 use serde_json::{Value, json};
 
 use super::consent::Origin;
@@ -88,12 +89,9 @@ impl Installation {
                 .and_then(|map| map.data)
                 .unwrap_or_default();
             let applied = rollout.applied.insert(Applied::default());
-            if let Some(Ok(file)) = data
-                .get("desired.json")
-                .map(|text| File::parse("", text.as_bytes(), |key| data.get(key).cloned()))
-            {
+            if let Ok(Some(file)) = File::applied("", &data) {
                 (applied.desired, applied.rendering, applied_revision) =
-                    (file.untyped(), file.rendering, file.revision);
+                    (Some(file.desired), file.rendering, file.revision);
             }
         }
         let Desired {
@@ -151,7 +149,9 @@ impl Installation {
     /// Adjusts the desired state, so that the pre-upgrade operations do not mistake a new chart for new values.
     pub fn hide_chart_update(&self, file: &mut File) {
         if self.rollout.rendering.has_guards {
-            file.set("/templates", json!(self.rollout.expected_templates()));
+            file.desired
+                .templates
+                .clone_from(self.rollout.expected_templates());
         }
         for pointer in self
             .live
@@ -159,7 +159,7 @@ impl Installation {
             .iter()
             .filter_map(|set| self.rollout.new_class_field(set))
         {
-            file.set(&format!("/values{pointer}"), json!(""));
+            file.set(&pointer, json!(""));
         }
     }
 
@@ -189,8 +189,7 @@ impl Installation {
 
     /// Whether every server pod is ready.
     pub fn is_serving(&self) -> bool {
-        let is_ready = |pod: &Pod| midships_client_kubernetes::Pod::from(pod.clone()).ready;
-        self.live.pods.iter().all(is_ready)
+        self.live.pods.iter().all(|pod| has_condition(pod, "Ready"))
     }
 
     /// Whether a server pod is outdated or marked for a restart.

@@ -2,14 +2,14 @@
 
 use std::cell::RefCell;
 
-use midships_client_kubernetes::dynamic::Kind;
+use k8s_openapi::api::core::v1::ConfigMap;
+use midships_actions::checks::RESTARTS;
 use midships_client_kubernetes::{Client, Reason, Store, degradation};
 use midships_engine::remedy::Remedy::Reapply;
 use midships_engine::report::Outcome;
 use midships_engine::step::Problem;
 use midships_operations_guards::{Rollout, Snapshot, Stage as Guard, undrained};
 use midships_operations_members::Request;
-use midships_questions_releases::actions::RESTARTS;
 use midships_questions_releases::long_stop;
 
 use super::actions::{self, Actions};
@@ -134,7 +134,7 @@ impl<'a> Run<'a> {
             stored.as_deref(),
         );
         for (pointer, off) in &run.consent.withheld {
-            run.file.set(&format!("/values{pointer}"), off.clone());
+            run.file.set(pointer, off.clone());
         }
         run.release = families::release(&run.file)?;
         installation.hide_chart_update(&mut run.file);
@@ -238,7 +238,14 @@ impl<'a> Run<'a> {
             Stage::CleanUp => self.release.clean_up(self.access, self.phase)?,
             Stage::ConnectionSecret(stage) => self.connection_secret(stage)?,
             Stage::Discard => discard(self)?,
-            Stage::DiscardStranded if self.file.rendering.rebuilds_after_node_loss() => {
+            Stage::DiscardStranded
+                if self
+                    .file
+                    .rendering
+                    .values
+                    .self_healing
+                    .rebuild_after_node_loss =>
+            {
                 self.act(|actions| {
                     rebuild::discard_stranded(actions).map(|pods| drop(self.rebuilt.replace(pods)))
                 })?;
@@ -381,10 +388,8 @@ impl<'a> Run<'a> {
             return Scope::Usual;
         };
         let desired = &rollout.desired;
-        let family = midships_questions_releases::families::of_chart(&desired.chart);
-        let loses_data = family.is_none_or(|family| {
-            (family.restart_refusal)(&desired.chart, &desired.values).is_some()
-        });
+        let loses_data =
+            midships_actions::restart::refusal(&desired.chart, &desired.values).is_some();
         // Pods that are outdated because of values whose hooks were skipped have passed none of the checks.
         if !loses_data && self.mark(degradation::RECONCILED).as_ref() == Some(&self.file.digest) {
             Scope::HealingRestarts
@@ -702,7 +707,7 @@ fn record_success(run: &Run<'_>) -> Result<(), Failure> {
             }
             if undrained.is_empty() && rollout.rendering.records_success {
                 let patch = serde_json::json!({"data": {"time": jiff::Timestamp::now().to_string()}});
-                client.objects(Kind::CONFIG_MAP).patch(&rollout.object("synced"), patch).await?;
+                client.resources::<ConfigMap>().patch_existing(&rollout.object("synced"), patch).await?;
             }
             Ok(())
         },

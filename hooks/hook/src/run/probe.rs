@@ -5,7 +5,7 @@ use std::time::Duration;
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{Event, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use midships_client_kubernetes::dynamic::Kind;
+use midships_client_kubernetes::Apply;
 use midships_client_kubernetes::{Client, Error};
 use midships_engine::step::Problem;
 use midships_operations_guards::checks::replacement::evidence::{self, Evidence};
@@ -112,10 +112,8 @@ struct Probe<'a> {
 
 impl Probe<'_> {
     async fn remove(&self) -> Result<(), Error> {
-        self.client
-            .objects(Kind::POD)
-            .delete(&json!({"metadata": {"name": self.name}}))
-            .await
+        let pods = self.client.resources::<Pod>();
+        pods.delete_by_uid(&self.name, None).await
     }
 
     /// Returns the pod as admitted, or the message with which it is rejected.
@@ -123,9 +121,14 @@ impl Probe<'_> {
         let mut pod = json!(pod);
         pod["metadata"]["name"] = json!(self.name);
         pod["metadata"]["ownerReferences"] = json!(self.owners);
-        match self.client.objects(Kind::POD).apply(&pod, dry_run).await {
+        let mode = if dry_run {
+            Apply::DryRun
+        } else {
+            Apply::Normal
+        };
+        match self.client.resources::<Pod>().apply(pod, mode).await {
             Err(Error::Refused { message, .. }) => Ok(Err(message)),
-            result => Ok(serde_json::from_value(result?).map_err(|error| error.to_string())),
+            result => Ok(Ok(Box::new(result?))),
         }
     }
 

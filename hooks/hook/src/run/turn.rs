@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::ConfigMap;
+use midships_actions::checks::upgrade_in_progress;
 use midships_client_kubernetes::{Error, Store};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_model::desired::Desired;
-use midships_questions_releases::actions::upgrade_in_progress;
 use serde_json::Value;
 
 use crate::engine::adapter::NoSteps;
@@ -103,8 +103,5 @@ pub fn applied_file(desired: &Desired<Value>) -> Result<Option<File>, Failure> {
         }
     })?;
     let data = map.and_then(|map| map.data).unwrap_or_default();
-    let text = data.get("desired.json");
-    Ok(text
-        .map(|text| File::parse(&name, text.as_bytes(), |key| data.get(key).cloned()))
-        .transpose()?)
+    Ok(File::applied(&name, &data)?)
 }

@@ -4,8 +4,10 @@ use std::sync::LazyLock;
 
 use k8s_openapi::Metadata;
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{Event, Pod, PodCondition, PodSpec, PodTemplateSpec};
+use k8s_openapi::api::core::v1::{Event, Pod, PodSpec, PodTemplateSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
+pub(crate) use midships_client_kubernetes::fields::condition;
+use midships_client_kubernetes::fields::has_condition;
 
 /// The pod label that names the StatefulSet revision.
 pub const REVISION: &str = "controller-revision-hash";
@@ -103,17 +105,8 @@ pub fn spec(pod: &Pod) -> &PodSpec {
     pod.spec.as_ref().unwrap_or(&EMPTY)
 }
 
-pub(crate) fn condition<'a>(pod: &'a Pod, kind: &str) -> Option<&'a PodCondition> {
-    pod.status
-        .as_ref()?
-        .conditions
-        .as_ref()?
-        .iter()
-        .find(|condition| condition.type_ == kind)
-}
-
 pub(crate) fn is_ready(pod: &Pod) -> bool {
-    condition(pod, "Ready").is_some_and(|ready| ready.status == "True") && !pod.is_terminating()
+    has_condition(pod, "Ready") && !pod.is_terminating()
 }
 
 /// Whether a pod's Events show that Cluster Autoscaler or Karpenter is adding a node for it.

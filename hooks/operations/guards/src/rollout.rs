@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use midships_model::desired::Desired;
+use midships_model::input::Rendering;
 use serde_json::Value;
 
 use crate::objects::Object;
-use crate::rendering::Rendering;
 use crate::snapshot::Scope;
 
 /// A StatefulSet that the values ask for.

@@ -9,7 +9,6 @@ pub(crate) mod version;
 
 use midships_client_kubernetes::inventory::Workload;
 use midships_engine::step::Verdict;
-use serde_json::Value;
 
 use crate::Desired;
 use crate::agent::{Report, Role};
@@ -76,16 +75,8 @@ impl Context<'_> {
 
     /// A string in the values that Helm applied last. Only the pre-upgrade Job may read them.
     fn applied_value(&self, field: &str) -> Result<Option<String>> {
-        let text = self
-            .cluster
-            .applied()?
-            .and_then(|map| map.data.get("desired.json"));
-        let file: Value = text
-            .and_then(|text| serde_json::from_str(text).ok())
-            .unwrap_or_default();
-        let value = field
-            .split('.')
-            .fold(&file["values"], |value, key| &value[key]);
-        Ok(value.as_str().map(str::to_owned))
+        let pointer = format!("/{}", field.replace('.', "/"));
+        let applied = self.cluster.applied()?;
+        Ok(applied.and_then(|map| midships_model::input::text_value(&map.data, &pointer)))
     }
 }

@@ -192,13 +192,7 @@ impl<'a> View<'a> {
 
     /// A text value of the revision that Helm applied last, by its JSON pointer.
     pub(crate) fn applied(self, config_map: &str, pointer: &str) -> Option<String> {
-        let text = self
-            .config_map(config_map)
-            .ok()??
-            .data
-            .get("desired.json")?;
-        let file: serde_json::Value = serde_json::from_str(text).ok()?;
-        Some(file.get("values")?.pointer(pointer)?.as_str()?.to_owned())
+        midships_model::input::text_value(&self.config_map(config_map).ok()??.data, pointer)
     }
 
     /// What a server has of some settings; those that it does not know are left out.

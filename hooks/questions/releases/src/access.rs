@@ -12,7 +12,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use serde_json::Value;
 
-use crate::api::{Api, Place, Refusal, Result, get, path};
+use crate::api::{DynApi, Place, Refusal, Result};
 use crate::details::component_of;
 use crate::places::Places;
 
@@ -33,7 +33,7 @@ impl std::panic::RefUnwindSafe for Access {}
 
 impl Access {
     pub(crate) async fn read(
-        api: &impl Api,
+        api: &dyn DynApi,
         place: &Place,
         desired: Desired<Value>,
         pods: Vec<Pod>,
@@ -43,8 +43,7 @@ impl Access {
         let mut secrets = BTreeMap::new();
         secret_names.retain(|name| !name.is_empty());
         for name in secret_names {
-            let request = get(&path("/api/v1", Some(&place.namespace), "secrets"), &name)?;
-            let secret = api.ask(&format!("Secret {name}"), request).await?;
+            let secret = place.resources(api).get(&name).await?;
             secrets.insert(name, secret);
         }
         Ok(Self {

@@ -2,31 +2,31 @@
 
 use std::collections::BTreeMap;
 
+use futures::future::BoxFuture;
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
+use kube::api::ListParams;
+use midships_client_kubernetes::Resources;
+pub use midships_client_kubernetes::fields::component_of;
+pub(crate) use midships_client_kubernetes::fields::has_condition;
+use midships_client_kubernetes::objects::CLUSTER_LABEL;
+pub use midships_client_kubernetes::place::OF_HOOKS;
+use midships_client_kubernetes::place::{WITHOUT_OPERATIONS, input_of};
 use midships_model::desired::Desired;
-use midships_model::rocketmq;
+use midships_model::{input, rocketmq};
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::api::{Api, Objects, Place, Refusal, Result, labelled, list, path};
+use crate::api::{Api, DynApi, Place, Refusal, Result, path};
 use crate::operations::{self, Operations};
 use crate::partial::{Unknown, known};
 
 /// The label that names the cluster of an object: the full name from which the names of all its objects are made.
-pub const CLUSTER: &str = "midships/cluster";
-/// The label that says what an object is a part of.
-const COMPONENT: &str = "midships/component";
-/// Selects what the operations of releases have: their Jobs, and the `ConfigMap`s that say what is desired.
-pub const OF_HOOKS: &str = "midships/component=hook";
-/// The ends of the names of the `ConfigMap`s that tell of a release that stands.
-pub(crate) const STANDING: [&str; 3] = ["-after", "-transfer", WITHOUT_OPERATIONS];
-/// The end of the name of the one of a chart that has no operations, and so no journal.
-const WITHOUT_OPERATIONS: &str = "-desired";
+pub const CLUSTER: &str = CLUSTER_LABEL;
 /// The end of the name of the one that tells of the release that an upgrade brings.
 const COMING: &str = "-before";
 /// What follows the full name of a cluster in the name of what moves its topics when a person asks for it.
@@ -189,71 +189,12 @@ pub struct JobDetails {
     pub started: Option<String>,
 }
 
-/// The `ConfigMap`s that say what is desired of a release.
-pub(crate) async fn maps_of(api: &impl Api, place: &Place) -> Result<Vec<ConfigMap>> {
-    let labels = format!("{CLUSTER}={},{OF_HOOKS}", place.full_name);
-    objects(api, ("/api/v1", "configmaps"), &place.namespace, &labels).await
-}
-
-/// The one of them whose name ends so.
-fn told<'a>(maps: &'a [ConfigMap], place: &Place, ends: &[&str]) -> Option<&'a ConfigMap> {
-    maps.iter().find(|map| {
-        let name = map.metadata.name.as_deref().unwrap_or_default();
-        name.strip_prefix(place.full_name.as_str())
-            .is_some_and(|end| ends.contains(&end))
-    })
-}
-
-/// The one that tells of the release that stands.
-pub(crate) fn standing<'a>(maps: &'a [ConfigMap], place: &Place) -> Result<&'a ConfigMap> {
-    told(maps, place, &STANDING).ok_or_else(|| {
-        let Place {
-            namespace,
-            full_name,
-        } = place;
-        Refusal::absent(format!(
-            "midships release `{full_name}` not found in namespace {namespace}"
-        ))
-    })
-}
-
 /// What is desired of a release that stands.
 ///
 /// # Errors
 /// When there is no such release that the caller may see.
 pub async fn desired(api: &impl Api, place: &Place) -> Result<Desired<Value>> {
-    desired_of(standing(&maps_of(api, place).await?, place)?)
-}
-
-/// Whether the values have stopped a release.
-pub(crate) async fn is_stopped(api: &impl Api, place: &Place) -> Result<bool> {
-    Ok(says_stopped(standing(&maps_of(api, place).await?, place)?))
-}
-
-/// Whether the applied `ConfigMap` is that of a stopped release.
-pub(crate) fn says_stopped(applied: &ConfigMap) -> bool {
-    part_of::<Value>(applied, "manifest.json")
-        .is_some_and(|manifest| manifest["values"]["stopped"] == true)
-}
-
-/// Whether the chart and its hook image are of version 0.3.0 or later. A tag that names no version counts as current.
-pub(crate) fn has_current_hook(desired: &Desired<Value>) -> bool {
-    has_hook_since(desired, 3)
-}
-
-/// Whether the chart and the hook image are of version 0.`minor` or later. A tag that is no version counts as current.
-pub(crate) fn has_hook_since(desired: &Desired<Value>, minor: u32) -> bool {
-    let is_old = |version: &str| {
-        (1..minor).any(|old| {
-            version
-                .trim_start_matches('v')
-                .starts_with(&format!("0.{old}."))
-        })
-    };
-    !is_old(&desired.chart_version)
-        && !desired.values["hook"]["image"]["tag"]
-            .as_str()
-            .is_some_and(is_old)
+    Ok(place.applied(api).await?.desired)
 }
 
 /// The pods of a release.
@@ -261,8 +202,7 @@ pub(crate) fn has_hook_since(desired: &Desired<Value>, minor: u32) -> bool {
 /// # Errors
 /// When the caller may not see them.
 pub async fn pods_of(api: &impl Api, place: &Place) -> Result<Vec<Pod>> {
-    let labels = format!("{CLUSTER}={}", place.full_name);
-    objects(api, ("/api/v1", "pods"), &place.namespace, &labels).await
+    place.objects(api).await
 }
 
 /// A release as it is now.
@@ -270,85 +210,71 @@ pub async fn pods_of(api: &impl Api, place: &Place) -> Result<Vec<Pod>> {
 /// # Errors
 /// When there is no such release that the caller may see.
 pub async fn details(api: &impl Api, place: &Place) -> Result<Details> {
-    let (namespace, full_name) = (&place.namespace, place.full_name.as_str());
-    let labels = format!("{CLUSTER}={full_name}");
-    let of_hooks = format!("{labels},{OF_HOOKS}");
-    // Seven answers at a time take more room than one who waits should hold.
-    let asked = Box::pin(async {
-        futures::join!(
-            maps_of(api, place),
-            objects::<StatefulSet>(api, ("/apis/apps/v1", "statefulsets"), namespace, &labels),
-            objects::<Deployment>(api, ("/apis/apps/v1", "deployments"), namespace, &labels),
-            pods_of(api, place),
-            objects::<PersistentVolumeClaim>(
-                api,
-                ("/api/v1", "persistentvolumeclaims"),
-                namespace,
-                &labels
-            ),
-            objects::<Job>(api, ("/apis/batch/v1", "jobs"), namespace, &of_hooks),
-            operations::of_release(api, place),
-        )
-    });
-    let (maps, sets, deployments, pods, claims, jobs, operations) = asked.await;
-    let maps = maps?;
-    let revision = |map: &ConfigMap| {
-        map.data
-            .as_ref()?
-            .get("revision")?
-            .trim()
-            .parse::<u64>()
-            .ok()
-    };
-    let standing = standing(&maps, place)?;
-    let desired = desired_of(standing)?;
-    let own = revision(standing);
-    let has_operations =
-        !name_of(&standing.metadata).ends_with(WITHOUT_OPERATIONS) || operations.is_ok();
-    let coming = told(&maps, place, &[COMING]).and_then(revision);
-    let mut unknown = Vec::new();
-    let sets = known("StatefulSets", sets, &mut unknown);
-    let deployments = known("Deployments", deployments, &mut unknown);
-    let workloads = sets.zip(deployments).map(|(sets, deployments)| {
-        let sets = sets.iter().map(of_set);
-        sets.chain(deployments.iter().map(of_deployment)).collect()
-    });
-    let mut transfers = None;
-    if desired.chart == rocketmq::CHART {
-        let place = Place {
-            namespace: place.namespace.clone(),
-            full_name: format!("{full_name}{TRANSFER}"),
-        };
-        transfers = match operations::of_release(api, &place).await {
-            // A release without brokers, or of an earlier version of the chart.
-            Err(refusal) if refusal.status == 404 => None,
-            found => known("topic transfers", found, &mut unknown),
-        };
-    }
-    Ok(Details {
-        namespace: desired.namespace,
-        name: desired.release,
-        full_name: desired.full_name,
-        chart: desired.chart,
-        chart_version: desired.chart_version,
-        revision: own,
-        offering: part_of(standing, "offering.json"),
-        coming_revision: coming.filter(|coming| own.is_none_or(|own| *coming > own)),
-        values: midships_model::manifest::restore(
-            desired.values,
-            &part_of::<Value>(standing, "manifest.json").unwrap_or_default(),
-        ),
-        published: part_of(standing, "defaults.json").unwrap_or_default(),
-        workloads,
-        pods: known("pods", pods, &mut unknown).map(|pods| pods.iter().map(of_pod).collect()),
-        volumes: known("PVCs", claims, &mut unknown)
-            .map(|claims| claims.iter().map(of_claim).collect()),
-        jobs: known("Jobs", jobs, &mut unknown).map(|jobs| jobs.iter().map(of_job).collect()),
-        operations: has_operations
-            .then(|| known("journal", operations, &mut unknown))
-            .flatten(),
-        transfers,
-        unknown,
+    read(api, place).await
+}
+
+fn read<'a>(api: &'a dyn DynApi, place: &'a Place) -> BoxFuture<'a, Result<Details>> {
+    Box::pin(async move {
+        let (maps, sets, deployments, pods, claims, jobs, operations) = futures::join!(
+            place.hook_objects::<ConfigMap>(api),
+            place.objects::<StatefulSet>(api),
+            place.objects::<Deployment>(api),
+            place.objects::<Pod>(api),
+            place.objects::<PersistentVolumeClaim>(api),
+            place.hook_objects::<Job>(api),
+            operations::read(api, place),
+        );
+        let maps = maps?;
+        let map = place.applied_map(&maps)?;
+        let applied = input_of(map)?;
+        let (values, desired, own) = (applied.all_values(), applied.desired, applied.revision);
+        let has_operations =
+            !name_of(&map.metadata).ends_with(WITHOUT_OPERATIONS) || operations.is_ok();
+        let coming = place
+            .named(&maps, &[COMING])
+            .and_then(|map| map.data.as_ref());
+        let coming = input::revision(&|key| coming?.get(key).cloned());
+        let mut unknown = Vec::new();
+        let sets = known("StatefulSets", sets, &mut unknown);
+        let deployments = known("Deployments", deployments, &mut unknown);
+        let workloads = sets.zip(deployments).map(|(sets, deployments)| {
+            let sets = sets.iter().map(of_set);
+            sets.chain(deployments.iter().map(of_deployment)).collect()
+        });
+        let mut transfers = None;
+        if desired.chart == rocketmq::CHART {
+            let place = Place {
+                namespace: place.namespace.clone(),
+                full_name: format!("{}{TRANSFER}", place.full_name),
+            };
+            transfers = match operations::read(api, &place).await {
+                // A release without brokers, or of an earlier version of the chart.
+                Err(refusal) if refusal.status == 404 => None,
+                found => known("topic transfers", found, &mut unknown),
+            };
+        }
+        Ok(Details {
+            namespace: desired.namespace,
+            name: desired.release,
+            full_name: desired.full_name,
+            chart: desired.chart,
+            chart_version: desired.chart_version,
+            revision: own,
+            offering: serde_json::from_value(applied.offering).ok(),
+            coming_revision: coming.filter(|coming| own.is_none_or(|own| *coming > own)),
+            values,
+            published: applied.published,
+            workloads,
+            pods: known("pods", pods, &mut unknown).map(|pods| pods.iter().map(of_pod).collect()),
+            volumes: known("PVCs", claims, &mut unknown)
+                .map(|claims| claims.iter().map(of_claim).collect()),
+            jobs: known("Jobs", jobs, &mut unknown).map(|jobs| jobs.iter().map(of_job).collect()),
+            operations: has_operations
+                .then(|| known("journal", operations, &mut unknown))
+                .flatten(),
+            transfers,
+            unknown,
+        })
     })
 }
 
@@ -362,46 +288,16 @@ pub async fn objects<T: DeserializeOwned + k8s_openapi::Metadata<Ty = ObjectMeta
     namespace: &str,
     labels: &str,
 ) -> Result<Vec<T>> {
-    let request = list(&path(group, Some(namespace), kind), labels)?;
-    let found: Objects<Value> = api.ask(kind, request).await?;
-    let read = found
-        .items
-        .unwrap_or_default()
-        .into_iter()
-        .map(serde_json::from_value::<T>);
-    let read: std::result::Result<Vec<T>, _> = read.collect();
-    let mut objects = read.map_err(|error| Refusal::unusable(format!("{kind}: {error}")))?;
+    let objects = Resources::<T, Refusal>::at(api, &path(group, Some(namespace), kind), kind);
+    let mut objects = objects
+        .select(ListParams::default().labels(labels), Some)
+        .await?;
     objects.sort_by(|left, right| left.metadata().name.cmp(&right.metadata().name));
     Ok(objects)
 }
 
-pub(crate) fn desired_of(map: &ConfigMap) -> Result<Desired<Value>> {
-    let name = map.metadata.name.as_deref().unwrap_or_default();
-    let text = map.data.as_ref().and_then(|data| data.get("desired.json"));
-    let text = text.map_or("", String::as_str);
-    serde_json::from_str(text).map_err(|error| {
-        let detail = format!(
-            "ConfigMap {name}: cannot parse desired.json: {error}; to rewrite it, run `helm upgrade` with a chart version that \
-             matches this program"
-        );
-        Refusal::unusable(detail)
-    })
-}
-
-/// What else a `ConfigMap` tells of its release; those of earlier versions lack it.
-fn part_of<T: DeserializeOwned>(map: &ConfigMap, key: &str) -> Option<T> {
-    let text = map.data.as_ref()?.get(key)?;
-    serde_json::from_str(text).ok()
-}
-
 fn name_of(metadata: &ObjectMeta) -> String {
     metadata.name.clone().unwrap_or_default()
-}
-
-/// What an object is a part of, such as `broker`.
-#[must_use]
-pub fn component_of(metadata: &ObjectMeta) -> Option<String> {
-    labelled(metadata, COMPONENT).map(str::to_owned)
 }
 
 fn instant(time: &Time) -> String {
@@ -483,15 +379,6 @@ fn of_pod(pod: &Pod) -> PodDetails {
             .map(|container| container.name.clone())
             .collect(),
     }
-}
-
-/// Whether a condition of a pod is true.
-pub(crate) fn has_condition(pod: &Pod, kind: &str) -> bool {
-    let mut conditions = pod
-        .status
-        .iter()
-        .flat_map(|status| status.conditions.iter().flatten());
-    conditions.any(|condition| condition.type_ == kind && condition.status == "True")
 }
 
 /// The names of a pod's running containers, with init containers last.

@@ -26,8 +26,9 @@ pub use self::catalog::Severity;
 pub use self::finding::{Diagnosis, Finding};
 use self::finding::{Remedy, SERVERS};
 use self::observation::Observation;
-use crate::api::{Api, Place, Refusal, Result};
+use crate::api::{Api, DynApi, Place, Refusal, Result};
 use crate::{families, long_stop};
+use futures::future::LocalBoxFuture;
 
 /// How long the servers may take. A RabbitMQ node responds only after its calls to a dead peer have timed out.
 const SERVER_TIMEOUT: Duration = Duration::from_secs(16);
@@ -49,7 +50,7 @@ pub enum Depth {
 /// # Errors
 /// When the release or its pods cannot be read.
 pub async fn examine(api: &impl Api, place: &Place) -> Result<Diagnosis> {
-    examine_to(api, place, Depth::Everything).await
+    diagnose(api, place, Depth::Everything).await
 }
 
 /// Examines a release to a depth.
@@ -57,22 +58,32 @@ pub async fn examine(api: &impl Api, place: &Place) -> Result<Diagnosis> {
 /// # Errors
 /// As [`examine`].
 pub async fn examine_to(api: &impl Api, place: &Place, depth: Depth) -> Result<Diagnosis> {
-    let mut found = Diagnosis::default();
-    let seen = Box::pin(Observation::read(api, place, &mut found)).await?;
-    examine_objects(&seen, &mut found);
-    if depth > Depth::Objects
-        && !seen.is_stopped
-        && families::of_chart(&seen.desired.chart).is_some()
-    {
-        let client = api
-            .client(&place.namespace)
-            .filter(|_| depth == Depth::Everything);
-        let servers = Box::pin(examine_servers(api, place, &seen, depth, &mut found));
-        let (servers, disks) = futures::join!(servers, Box::pin(disks::measure(client, &seen)));
-        found.has_queried_servers = found.known(SERVERS, servers).is_some();
-        disks::examine(&seen, disks, &mut found);
-    }
-    Ok(found.ranked())
+    diagnose(api, place, depth).await
+}
+
+pub(crate) fn diagnose<'a>(
+    api: &'a dyn DynApi,
+    place: &'a Place,
+    depth: Depth,
+) -> LocalBoxFuture<'a, Result<Diagnosis>> {
+    Box::pin(async move {
+        let mut found = Diagnosis::default();
+        let seen = Box::pin(Observation::read(api, place, &mut found)).await?;
+        examine_objects(&seen, &mut found);
+        if depth > Depth::Objects
+            && !seen.is_stopped
+            && families::of_chart(&seen.desired.chart).is_some()
+        {
+            let client = api
+                .client(&place.namespace)
+                .filter(|_| depth == Depth::Everything);
+            let servers = Box::pin(examine_servers(api, place, &seen, depth, &mut found));
+            let (servers, disks) = futures::join!(servers, Box::pin(disks::measure(client, &seen)));
+            found.has_queried_servers = found.known(SERVERS, servers).is_some();
+            disks::examine(&seen, disks, &mut found);
+        }
+        Ok(found.ranked())
+    })
 }
 
 fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
@@ -104,7 +115,7 @@ fn examine_objects(seen: &Observation, found: &mut Diagnosis) {
 }
 
 async fn examine_servers(
-    api: &impl Api,
+    api: &dyn DynApi,
     place: &Place,
     seen: &Observation,
     depth: Depth,

@@ -4,13 +4,14 @@ pub mod rabbitmq;
 pub mod redis;
 pub mod rocketmq;
 
+use futures::future::BoxFuture;
 use k8s_openapi::api::core::v1::Pod;
 use midships_model::desired::Desired;
 use serde_json::Value;
 
 use crate::access::Access;
-use crate::api::{Api, Place, Refusal, Result};
-use crate::details::{CLUSTER, component_of, desired, objects, pods_of};
+use crate::api::{Api, DynApi, Place, Refusal, Result};
+use crate::details::component_of;
 use crate::family::Family;
 use crate::places::Places;
 
@@ -38,13 +39,22 @@ pub fn is_operation_chart(chart: &str) -> bool {
 /// # Errors
 /// When the caller may not read the release, its pods or its Secrets, or the chart has no servers.
 pub async fn access(api: &impl Api, place: &Place) -> Result<(&'static Family, Access)> {
-    let (desired, pods) = futures::join!(desired(api, place), pods_of(api, place));
-    reach(api, place, desired?, pods?).await
+    read(api, place).await
+}
+
+fn read<'a>(
+    api: &'a dyn DynApi,
+    place: &'a Place,
+) -> BoxFuture<'a, Result<(&'static Family, Access)>> {
+    Box::pin(async move {
+        let (applied, pods) = futures::join!(place.applied(api), place.objects(api));
+        reach(api, place, applied?.desired, pods?).await
+    })
 }
 
 /// Like [`access`], for a release whose objects have been read.
 pub(crate) async fn reach(
-    api: &impl Api,
+    api: &dyn DynApi,
     place: &Place,
     desired: Desired<Value>,
     mut pods: Vec<Pod>,
@@ -54,7 +64,7 @@ pub(crate) async fn reach(
         .ok_or_else(|| Refusal::absent(format!("chart {chart} has no servers to query")))?;
     let entrance = (family.entrance)(&desired.values);
     if let Some(neighbor) = (family.neighbor)(&desired) {
-        let theirs = pods_of(api, &neighbor).await?.into_iter();
+        let theirs = neighbor.objects::<Pod>(api).await?.into_iter();
         pods.extend(
             theirs.filter(|pod| component_of(&pod.metadata).as_deref() == Some(entrance.0)),
         );
@@ -67,11 +77,8 @@ pub(crate) async fn reach(
         || outside["nodePorts"] == true
         || outside["loadBalancers"] == true
     {
-        let labels = format!("{CLUSTER}={}", place.full_name);
         // Without this right, servers are still reached under their pod names.
-        services = objects(api, ("/api/v1", "services"), &place.namespace, &labels)
-            .await
-            .unwrap_or_default();
+        services = place.objects(api).await.unwrap_or_default();
     }
     let mut places = Places::of(&pods, &services);
     places.choose_route(api, &desired, &pods, entrance).await?;

@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use futures::future::LocalBoxFuture;
 use futures::{StreamExt, stream};
 use jiff::Timestamp;
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::{Resource, ResourceExt};
+use midships_client_kubernetes::place::input_of;
 use midships_model::desired::Desired;
 use midships_model::fields::certificates::{AUTHORITIES_KEY, CERTIFICATE_KEY};
 use rustls::pki_types::CertificateDer;
@@ -17,9 +19,9 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::access::{TLS_SECRET, text};
-use crate::api::{Api, Objects, Place, Result, get, labelled, list, path};
+use crate::api::{Api, DynApi, Place, labelled, resources};
 use crate::backup_jobs::BackupAction;
-use crate::details::{CLUSTER, JobState, OF_HOOKS, desired_of, standing, state_of};
+use crate::details::{CLUSTER, JobState, OF_HOOKS, state_of};
 use crate::families;
 use crate::partial::{Unknown, known};
 use crate::releases::Release;
@@ -62,18 +64,13 @@ pub struct Inventory {
 type ByRelease<T> = BTreeMap<(String, String), Vec<T>>;
 
 /// Lists the objects of some releases: with one request if the caller may list in all namespaces, otherwise by namespace.
-pub(crate) async fn objects_of<T: DeserializeOwned + Resource + Send>(
-    api: &impl Api,
-    (group, kind): (&str, &str),
+pub(crate) async fn objects_of<T: DeserializeOwned + Resource<DynamicType = ()>>(
+    api: &dyn DynApi,
     labels: &str,
     releases: &[&Release],
     unknown: &mut Vec<Unknown>,
 ) -> ByRelease<T> {
-    let read = async |namespace: Option<&str>| -> Result<Vec<T>> {
-        let request = list(&path(group, namespace, kind), labels)?;
-        let found: Objects<T> = api.ask(kind, request).await?;
-        Ok(found.items.unwrap_or_default())
-    };
+    let read = |namespace| resources::<T>(api, namespace).list(labels);
     let namespaces: BTreeSet<_> = releases.iter().map(|it| it.namespace.as_str()).collect();
     let mut lists = Vec::new();
     if namespaces.len() > 1 {
@@ -87,7 +84,7 @@ pub(crate) async fn objects_of<T: DeserializeOwned + Resource + Send>(
     let mut found = ByRelease::new();
     let objects = lists
         .into_iter()
-        .filter_map(|list| known(kind, list, unknown));
+        .filter_map(|list| known(&T::plural(&()), list, unknown));
     for object in objects.flatten() {
         let release = labelled(object.meta(), CLUSTER).map(str::to_owned);
         if let Some(key) = object.namespace().zip(release) {
@@ -105,7 +102,7 @@ pub(crate) fn own<'a, T>(objects: &'a ByRelease<T>, release: &Release) -> &'a [T
 
 /// The releases that have servers, with their values.
 pub(crate) async fn with_values<'a>(
-    api: &impl Api,
+    api: &dyn DynApi,
     releases: &'a [Release],
     unknown: &mut Vec<Unknown>,
 ) -> Vec<(&'a Release, Desired<Value>)> {
@@ -113,17 +110,16 @@ pub(crate) async fn with_values<'a>(
     let releases: Vec<_> = releases
         .filter(|it| families::of_chart(&it.chart).is_some())
         .collect();
-    let maps =
-        objects_of::<ConfigMap>(api, ("/api/v1", "configmaps"), OF_HOOKS, &releases, unknown).await;
+    let maps = objects_of::<ConfigMap>(api, OF_HOOKS, &releases, unknown).await;
     let read = releases.into_iter().filter_map(|release| {
         let place = Place {
             namespace: release.namespace.clone(),
             full_name: release.full_name.clone(),
         };
-        let applied = standing(own(&maps, release), &place).ok()?;
+        let applied = input_of(place.applied_map(own(&maps, release)).ok()?);
         Some((
             release,
-            known(&release.full_name, desired_of(applied), unknown)?,
+            known(&release.full_name, applied, unknown)?.desired,
         ))
     });
     read.collect()
@@ -131,38 +127,42 @@ pub(crate) async fn with_values<'a>(
 
 /// Reads the facts about listed releases.
 pub async fn inventory(api: &impl Api, releases: &[Release]) -> Inventory {
-    let mut unknown = Vec::new();
-    let releases = with_values(api, releases, &mut unknown).await;
-    let has_backups = |desired: &Desired<Value>| desired.values["backup"]["enabled"] == true;
-    let backed_up = releases.iter().filter(|(_, desired)| has_backups(desired));
-    let backed_up: Vec<_> = backed_up.map(|(release, _)| *release).collect();
-    let batch = "/apis/batch/v1";
-    let schedules =
-        objects_of::<CronJob>(api, (batch, "cronjobs"), OF_HOOKS, &backed_up, &mut unknown).await;
-    let jobs = objects_of::<Job>(api, (batch, "jobs"), OF_HOOKS, &backed_up, &mut unknown).await;
-    let facts = stream::iter(&releases).map(async |(release, desired)| {
-        let (full_name, secret) = (&release.full_name, text(&desired.values, TLS_SECRET));
-        let template = BackupAction::Create.template(full_name);
-        let schedule = own(&schedules, release)
-            .iter()
-            .find(|it| it.name_any() == template);
-        let backup = schedule.and_then(|it| last_backup(full_name, it, own(&jobs, release)));
-        Facts {
-            namespace: release.namespace.clone(),
-            full_name: full_name.clone(),
-            version: version(desired),
-            has_backups: has_backups(desired),
-            last_backup: backup.map(|time| time.to_string()),
-            has_tls: !secret.is_empty(),
-            certificate_expiry: expiry(api, &release.namespace, secret)
-                .await
-                .map(|time| time.to_string()),
+    read(api, releases).await
+}
+
+fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, Inventory> {
+    Box::pin(async move {
+        let mut unknown = Vec::new();
+        let releases = with_values(api, releases, &mut unknown).await;
+        let has_backups = |desired: &Desired<Value>| desired.values["backup"]["enabled"] == true;
+        let backed_up = releases.iter().filter(|(_, desired)| has_backups(desired));
+        let backed_up: Vec<_> = backed_up.map(|(release, _)| *release).collect();
+        let schedules = objects_of::<CronJob>(api, OF_HOOKS, &backed_up, &mut unknown).await;
+        let jobs = objects_of::<Job>(api, OF_HOOKS, &backed_up, &mut unknown).await;
+        let facts = stream::iter(&releases).map(async |(release, desired)| {
+            let (full_name, secret) = (&release.full_name, text(&desired.values, TLS_SECRET));
+            let template = BackupAction::Create.template(full_name);
+            let schedule = own(&schedules, release)
+                .iter()
+                .find(|it| it.name_any() == template);
+            let backup = schedule.and_then(|it| last_backup(full_name, it, own(&jobs, release)));
+            Facts {
+                namespace: release.namespace.clone(),
+                full_name: full_name.clone(),
+                version: version(desired),
+                has_backups: has_backups(desired),
+                last_backup: backup.map(|time| time.to_string()),
+                has_tls: !secret.is_empty(),
+                certificate_expiry: expiry(api, &release.namespace, secret)
+                    .await
+                    .map(|time| time.to_string()),
+            }
+        });
+        Inventory {
+            releases: facts.buffered(AT_ONCE).collect().await,
+            unknown,
         }
-    });
-    Inventory {
-        releases: facts.buffered(AT_ONCE).collect().await,
-        unknown,
-    }
+    })
 }
 
 fn version(desired: &Desired<Value>) -> String {
@@ -183,12 +183,11 @@ fn version(desired: &Desired<Value>) -> String {
 }
 
 /// A read-only role cannot read Secrets, which is too ordinary to report for each release.
-async fn expiry(api: &impl Api, namespace: &str, name: &str) -> Option<Timestamp> {
+async fn expiry(api: &dyn DynApi, namespace: &str, name: &str) -> Option<Timestamp> {
     if name.is_empty() {
         return None;
     }
-    let request = get(&path("/api/v1", Some(namespace), "secrets"), name).ok()?;
-    let secret: Secret = api.ask(name, request).await.ok()?;
+    let secret: Secret = resources(api, Some(namespace)).get(name).await.ok()?;
     expiries(&secret)
         .into_iter()
         .filter_map(|(_, end)| end)

@@ -1,7 +1,7 @@
-//! Answers questions about releases of this project's charts, from what objects of their cluster and their own servers say. Only
-//! [`actions`] changes anything.
+//! Queries about releases, from their Kubernetes objects and their servers. They change nothing.
 //!
-//! Each question asks through [`Api`], which brings the rights: those of a person on a terminal, or of whoever calls the console.
+//! [`Api`] brings the permissions of the user. A function that is generic over it only calls a private one with a trait object and a
+//! boxed future, so that the query is compiled once, in this crate.
 
 pub mod access;
 pub mod actions;

@@ -8,7 +8,7 @@ use midships_engine::world::Stored;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::api::{Api, Place, Result, get, path};
+use crate::api::{Api, DynApi, Place, Result};
 
 /// Current and past operations.
 #[derive(Clone, Debug, Default, JsonSchema, PartialEq, Serialize)]
@@ -115,18 +115,13 @@ pub struct Past {
 /// # Errors
 /// When whoever asks may not read the journal, or there is none.
 pub async fn of_release(api: &impl Api, place: &Place) -> Result<Operations> {
-    let map = |end: &str| {
-        let name = format!("{}{end}", place.full_name);
-        let request = get(
-            &path("/api/v1", Some(&place.namespace), "configmaps"),
-            &name,
-        );
-        async move {
-            api.ask::<ConfigMap>(&format!("ConfigMap {name}"), request?)
-                .await
-        }
-    };
-    let (journal, lease) = futures::join!(map("-journal"), map("-operations"));
+    read(api, place).await
+}
+
+pub(crate) async fn read(api: &dyn DynApi, place: &Place) -> Result<Operations> {
+    let names = ["journal", "operations"].map(|suffix| format!("{}-{suffix}", place.full_name));
+    let maps = || place.resources::<ConfigMap>(api);
+    let (journal, lease) = futures::join!(maps().get(&names[0]), maps().get(&names[1]));
     let holder = lease
         .ok()
         .and_then(|lease| lease.data?.get("holder").cloned());

@@ -23,7 +23,7 @@ use midships_model::desired::Desired;
 use serde_json::Value;
 use tokio::net::TcpStream;
 
-use crate::api::{Api, Refusal, Result};
+use crate::api::{DynApi, Refusal, Result};
 use crate::details::{component_of, has_condition};
 
 /// How long a direct connection may take before port-forwarding is tried.
@@ -73,7 +73,7 @@ impl Places {
     /// comes first there, and pod IPs are used only if they are verified or the user trusts them.
     pub(crate) async fn choose_route(
         &mut self,
-        api: &impl Api,
+        api: &dyn DynApi,
         desired: &Desired<Value>,
         pods: &[Pod],
         (component, port): (&str, u16),

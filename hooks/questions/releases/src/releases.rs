@@ -2,19 +2,23 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use futures::future::BoxFuture;
 use futures::{StreamExt, stream};
-use http::{HeaderValue, Request, header};
+use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::batch::v1::Job;
+use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use midships_client_kubernetes::degradation;
+use midships_client_kubernetes::place::APPLIED;
+use midships_client_kubernetes::resources::AS_METADATA;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::api::{Api, Objects, Place, Result, labelled, list, path};
+use crate::api::{Api, DynApi, Place, Result, labelled, resources};
 use crate::backup_jobs::BackupAction;
 pub use crate::details::Ready;
-use crate::details::{CLUSTER, JobState, OF_HOOKS, PLAN, STANDING, TRANSFER, state_of};
+use crate::details::{CLUSTER, JobState, OF_HOOKS, PLAN, TRANSFER, state_of};
 use crate::families::is_operation_chart;
 use crate::operations::{self, Operations};
 pub use crate::partial::Unknown;
@@ -23,8 +27,6 @@ use crate::scheduled::is_scheduled_job;
 
 /// Asks for the columns that `kubectl get` prints: some hundred bytes for an object of many thousand.
 const AS_TABLE: &str = "application/json;as=Table;v=v1;g=meta.k8s.io";
-/// Asks for the metadata of objects alone.
-const AS_METADATA: &str = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
 
 /// How many journals are read at a time.
 const CONCURRENT_JOURNALS: usize = 8;
@@ -130,82 +132,89 @@ type Key = (String, String);
 /// # Errors
 /// When the objects that tell of releases cannot be listed.
 pub async fn releases(api: &impl Api, namespace: Option<&str>) -> Result<Releases> {
-    let workloads = |kind| listed(&path("/apis/apps/v1", namespace, kind), CLUSTER, AS_TABLE);
-    let maps = path("/api/v1", namespace, "configmaps");
-    let maps = listed(&maps, OF_HOOKS, AS_METADATA)?;
-    let (sets, deployments) = (workloads("statefulsets")?, workloads("deployments")?);
-    let jobs = list(&path("/apis/batch/v1", namespace, "jobs"), OF_HOOKS)?;
-    let (maps, sets, deployments, jobs) = futures::join!(
-        api.ask::<Objects<Bare>>("ConfigMaps", maps),
-        api.ask::<Table>("StatefulSets", sets),
-        api.ask::<Table>("Deployments", deployments),
-        api.ask::<Objects<Job>>("Jobs", jobs),
-    );
-    let maps = maps?.items.unwrap_or_default();
-    let mut unknown = Vec::new();
-    let tables = [
-        known("StatefulSets", sets, &mut unknown),
-        known("Deployments", deployments, &mut unknown),
-    ];
-    let pods = tables
-        .iter()
-        .all(Option::is_some)
-        .then(|| counted(tables.into_iter().flatten()));
-    let jobs = known("Jobs", jobs, &mut unknown).map(|jobs| worst(&jobs.items.unwrap_or_default()));
-    let degraded: BTreeSet<_> = maps
-        .iter()
-        .map(|map| &map.metadata)
-        .filter(|map| {
-            map.annotations
-                .as_ref()
-                .is_some_and(|all| all.contains_key(degradation::ANNOTATION))
-        })
-        .filter_map(|map| {
-            map.namespace
-                .clone()
-                .zip(labelled(map, CLUSTER).map(str::to_owned))
-        })
-        .collect();
-    let releases = maps.iter().filter_map(|map| {
-        let name = map.metadata.name.as_deref()?;
-        STANDING
+    list(api, namespace).await
+}
+
+fn list<'a>(api: &'a dyn DynApi, namespace: Option<&'a str>) -> BoxFuture<'a, Result<Releases>> {
+    Box::pin(async move {
+        let (maps, sets, deployments, jobs) = futures::join!(
+            hook_maps(api, namespace),
+            resources::<StatefulSet>(api, namespace)
+                .about("StatefulSets")
+                .list_as::<Table>(CLUSTER, AS_TABLE),
+            resources::<Deployment>(api, namespace)
+                .about("Deployments")
+                .list_as::<Table>(CLUSTER, AS_TABLE),
+            resources::<Job>(api, namespace)
+                .about("Jobs")
+                .list(OF_HOOKS),
+        );
+        let maps = maps?;
+        let mut unknown = Vec::new();
+        let tables = [
+            known("StatefulSets", sets, &mut unknown),
+            known("Deployments", deployments, &mut unknown),
+        ];
+        let pods = tables
             .iter()
-            .any(|end| name.ends_with(end))
-            .then_some(())?;
-        let label = |label: &str| labelled(&map.metadata, label).map(str::to_owned);
-        let (namespace, full_name) = (map.metadata.namespace.clone()?, label(CLUSTER)?);
-        let key = (namespace.clone(), full_name.clone());
-        let pods = pods
-            .as_ref()
-            .map(|pods| pods.get(&key).copied().unwrap_or_default());
-        let job = jobs.as_ref().and_then(|jobs| jobs.get(&key).copied());
-        let chart = label("app.kubernetes.io/name")?;
-        // One that has lost its workloads has no pod that could be missing.
-        let is_gone = !is_operation_chart(&chart) && pods == Some(Ready::default());
-        Some(Release {
-            namespace,
-            full_name,
-            name: label("app.kubernetes.io/instance")?,
-            health: match health(pods, jobs.is_some(), job) {
-                Health::Serving if is_gone || degraded.contains(&key) => Health::Degraded,
-                health => health,
-            },
-            chart,
-            pods,
-        })
-    });
-    let releases: Vec<_> = releases
-        .map(|release| with_operation_state(api, release))
-        .collect();
-    let releases = stream::iter(releases)
-        .buffered(CONCURRENT_JOURNALS)
-        .collect()
-        .await;
-    Ok(Releases { releases, unknown })
+            .all(Option::is_some)
+            .then(|| counted(tables.into_iter().flatten()));
+        let jobs = known("Jobs", jobs, &mut unknown).map(|jobs| worst(&jobs));
+        let degraded: BTreeSet<_> = maps
+            .iter()
+            .map(|map| &map.metadata)
+            .filter(|map| {
+                map.annotations
+                    .as_ref()
+                    .is_some_and(|all| all.contains_key(degradation::ANNOTATION))
+            })
+            .filter_map(|map| {
+                map.namespace
+                    .clone()
+                    .zip(labelled(map, CLUSTER).map(str::to_owned))
+            })
+            .collect();
+        let releases = maps.iter().filter_map(|map| {
+            let name = map.metadata.name.as_deref()?;
+            APPLIED
+                .iter()
+                .any(|end| name.ends_with(end))
+                .then_some(())?;
+            let label = |label: &str| labelled(&map.metadata, label).map(str::to_owned);
+            let (namespace, full_name) = (map.metadata.namespace.clone()?, label(CLUSTER)?);
+            let key = (namespace.clone(), full_name.clone());
+            let pods = pods
+                .as_ref()
+                .map(|pods| pods.get(&key).copied().unwrap_or_default());
+            let job = jobs.as_ref().and_then(|jobs| jobs.get(&key).copied());
+            let chart = label("app.kubernetes.io/name")?;
+            // One that has lost its workloads has no pod that could be missing.
+            let is_gone = !is_operation_chart(&chart) && pods == Some(Ready::default());
+            Some(Release {
+                namespace,
+                full_name,
+                name: label("app.kubernetes.io/instance")?,
+                health: match health(pods, jobs.is_some(), job) {
+                    Health::Serving if is_gone || degraded.contains(&key) => Health::Degraded,
+                    health => health,
+                },
+                chart,
+                pods,
+            })
+        });
+        let releases: Vec<_> = releases
+            .map(|release| with_operation_state(api, release))
+            .collect();
+        let releases = stream::iter(releases)
+            .buffered(CONCURRENT_JOURNALS)
+            .collect()
+            .await;
+        Ok(Releases { releases, unknown })
+    })
 }
 
 /// An operation chart serves nothing, and its Job is deleted on success. Its journal has the result.
-async fn with_operation_state(api: &impl Api, mut release: Release) -> Release {
+async fn with_operation_state(api: &dyn DynApi, mut release: Release) -> Release {
     if !is_operation_chart(&release.chart) {
         return release;
     }
@@ -215,7 +224,7 @@ async fn with_operation_state(api: &impl Api, mut release: Release) -> Release {
             namespace: release.namespace.clone(),
             full_name: release.full_name.clone(),
         };
-        let journal = Box::pin(operations::of_release(api, &place)).await;
+        let journal = operations::read(api, &place).await;
         release.health = journal.as_ref().map_or(Health::Unknown, operation_state);
     }
     release
@@ -238,22 +247,21 @@ fn operation_state(journal: &Operations) -> Health {
 /// # Errors
 /// When the objects that tell of releases cannot be listed.
 pub async fn full_names(api: &impl Api, namespace: &str) -> Result<BTreeSet<String>> {
-    let maps = path("/api/v1", Some(namespace), "configmaps");
-    let request = listed(&maps, OF_HOOKS, AS_METADATA)?;
-    let maps: Objects<Bare> = api.ask("ConfigMaps", request).await?;
-    let maps = maps.items.unwrap_or_default().into_iter();
+    let maps = hook_maps(api, Some(namespace)).await?.into_iter();
     Ok(maps
         .filter_map(|map| labelled(&map.metadata, CLUSTER).map(str::to_owned))
         .collect())
 }
 
-/// A request for a list of objects in a form.
-fn listed(objects: &str, labels: &str, form: &'static str) -> Result<Request<Vec<u8>>> {
-    let mut request = list(objects, labels)?;
-    request
-        .headers_mut()
-        .insert(header::ACCEPT, HeaderValue::from_static(form));
-    Ok(request)
+/// The metadata of the hook's `ConfigMap`s.
+async fn hook_maps(api: &dyn DynApi, namespace: Option<&str>) -> Result<Vec<Bare>> {
+    #[derive(Deserialize)]
+    struct List {
+        items: Option<Vec<Bare>>,
+    }
+    let maps = resources::<ConfigMap>(api, namespace).about("ConfigMaps");
+    let list: List = maps.list_as(OF_HOOKS, AS_METADATA).await?;
+    Ok(list.items.unwrap_or_default())
 }
 
 /// The pods of each release, from the column `READY` with cells such as `2/3`.

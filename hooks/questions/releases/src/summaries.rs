@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use futures::future::LocalBoxFuture;
 use futures::{StreamExt, stream};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::api::{Api, Place};
-use crate::details::is_stopped;
-use crate::doctor::{Depth, Diagnosis, Severity, examine_to};
+use crate::api::{Api, DynApi, Place};
+use crate::doctor::{Depth, Diagnosis, Severity, diagnose};
 use crate::families;
 use crate::releases::{Health, Ready, Release, Releases, Unknown};
 
@@ -144,38 +144,48 @@ impl Summary {
 
 /// Completes a list of releases. The future is not `Send`.
 pub async fn summarize(api: &impl Api, listed: Releases, check: Check) -> Summaries {
-    let is_checked =
-        check == Check::Always || (check == Check::IfFast && listed.releases.len() <= SHORT_LIST);
-    let summaries = listed.releases.into_iter().map(async |release| {
-        let place = Place {
-            namespace: release.namespace.clone(),
-            full_name: release.full_name.clone(),
-        };
-        let has_no_pods =
-            release.health == Health::Degraded && release.pods.is_some_and(|pods| pods.wanted == 0);
-        if has_no_pods && is_stopped(api, &place).await.is_ok_and(|it| it) {
-            return Summary {
-                health: State::Stopped,
-                cause: None,
-                ..Summary::of(release, None)
+    complete(api, listed, check).await
+}
+
+fn complete(api: &dyn DynApi, listed: Releases, check: Check) -> LocalBoxFuture<'_, Summaries> {
+    Box::pin(async move {
+        let is_checked = check == Check::Always
+            || (check == Check::IfFast && listed.releases.len() <= SHORT_LIST);
+        let summaries = listed.releases.into_iter().map(async |release| {
+            let place = Place {
+                namespace: release.namespace.clone(),
+                full_name: release.full_name.clone(),
             };
+            let has_no_pods = release.health == Health::Degraded
+                && release.pods.is_some_and(|pods| pods.wanted == 0);
+            if has_no_pods
+                && place
+                    .applied(api)
+                    .await
+                    .is_ok_and(|it| it.rendering.is_stopped())
+            {
+                return Summary {
+                    health: State::Stopped,
+                    cause: None,
+                    ..Summary::of(release, None)
+                };
+            }
+            let mut diagnosis = None;
+            if is_checked && families::of_chart(&release.chart).is_some() {
+                let limit = if check == Check::IfFast {
+                    BUDGET
+                } else {
+                    Duration::from_mins(1)
+                };
+                let examined =
+                    tokio::time::timeout(limit, diagnose(api, &place, Depth::Servers)).await;
+                diagnosis = examined.ok().and_then(Result::ok);
+            }
+            Summary::of(release, diagnosis.as_ref())
+        });
+        Summaries {
+            releases: stream::iter(summaries).buffered(SHORT_LIST).collect().await,
+            unknown: listed.unknown,
         }
-        let mut diagnosis = None;
-        if is_checked && families::of_chart(&release.chart).is_some() {
-            let limit = if check == Check::IfFast {
-                BUDGET
-            } else {
-                Duration::from_mins(1)
-            };
-            let examined =
-                tokio::time::timeout(limit, Box::pin(examine_to(api, &place, Depth::Servers)))
-                    .await;
-            diagnosis = examined.ok().and_then(Result::ok);
-        }
-        Summary::of(release, diagnosis.as_ref())
-    });
-    Summaries {
-        releases: stream::iter(summaries).buffered(SHORT_LIST).collect().await,
-        unknown: listed.unknown,
-    }
+    })
 }

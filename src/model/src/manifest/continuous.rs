@@ -1,40 +1,42 @@
 //! The manifest fields of point-in-time recovery.
 
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// Fields of `backup` in the Redis charts.
-#[derive(Default, JsonSchema, Serialize)]
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct ContinuousBackup {
+#[non_exhaustive]
+pub struct ContinuousBackup {
     /// Records every write in the backup destination, so that you can restore the data of any moment.
     #[schemars(title = "Point-in-time recovery")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "时间点恢复", "x-help-zh" = "将每次写入记录到备份存储中，以便恢复任意时刻的数据。"))]
-    continuous: Continuous,
+    pub continuous: Continuous,
 }
 
-#[derive(JsonSchema, Serialize)]
+/// Fields of `backup.continuous`.
+#[derive(Clone, Debug, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Continuous {
+#[non_exhaustive]
+pub struct Continuous {
     /// Run a recorder that stores the replication stream (version 7.0 or later). No server restarts.
     #[schemars(title = "Enable continuous backup")]
     #[schemars(extend("x-title-zh" = "启用持续备份", "x-help-zh" = "运行记录器以保存复制流（7.0 或更高版本）。服务器不会重启。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    enabled: bool,
+    pub enabled: bool,
     /// How far back you can restore.
     #[schemars(title = "Recovery window", range(min = 1, max = 840))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-unit" = "h", "x-title-zh" = "恢复窗口", "x-help-zh" = "最多可恢复到多久以前。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    keep_hours: u32,
+    pub keep_hours: u32,
     /// The longest time between full snapshots. A shorter one takes more storage, and makes a restore faster.
     #[schemars(title = "Base interval", range(min = 1, max = 168))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-unit" = "h", "x-title-zh" = "基础快照间隔", "x-help-zh" = "两次完整快照之间的最长时间。间隔越短，占用存储越多，恢复越快。", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    base_interval_hours: u32,
+    pub base_interval_hours: u32,
     /// Local disk space for writes that wait for the destination. When it is full, the recording has a gap.
     #[schemars(title = "Buffer size", range(min = 16, max = 8192))]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-unit" = "MB", "x-title-zh" = "缓冲区大小", "x-help-zh" = "用于暂存待上传写入的本地磁盘空间。写满后记录将出现缺口。", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    buffer_megabytes: u32,
+    pub buffer_megabytes: u32,
 }
 
-/// The recorder has the same defaults, because `manifest.json` omits them.
 impl Default for Continuous {
     fn default() -> Self {
         Self {

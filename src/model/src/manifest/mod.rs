@@ -1,7 +1,7 @@
-//! Fields that every chart has and only its templates read: name overrides, security contexts, sidecars and the like.
+//! Fields that `desired.json` omits: name overrides, security contexts, sidecars, and newer features.
 //!
-//! They are added to each chart's description and marked `x-manifest`. The values structs and `desired.json` omit them, so they change
-//! neither plan fingerprints nor the input of an older hook image.
+//! They are added to each chart's description and marked `x-manifest`, and change neither plan fingerprints nor the input of an older
+//! hook image. Charts store them in `manifest.json`. The hook reads those in [`values`]; only templates read the others.
 
 mod access;
 mod alerts;
@@ -15,6 +15,7 @@ mod moving;
 mod operating;
 mod servers;
 mod services;
+pub mod values;
 
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;

@@ -1,35 +1,37 @@
 //! The manifest fields of everyday operations: stop and start, pending restarts and in-place resize.
 
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// Top-level fields of the charts that have servers.
-#[derive(Default, JsonSchema, Serialize)]
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Stop {
+#[non_exhaustive]
+pub struct Stop {
     /// Stop all pods, and keep the Services, Secrets and PVCs. Backups, self-healing and alerts pause. Set to false to start again.
     #[schemars(title = "Stopped")]
     #[schemars(extend("x-title-zh" = "停止", "x-help-zh" = "停止所有 Pod，保留 Service、Secret 和 PVC。备份、自愈和告警随之暂停。设为 false 即可重新启动。", "x-level" = "advanced", "x-mutability" = "stop_or_start", "x-since" = "0.3.0"))]
-    stopped: bool,
+    pub stopped: bool,
     /// Allow a stop that loses the data, because it is only in memory or on an `EmptyDir`.
     #[schemars(title = "Allow data loss on stop")]
     #[schemars(extend("x-visible-if" = ".stopped == true", "x-title-zh" = "允许停止时丢失数据", "x-help-zh" = "数据仅存于内存或 EmptyDir 时仍允许停止，这些数据将丢失。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    allow_data_loss_on_stop: bool,
+    pub allow_data_loss_on_stop: bool,
 }
 
 /// Fields of `selfHealing`.
-#[derive(Default, JsonSchema, Serialize)]
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct HealingRestarts {
+#[non_exhaustive]
+pub struct HealingRestarts {
     /// Also perform the rolling restarts that `kubectl rollout restart` or Reloader request, unless they would lose data.
     #[schemars(title = "Perform pending restarts")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "执行待处理的重启", "x-help-zh" = "同时执行 kubectl rollout restart 或 Reloader 请求的滚动重启，会丢失数据的除外。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.3.0"))]
-    restarts: bool,
+    pub restarts: bool,
     /// Also give new volumes to the pods of a node that is deleted or tainted out-of-service, if other pods hold their data. This adds a
     /// `ClusterRole` that reads Nodes and PVs.
     #[schemars(title = "Rebuild after node loss")]
     #[schemars(extend("x-visible-if" = ".enabled == true", "x-title-zh" = "节点丢失后重建", "x-help-zh" = "节点被删除或带有 out-of-service 污点后，如果其他 Pod 持有数据，则为该节点上的 Pod 更换存储卷。此项会添加一个用于读取 Node 和 PV 的 ClusterRole。", "x-level" = "advanced", "x-mutability" = "online", "x-since" = "0.4.0"))]
-    rebuild_after_node_loss: bool,
+    pub rebuild_after_node_loss: bool,
 }
 
 /// Fields of `server` in the Redis charts.

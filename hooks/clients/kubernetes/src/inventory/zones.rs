@@ -10,8 +10,6 @@ use crate::error::Error;
 /// The zone of each pod that has an IP address, by pod name; `None` if its node has no zone label.
 pub type PodZones = BTreeMap<String, Option<String>>;
 
-impl super::Namespaced for EndpointSlice {}
-
 impl Client {
     /// Lists the zones of a release's pods.
     ///
@@ -19,7 +17,7 @@ impl Client {
     /// When the request fails.
     pub async fn zones(&self, cluster: &str) -> Result<PodZones, Error> {
         let slices = self
-            .list_as::<EndpointSlice, EndpointSlice>(cluster)
+            .of_cluster::<EndpointSlice, EndpointSlice>("endpointslices", cluster)
             .await?;
         let mut zones = PodZones::new();
         for endpoint in slices.into_iter().flat_map(|slice| slice.endpoints) {

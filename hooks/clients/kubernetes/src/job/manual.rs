@@ -3,9 +3,9 @@
 use k8s_openapi::api::batch::v1::{CronJob, Job, JobSpec};
 use k8s_openapi::api::core::v1::{Pod, PodSpec, PodStatus};
 use kube::Resource;
-use kube::api::{Api, ListParams, LogParams};
+use kube::api::{ListParams, LogParams};
 
-use crate::client::{Client, writing};
+use crate::client::Client;
 use crate::error::Result;
 
 /// The state of a Job's newest pod.
@@ -72,17 +72,8 @@ impl Client {
         parent: &str,
         argument: &str,
     ) -> Result<Option<String>> {
-        let api: Api<Pod> = Api::namespaced(self.api.clone(), &self.namespace);
-        let selector = ListParams::default()
-            .labels(&format!("job-name={parent}"))
-            .fields("status.phase!=Failed");
-        let pods = self
-            .bounded("Pods".to_owned(), api.list(&selector))
-            .await?
-            .items
-            .into_iter();
-        let newest = pods.max_by_key(|pod| pod.metadata.creation_timestamp.clone());
-        let parent = newest.and_then(|pod| pod.spec).unwrap_or_default();
+        let pods = self.pods_of_job(parent, "status.phase!=Failed").await?;
+        let parent = newest(pods).and_then(|pod| pod.spec).unwrap_or_default();
         let job = self
             .start_edited(cron_job, true, |job| {
                 place_beside(without_retries(job), parent, argument);
@@ -97,11 +88,7 @@ impl Client {
         counts: bool,
         edit: impl FnOnce(&mut JobSpec),
     ) -> Result<Option<Job>> {
-        let api: Api<CronJob> = Api::namespaced(self.api.clone(), &self.namespace);
-        let Some(found) = self
-            .bounded(format!("CronJob {cron_job}"), api.get_opt(cron_job))
-            .await?
-        else {
+        let Some(found) = self.get::<CronJob>(cron_job).await? else {
             return Ok(None);
         };
         let owner = if counts {
@@ -125,10 +112,13 @@ impl Client {
             spec: Some(spec),
             status: None,
         };
-        let api: Api<Job> = Api::namespaced(self.api.clone(), &self.namespace);
-        self.bounded("Jobs".to_owned(), api.create(&writing(), &job))
-            .await
-            .map(Some)
+        self.resources().about("Jobs").create(&job).await.map(Some)
+    }
+
+    async fn pods_of_job(&self, job: &str, fields: &str) -> Result<Vec<Pod>> {
+        let mut selector = ListParams::default().labels(&format!("job-name={job}"));
+        selector.field_selector = (!fields.is_empty()).then(|| fields.to_owned());
+        self.resources().about("Pods").select(selector, Some).await
     }
 
     /// The state of a Job that [`Client::start_job`] created.
@@ -137,15 +127,7 @@ impl Client {
     /// When a request fails.
     pub async fn job_run(&self, job: &str) -> Result<Run> {
         let is_unfinished = self.job_unfinished(job).await?;
-        let api: Api<Pod> = Api::namespaced(self.api.clone(), &self.namespace);
-        let selector = ListParams::default().labels(&format!("job-name={job}"));
-        let pod = self
-            .bounded("Pods".to_owned(), api.list(&selector))
-            .await?
-            .items
-            .into_iter()
-            .max_by_key(|pod| pod.metadata.creation_timestamp.clone())
-            .unwrap_or_default();
+        let pod = newest(self.pods_of_job(job, "").await?).unwrap_or_default();
         let (name, status) = (
             pod.metadata.name.unwrap_or_default(),
             pod.status.unwrap_or_default(),
@@ -163,9 +145,7 @@ impl Client {
                 container: Some(CONTAINER.to_owned()),
                 ..LogParams::default()
             };
-            let log = self
-                .bounded(format!("Pod {name}"), api.logs(&name, &options))
-                .await?;
+            let log = self.resources::<Pod>().log(&name, &options).await?;
             return Ok(Run::Started {
                 log,
                 exit_code: state.terminated.map(|end| end.exit_code),
@@ -189,15 +169,21 @@ impl Client {
     /// # Errors
     /// When a request fails.
     pub async fn job_out_of_memory(&self, job: &str) -> Result<Option<String>> {
-        let api: Api<Pod> = Api::namespaced(self.api.clone(), &self.namespace);
-        let selector = ListParams::default().labels(&format!("job-name={job}"));
-        let pods = self.bounded("Pods".to_owned(), api.list(&selector)).await?;
-        Ok(pods.items.iter().find_map(out_of_memory))
+        Ok(self
+            .pods_of_job(job, "")
+            .await?
+            .iter()
+            .find_map(out_of_memory))
     }
 }
 
 const CONTAINER: &str = "hook";
 const COPY_CONTAINER: &str = "copy";
+
+fn newest(pods: Vec<Pod>) -> Option<Pod> {
+    pods.into_iter()
+        .max_by_key(|pod| pod.metadata.creation_timestamp.clone())
+}
 
 fn out_of_memory(pod: &Pod) -> Option<String> {
     let mut statuses = pod.status.as_ref()?.container_statuses.iter().flatten();

@@ -6,16 +6,17 @@ use std::io;
 use futures::future::join_all;
 use futures::{StreamExt, stream};
 use midships_answers::Told;
-use midships_client_kubernetes::Store;
 use midships_client_kubernetes::logs::ContainerLog;
+use midships_client_kubernetes::resources::ListParams;
+use midships_client_kubernetes::{Resources, Store};
 use midships_engine::journal;
-use midships_questions_releases::api::{list, path};
+use midships_questions_releases::api::path;
 use midships_questions_releases::details::{CLUSTER, pods_of};
 use midships_questions_releases::doctor::examine;
 use midships_questions_releases::logs::Redactor;
 use midships_questions_releases::logs::saved::SavedLogs;
 use midships_questions_releases::releases::full_names;
-use midships_questions_releases::{Api, Place, Refusal};
+use midships_questions_releases::{Place, Refusal};
 use serde_json::Value;
 
 use super::archive::Archive;
@@ -63,10 +64,10 @@ async fn items(
     (group, kind): (&str, &str),
     labels: &str,
 ) -> Result<Vec<Value>, Refusal> {
-    let request = list(&path(group, Some(&place.namespace), kind), labels)?;
-    let mut list: Value = api.ask(kind, request).await?;
-    let items = list.get_mut("items").and_then(Value::as_array_mut);
-    Ok(items.map(std::mem::take).unwrap_or_default())
+    let objects = Resources::at(api, &path(group, Some(&place.namespace), kind), kind);
+    objects
+        .select(ListParams::default().labels(labels), Some)
+        .await
 }
 
 async fn objects(archive: &mut Archive, api: &Person, place: &Place) -> io::Result<()> {
@@ -144,7 +145,7 @@ fn belongs(object: &str, full_name: &str, releases: &BTreeSet<String>) -> bool {
 async fn journals(archive: &mut Archive, api: &Person, place: &Place) -> io::Result<()> {
     for section in ["", GUARD_JOURNAL, RESTORE_JOURNAL] {
         let name = format!("journal.{section}txt");
-        let mut store = Store::new(api.0.clone(), &place.full_name).section(section);
+        let mut store = Store::new(api.client.clone(), &place.full_name).section(section);
         let read = store.read_journal().await;
         let Some(stored) = archive.known(&name, read.map_err(|fault| unread("journal", &fault)))
         else {
@@ -162,7 +163,7 @@ async fn container_logs(archive: &mut Archive, api: &Person, place: &Place) -> i
     let logs = pods.iter().flatten().flat_map(ContainerLog::of);
     let mut texts = stream::iter(logs)
         .map(async |log| {
-            let text = api.0.log(&log, LOG_LINES, MAX_BYTES, TIMEOUT).await;
+            let text = api.client.log(&log, LOG_LINES, MAX_BYTES, TIMEOUT).await;
             (log, text)
         })
         .buffer_unordered(CONCURRENCY);

@@ -31,7 +31,14 @@ pub const FAMILY: Registration = Registration {
             Ok(Box::new(Wanted::Rocketmq {
                 file: Box::new(file.typed()?),
                 revision: file.revision,
-                extra_name_servers: file.rendering.list("nameServers.extraAddresses"),
+                extra_name_servers: file
+                    .rendering
+                    .values
+                    .name_servers
+                    .extra_addresses
+                    .iter()
+                    .map(|address| address.0.clone())
+                    .collect(),
             }))
         }),
         Chart::operation::<rocketmq_topic_transfer::Values>(|file| {

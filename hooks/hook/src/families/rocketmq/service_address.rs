@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use k8s_openapi::api::core::v1::Service;
 use midships_client_kubernetes::Client;
 use serde_json::Value;
 
@@ -43,14 +44,9 @@ impl ServiceAddress {
 
     async fn write(&self) -> Result<(), Box<dyn Error>> {
         let client = Client::connect(None).await?;
-        let path = format!(
-            "/api/v1/namespaces/{}/services/{}",
-            client.namespace(),
-            self.service
-        );
         for _ in 0..POLLS {
-            let request = http::Request::get(&path).body(Vec::new())?;
-            let service: Value = client.request(&self.service, request).await?;
+            let services = client.resources::<Service>().about(&self.service);
+            let service = services.cast::<Value>().get(&self.service).await?;
             if let Some(address) = address(&service) {
                 log::say(&format!("the broker advertises {address}"));
                 return Ok(std::fs::write(&self.file, address)?);

@@ -3,6 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::sync::LazyLock;
 
+use midships_actions::checks::{RESTARTS, doomed_volume, open_plan, upgrade_in_progress};
 use midships_engine::report::Outcome;
 use midships_engine::runner;
 use midships_engine::step::{Problem, Step};
@@ -10,9 +11,6 @@ use midships_engine::world::{Interrupted, LeaseRecord};
 use midships_operations_members::{Kind, MemberOperation, Request};
 use midships_operations_rocketmq::restore_masters::RestoreMasters;
 use midships_operations_rocketmq::{Desired, Phase as Hook};
-use midships_questions_releases::actions::{
-    RESTARTS, doomed_volume, open_plan, upgrade_in_progress,
-};
 use serde_json::{Value, json};
 
 use super::release::{Ask, Ending, Other, Release};

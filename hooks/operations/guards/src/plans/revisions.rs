@@ -1,10 +1,10 @@
 //! Labels pods as up to date when only a new chart version has changed their template. They get it at their next restart.
 
 use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec};
+use midships_model::input::Legacy;
 use serde_json::Value;
 
 use crate::objects::{DIGEST, Object, REVISION, is_ready};
-use crate::rendering::Legacy;
 use crate::rollout::Rollout;
 use crate::snapshot::Snapshot;
 use crate::steps::{Kind, Target};

@@ -9,19 +9,16 @@ use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Secret};
 use kube::ResourceExt;
 use midships_client_kubernetes::nodes::{self, Stranded};
+use midships_client_kubernetes::place::input_of;
 use midships_client_kubernetes::{Client, diagnosis};
 use midships_engine::journal::hash;
 use midships_model::desired::Desired;
-use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::finding::Diagnosis;
 use crate::access::{TLS_SECRET, text};
-use crate::api::{Api, Objects, Place, Refusal, Result, get, labelled, list, path};
-use crate::details::{
-    CLUSTER, component_of, desired_of, has_condition, maps_of, objects, pods_of,
-    running_containers, says_stopped, standing,
-};
+use crate::api::{DynApi, Place, Result, labelled, resources};
+use crate::details::{component_of, has_condition, running_containers};
 
 /// The annotation in which the scheduler names the node for a new volume.
 const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
@@ -86,64 +83,40 @@ pub(super) struct Observation {
 
 impl Observation {
     /// Reads a release, and notes in `found` what the caller may not read.
-    pub async fn read(api: &impl Api, place: &Place, found: &mut Diagnosis) -> Result<Self> {
-        let (namespace, labels) = (&place.namespace, format!("{CLUSTER}={}", place.full_name));
-        let (apps, batch) = ("/apis/apps/v1", "/apis/batch/v1");
+    pub async fn read(api: &dyn DynApi, place: &Place, found: &mut Diagnosis) -> Result<Self> {
         let map = async |suffix| {
-            one::<ConfigMap>(
-                api,
-                namespace,
-                "configmaps",
-                &format!("{}-{suffix}", place.full_name),
-            )
-            .await
+            let name = format!("{}-{suffix}", place.full_name);
+            place
+                .resources::<ConfigMap>(api)
+                .about(&name)
+                .find(&name)
+                .await
         };
-        let (maps, pods, sets, claims, deployments, jobs, cron_jobs, journal, lease) =
-            Box::pin(async {
-                futures::join!(
-                    maps_of(api, place),
-                    pods_of(api, place),
-                    objects(api, (apps, "statefulsets"), namespace, &labels),
-                    objects(
-                        api,
-                        ("/api/v1", "persistentvolumeclaims"),
-                        namespace,
-                        &labels
-                    ),
-                    objects(api, (apps, "deployments"), namespace, &labels),
-                    objects(api, (batch, "jobs"), namespace, &labels),
-                    objects(api, (batch, "cronjobs"), namespace, &labels),
-                    map("journal"),
-                    map("operations"),
-                )
-            })
-            .await;
+        let (maps, pods, sets, claims, deployments, jobs, cron_jobs, journal, lease) = futures::join!(
+            place.hook_objects::<ConfigMap>(api),
+            place.objects::<Pod>(api),
+            place.objects(api),
+            place.objects(api),
+            place.objects(api),
+            place.objects(api),
+            place.objects(api),
+            map("journal"),
+            map("operations"),
+        );
         let (mut maps, mut pods) = (maps?, pods?);
         pods.retain(|pod| component_of(&pod.metadata).as_deref() != Some("hook"));
-        let applied = standing(&maps, place)?;
-        let key = |key| {
-            applied
-                .data
-                .as_ref()
-                .and_then(|data| data.get(key))
-                .map_or("", String::as_str)
-        };
-        let (desired, digest, revision) = (
-            desired_of(applied)?,
-            hash(key("desired.json")),
-            key("revision").trim().parse().ok(),
-        );
-        let is_stopped = says_stopped(applied);
+        let applied = input_of(place.applied_map(&maps)?)?;
+        let desired = applied.desired;
         maps.extend(
             [journal, lease]
                 .into_iter()
                 .filter_map(|map| found.known("journal", map).flatten()),
         );
-        let client = api.client(namespace);
+        let client = api.client(&place.namespace);
         let tls = async {
             match text(&desired.values, TLS_SECRET) {
                 "" => Ok(None),
-                name => one(api, namespace, "secrets", name).await,
+                name => place.resources(api).about(name).find(name).await,
             }
         };
         let (helm, tls) =
@@ -152,9 +125,9 @@ impl Observation {
             now: Timestamp::now(),
             context: api.context().map(str::to_owned),
             desired,
-            digest,
-            is_stopped,
-            revision,
+            digest: hash(&applied.text),
+            is_stopped: applied.rendering.is_stopped(),
+            revision: applied.revision,
             maps,
             pods,
             sets: found.known("StatefulSets", sets),
@@ -189,7 +162,7 @@ impl Observation {
             && i32::try_from(self.pods.len()).is_ok_and(|count| count >= wanted.sum())
     }
 
-    async fn read_reasons(&mut self, api: &impl Api, client: &Client) {
+    async fn read_reasons(&mut self, api: &dyn DynApi, client: &Client) {
         let running = self.pods.iter().filter(|pod| {
             !has_condition(pod, "ContainersReady") && !running_containers(pod).is_empty()
         });
@@ -199,14 +172,11 @@ impl Observation {
                 .map(async |pod| (pod.name_any(), unready(client, pod).await)),
         );
         // Most callers may not list nodes. A pod's conditions show a dead node too.
-        let nodes = async {
-            api.ask::<Objects<Node>>("nodes", list("/api/v1/nodes", "")?)
-                .await
-        };
+        let nodes = resources::<Node>(api, None).list("");
         let (blockers, unready, nodes) =
             futures::join!(client.diagnose(&self.desired.full_name), unready, nodes);
         (self.blockers, self.unready) = (blockers, unready.into_iter().collect());
-        self.nodes = nodes.ok().and_then(|nodes| nodes.items).unwrap_or_default();
+        self.nodes = nodes.unwrap_or_default();
     }
 
     /// The stranded pods according to the scheduler, for a caller who may not read PVs or Nodes.
@@ -303,21 +273,6 @@ impl Observation {
 pub(super) fn set_of(pod: &Pod) -> &str {
     let name = pod.metadata.name.as_deref().unwrap_or_default();
     name.rsplit_once('-').map_or(name, |(set, _)| set)
-}
-
-async fn one<T: DeserializeOwned + Send>(
-    api: &impl Api,
-    namespace: &str,
-    kind: &str,
-    name: &str,
-) -> Result<Option<T>> {
-    match api
-        .ask(name, get(&path("/api/v1", Some(namespace), kind), name)?)
-        .await
-    {
-        Err(Refusal { status: 404, .. }) => Ok(None),
-        answer => answer.map(Some),
-    }
 }
 
 async fn helm(client: Option<&Client>, release: &str) -> Result<Helm> {

@@ -3,14 +3,14 @@
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::PodSpec;
 use kube::ResourceExt;
+use midships_actions::ACTION_JOURNAL;
 use midships_client_kubernetes::{self as kubernetes, degradation};
 
 use super::catalog::Kind;
 use super::finding::{Diagnosis, Remedy};
 use super::observation::Observation;
-use crate::actions::ACTION_JOURNAL;
 use crate::backup_jobs::BackupAction;
-use crate::details::{JobState, PLAN, has_current_hook, state_of};
+use crate::details::{JobState, PLAN, state_of};
 use crate::families;
 use crate::operations::{self, Operations};
 use crate::releases::{Health, job_health};
@@ -83,7 +83,7 @@ pub(super) fn examine(seen: &Observation, found: &mut Diagnosis) -> bool {
 
 /// Whether a post-upgrade Job has succeeded with the applied values. Hooks before 0.3.0 do not record that.
 fn is_reconciled(seen: &Observation) -> Option<bool> {
-    if families::of_chart(&seen.desired.chart).is_none() || !has_current_hook(&seen.desired) {
+    if families::of_chart(&seen.desired.chart).is_none() || !seen.desired.has_hook_since(3) {
         return None;
     }
     match seen.lease(degradation::RECONCILED) {

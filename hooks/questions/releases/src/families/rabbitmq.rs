@@ -9,7 +9,7 @@ use midships_questions_rabbitmq::queues::Filter;
 use midships_questions_rabbitmq::{Endpoint, Queues, Scope, Status};
 use serde_json::Value;
 
-use crate::access::{Access, text};
+use crate::access::Access;
 use crate::api::{Refusal, Result};
 use crate::family::{Family, Listing, Report};
 
@@ -32,7 +32,7 @@ pub(super) const FAMILY: Family = Family {
         summary: "List RabbitMQ queues and streams with their depth, consumers and replicas.",
         query: |access| Box::pin(queues(access)),
     }],
-    restart_refusal,
+    restart_refusal: midships_actions::restart::refusal,
 };
 
 fn secret(desired: &Desired<Value>) -> String {
@@ -100,11 +100,4 @@ async fn queues(access: &Access) -> Result<Report> {
         ..Filter::default()
     };
     Report::of(&Queues::ask(&client, &scope, &filter).await)
-}
-
-fn restart_refusal(_chart: &str, values: &Value) -> Option<&'static str> {
-    (text(values, "/persistence/storage/mode") == "EmptyDir").then_some(
-        "a restart would delete all queues and messages because `persistence.storage.mode` is \
-         EmptyDir; to accept the data loss, restart the pod individually",
-    )
 }

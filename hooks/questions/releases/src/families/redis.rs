@@ -38,7 +38,7 @@ pub(crate) const FAMILY: Family = Family {
     neighbor: |_| None,
     topology: |access| Box::pin(topology(access)),
     listings: &[],
-    restart_refusal,
+    restart_refusal: midships_actions::restart::refusal,
 };
 
 /// Servers of Redis and Valkey that are pods of the release.
@@ -174,17 +174,4 @@ async fn topology(access: &Access) -> Result<Report> {
     let mut report = Report::of(&topology)?;
     report.graph = Some(topology.graph());
     Ok(report)
-}
-
-fn restart_refusal(chart: &str, values: &Value) -> Option<&'static str> {
-    let is_persistent = text(values, "/persistence/mode") != "None"
-        && text(values, "/persistence/storage/mode") != "EmptyDir";
-    let replicas = match chart {
-        redis_cluster::CHART => values["shards"]["replicasPerShard"].as_u64(),
-        redis_sentinel::CHART => values["servers"]["replicas"].as_u64(),
-        _ => None,
-    };
-    (!is_persistent && replicas.unwrap_or(0) == 0).then_some(
-        "a restart would delete all keys: there are no replicas, and `persistence.mode` is None or \
-         `persistence.storage.mode` is EmptyDir; to accept the data loss, restart the pods individually")
 }

@@ -29,7 +29,7 @@ pub(crate) const FAMILY: Family = Family {
     neighbor: name_server_release,
     topology: |access| Box::pin(topology(access)),
     listings: &[],
-    restart_refusal,
+    restart_refusal: midships_actions::restart::refusal,
 };
 
 /// Servers of `RocketMQ` that are pods of the release.
@@ -132,16 +132,4 @@ pub fn connect(access: &Access) -> Result<(RocketmqPods, of_rocketmq::Scope)> {
 async fn topology(access: &Access) -> Result<Report> {
     let (pods, scope) = connect(access)?;
     Report::of(&of_rocketmq::Clusters::ask(&pods, &scope).await)
-}
-
-fn restart_refusal(_chart: &str, values: &Value) -> Option<&'static str> {
-    if values["brokers"]["allowRestart"] == false {
-        return Some(
-            "`brokers.allowRestart` is false; set it to true with `helm upgrade` before restarting",
-        );
-    }
-    (text(values, "/brokers/storage/mode") == "EmptyDir").then_some(
-        "a restart would delete all messages because `brokers.storage.mode` is EmptyDir; to accept \
-         the data loss, restart the pods individually",
-    )
 }

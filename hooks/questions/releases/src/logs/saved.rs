@@ -16,7 +16,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::redactor::Redactor;
-use crate::api::{Api, Place, Refusal, Result, get, path};
+use crate::api::{Api, Place, Refusal, Result};
 
 /// The text that is saved of one pod, over all its containers.
 const POD_BYTES: usize = 64 << 10;
@@ -72,11 +72,7 @@ impl SavedLogs {
     /// When the caller may not read the ConfigMap, or it does not exist.
     pub async fn read(api: &impl Api, place: &Place) -> Result<Self> {
         let name = format!("{}-logs", place.full_name);
-        let maps = path("/api/v1", Some(&place.namespace), "configmaps");
-        match api
-            .ask(&format!("ConfigMap {name}"), get(&maps, &name)?)
-            .await
-        {
+        match place.resources(api).get(&name).await {
             Err(refusal) if refusal.status == 404 => Err(Refusal::absent(format!(
                 "ConfigMap {name} does not exist; charts have it from version 0.3.0, so upgrade the release to save logs"
             ))),

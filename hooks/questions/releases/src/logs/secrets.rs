@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use futures::future::BoxFuture;
 use futures::future::join_all;
-use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::api::core::v1::{Pod, Secret};
 use serde_json::{Value, json};
 
 use super::patterns::is_credential;
 use super::redactor::Redactor;
-use crate::api::{Api, Place, get, path};
-use crate::details::{desired, pods_of};
+use crate::api::{Api, DynApi, Place};
 use crate::partial::{Unknown, known};
 
 /// Keys of Secrets whose values are not secret, and are needed to read a log.
@@ -23,33 +23,37 @@ pub fn is_secret_key(key: &str) -> bool {
 
 /// A redactor that knows the Secrets that a release's values and pods refer to, and what the caller could not read of them.
 pub async fn redactor(api: &impl Api, place: &Place) -> (Redactor, Vec<Unknown>) {
-    let (desired, pods) = futures::join!(desired(api, place), pods_of(api, place));
-    let mut unknown = Vec::new();
-    let sources = json!([
-        known("Secrets named in the values", desired, &mut unknown).map(|desired| desired.values),
-        known("Secrets of the pods", pods, &mut unknown),
-    ]);
-    let (mut redactor, mut names) = (Redactor::default(), BTreeSet::new());
-    collect(&sources, &mut names, &mut redactor);
-    names.retain(|name| !name.is_empty() && !name.starts_with("sh.helm.release."));
-    let secrets = path("/api/v1", Some(&place.namespace), "secrets");
-    let read = names.iter().map(|name| {
-        let request = get(&secrets, name);
-        async move { api.ask::<Secret>(&format!("Secret {name}"), request?).await }
-    });
-    let read: Vec<_> = read.collect();
-    for (name, secret) in names.iter().zip(join_all(read).await) {
-        if secret.as_ref().is_err_and(|refusal| refusal.status == 404) {
-            continue;
-        }
-        let secret = known(&format!("Secret {name}"), secret, &mut unknown);
-        for (key, value) in secret.and_then(|secret| secret.data).unwrap_or_default() {
-            if is_secret_key(&key) {
-                redactor.add_secret(&value.0);
+    read(api, place).await
+}
+
+fn read<'a>(api: &'a dyn DynApi, place: &'a Place) -> BoxFuture<'a, (Redactor, Vec<Unknown>)> {
+    Box::pin(async move {
+        let (applied, pods) = futures::join!(place.applied(api), place.objects::<Pod>(api));
+        let mut unknown = Vec::new();
+        let sources = json!([
+            known("Secrets named in the values", applied, &mut unknown).map(|it| it.desired.values),
+            known("Secrets of the pods", pods, &mut unknown),
+        ]);
+        let (mut redactor, mut names) = (Redactor::default(), BTreeSet::new());
+        collect(&sources, &mut names, &mut redactor);
+        names.retain(|name| !name.is_empty() && !name.starts_with("sh.helm.release."));
+        let read = names
+            .iter()
+            .map(|name| place.resources::<Secret>(api).get(name));
+        let read: Vec<_> = read.collect();
+        for (name, secret) in names.iter().zip(join_all(read).await) {
+            if secret.as_ref().is_err_and(|refusal| refusal.status == 404) {
+                continue;
+            }
+            let secret = known(&format!("Secret {name}"), secret, &mut unknown);
+            for (key, value) in secret.and_then(|secret| secret.data).unwrap_or_default() {
+                if is_secret_key(&key) {
+                    redactor.add_secret(&value.0);
+                }
             }
         }
-    }
-    (redactor, unknown)
+        (redactor, unknown)
+    })
 }
 
 /// Collects the names of Secrets, and the literal values of variables that are named like credentials.

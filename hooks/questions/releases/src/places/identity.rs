@@ -12,18 +12,17 @@ use midships_model::desired::Desired;
 use midships_model::fields::certificates::AUTHORITIES_KEY;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
-use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::net::{TcpStream, ToSocketAddrs};
 
-use crate::api::{Api, get, path};
+use crate::api::{DynApi, resources};
 
 /// The limit for a name lookup, a connection and a handshake together.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Whether `addresses`, which are pod IPs of the release, can be verified to lead to its cluster.
 pub(super) async fn is_verified(
-    api: &impl Api,
+    api: &dyn DynApi,
     desired: &Desired<Value>,
     addresses: &[SocketAddr],
 ) -> bool {
@@ -33,13 +32,16 @@ pub(super) async fn is_verified(
 
 /// The certificate itself is compared, because one CA often issues those of several clusters.
 async fn presents_release_certificate(
-    api: &impl Api,
+    api: &dyn DynApi,
     desired: &Desired<Value>,
     addresses: &[SocketAddr],
 ) -> Option<bool> {
     let name = desired.values["tls"]["secretName"].as_str();
     let name = name.filter(|name| !name.is_empty())?;
-    let secret: Secret = read(api, &desired.namespace, "secrets", name).await?;
+    let secret: Secret = resources(api, Some(&desired.namespace))
+        .get(name)
+        .await
+        .ok()?;
     let data = secret.data?;
     let expected = CertificateDer::from_pem_slice(&data.get("tls.crt")?.0).ok()?;
     let encryption = trusting(&data.get(AUTHORITIES_KEY)?.0)?;
@@ -51,11 +53,14 @@ async fn presents_release_certificate(
 
 /// A Service IP is routed only within its cluster's network. If that of `kubernetes` leads to this cluster's API server, this host is
 /// on that network.
-async fn is_on_cluster_network(api: &impl Api, desired: &Desired<Value>) -> Option<bool> {
+async fn is_on_cluster_network(api: &dyn DynApi, desired: &Desired<Value>) -> Option<bool> {
     // The kubeconfig's CA may be that of a proxy in front of several clusters.
-    let root: ConfigMap = read(api, &desired.namespace, "configmaps", "kube-root-ca.crt").await?;
+    let root: ConfigMap = resources(api, Some(&desired.namespace))
+        .get("kube-root-ca.crt")
+        .await
+        .ok()?;
     let encryption = trusting(root.data?.get(AUTHORITIES_KEY)?.as_bytes())?;
-    let service: Option<Service> = read(api, "default", "services", "kubernetes").await;
+    let service: Option<Service> = resources(api, Some("default")).get("kubernetes").await.ok();
     let (host, port) = if let Some(service) = service {
         let spec = service.spec?;
         (spec.cluster_ip?, spec.ports?.first()?.port.try_into().ok()?)
@@ -66,16 +71,6 @@ async fn is_on_cluster_network(api: &impl Api, desired: &Desired<Value>) -> Opti
         (format!("kubernetes.default.svc.{domain}"), 443)
     };
     Some(handshake(&encryption, (host, port)).await.is_some())
-}
-
-async fn read<T: DeserializeOwned + Send>(
-    api: &impl Api,
-    namespace: &str,
-    kind: &str,
-    name: &str,
-) -> Option<T> {
-    let request = get(&path("/api/v1", Some(namespace), kind), name).ok()?;
-    api.ask(name, request).await.ok()
 }
 
 fn trusting(pem: &[u8]) -> Option<Encryption> {

@@ -8,6 +8,7 @@ use std::time::Duration;
 use midships_backup::Result;
 use midships_backup::continuous::{Gap, Timeline};
 use midships_backup::draft::Destination;
+use midships_model::manifest::values::Continuous;
 
 use crate::Servers;
 use crate::threads::locked;
@@ -36,12 +37,18 @@ impl Settings {
     /// The defaults.
     #[must_use]
     pub fn new(directory: PathBuf, log: fn(&str)) -> Self {
+        Self::of(&Continuous::default(), directory, log)
+    }
+
+    /// The settings for the values of `backup.continuous`.
+    #[must_use]
+    pub fn of(values: &Continuous, directory: PathBuf, log: fn(&str)) -> Self {
         Self {
             directory,
-            buffer_bytes: 256 << 20,
+            buffer_bytes: u64::from(values.buffer_megabytes) << 20,
             tick: Duration::from_secs(3),
-            base_interval: Duration::from_hours(12),
-            retention: Duration::from_hours(72),
+            base_interval: Duration::from_hours(values.base_interval_hours.into()),
+            retention: Duration::from_hours(values.keep_hours.into()),
             log,
         }
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use futures::future::LocalBoxFuture;
 use futures::{StreamExt, stream};
 use k8s_openapi::api::core::v1::{Node, Secret, Service};
 use midships_client_redis::Information;
@@ -18,7 +19,7 @@ use serde_json::Value;
 use super::addresses::{amqp_peer, of_services, peer};
 use super::site::{FLAGS, Follower, LinkKind, Peer, Replication, Role, Site};
 use crate::access::{Access, TLS_SECRET, text};
-use crate::api::{Api, Objects, Place, Refusal, Result, get, list, path};
+use crate::api::{Api, DynApi, Place, Refusal, Result, resources};
 use crate::details::CLUSTER;
 use crate::doctor::catalog::{Kind, Severity};
 use crate::doctor::finding::Diagnosis;
@@ -46,57 +47,62 @@ pub struct Survey {
 
 /// Reads the sites among listed releases. The future is not `Send`.
 pub async fn survey(api: &impl Api, releases: &[Release]) -> Survey {
-    let mut unknown = Vec::new();
-    let mut releases = with_values(api, releases, &mut unknown).await;
-    releases.retain(|(_, desired)| is_active(desired) || is_exposed(&desired.values));
-    let listed: Vec<_> = releases.iter().map(|(release, _)| *release).collect();
-    let services =
-        objects_of::<Service>(api, ("/api/v1", "services"), CLUSTER, &listed, &mut unknown).await;
-    let nodes = if listed.is_empty() {
-        Vec::new()
-    } else {
-        node_addresses(api).await
-    };
-    let sites = stream::iter(&releases).map(async |(release, desired)| {
-        let mut site = describe(api.context(), release, desired);
-        let mut nodes = nodes.clone();
-        let mut result = Ok(());
-        if is_active(desired) {
-            let late = |_| {
-                Err(Refusal::unusable(format!(
-                    "no response within {} s",
-                    PATIENCE.as_secs()
-                )))
-            };
-            let query = Box::pin(query(api, &mut site, &mut nodes));
-            result = tokio::time::timeout(PATIENCE, query)
-                .await
-                .unwrap_or_else(late);
+    read(api, releases).await
+}
+
+fn read<'a>(api: &'a dyn DynApi, releases: &'a [Release]) -> LocalBoxFuture<'a, Survey> {
+    Box::pin(async move {
+        let mut unknown = Vec::new();
+        let mut releases = with_values(api, releases, &mut unknown).await;
+        releases.retain(|(_, desired)| is_active(desired) || is_exposed(&desired.values));
+        let listed: Vec<_> = releases.iter().map(|(release, _)| *release).collect();
+        let services = objects_of::<Service>(api, CLUSTER, &listed, &mut unknown).await;
+        let nodes = if listed.is_empty() {
+            Vec::new()
+        } else {
+            node_addresses(api).await
+        };
+        let sites = stream::iter(&releases).map(async |(release, desired)| {
+            let mut site = describe(api.context(), release, desired);
+            let mut nodes = nodes.clone();
+            let mut result = Ok(());
+            if is_active(desired) {
+                let late = |_| {
+                    Err(Refusal::unusable(format!(
+                        "no response within {} s",
+                        PATIENCE.as_secs()
+                    )))
+                };
+                let query = Box::pin(query(api, &mut site, &mut nodes));
+                result = tokio::time::timeout(PATIENCE, query)
+                    .await
+                    .unwrap_or_else(late);
+            }
+            if let Err(refusal) = &result {
+                site.obstacles
+                    .push(format!("it could not be checked: {refusal}"));
+            }
+            site.addresses = of_services(
+                own(&services, release),
+                &nodes,
+                &for_standbys(release, desired),
+            );
+            (site, result)
+        });
+        let sites: Vec<_> = sites.buffered(AT_ONCE).collect().await;
+        let sites = sites.into_iter().map(|(site, result)| {
+            known(
+                &format!("release {}/{}", site.namespace, site.release),
+                result,
+                &mut unknown,
+            );
+            site
+        });
+        Survey {
+            sites: sites.collect(),
+            unknown,
         }
-        if let Err(refusal) = &result {
-            site.obstacles
-                .push(format!("it could not be checked: {refusal}"));
-        }
-        site.addresses = of_services(
-            own(&services, release),
-            &nodes,
-            &for_standbys(release, desired),
-        );
-        (site, result)
-    });
-    let sites: Vec<_> = sites.buffered(AT_ONCE).collect().await;
-    let sites = sites.into_iter().map(|(site, result)| {
-        known(
-            &format!("release {}/{}", site.namespace, site.release),
-            result,
-            &mut unknown,
-        );
-        site
-    });
-    Survey {
-        sites: sites.collect(),
-        unknown,
-    }
+    })
 }
 
 fn items<'a>(values: &'a Value, pointer: &str) -> &'a [Value] {
@@ -146,15 +152,10 @@ fn for_standbys(release: &Release, desired: &Desired<Value>) -> Vec<(String, &'s
 }
 
 /// Most callers may not list nodes. The nodes of a release's own pods are added later.
-async fn node_addresses(api: &impl Api) -> Vec<String> {
-    let nodes = async {
-        api.ask::<Objects<Node>>("nodes", list("/api/v1/nodes", "")?)
-            .await
-    };
-    let nodes = nodes
+async fn node_addresses(api: &dyn DynApi) -> Vec<String> {
+    let nodes = resources::<Node>(api, None)
+        .list("")
         .await
-        .ok()
-        .and_then(|nodes| nodes.items)
         .unwrap_or_default();
     let addresses = nodes
         .into_iter()
@@ -226,7 +227,7 @@ fn describe(cluster: Option<&str>, release: &Release, desired: &Desired<Value>) 
 }
 
 /// Adds what the release's objects and servers say.
-async fn query(api: &impl Api, site: &mut Site, nodes: &mut Vec<String>) -> Result<()> {
+async fn query(api: &dyn DynApi, site: &mut Site, nodes: &mut Vec<String>) -> Result<()> {
     let place = Place {
         namespace: site.namespace.clone(),
         full_name: site.full_name.clone(),
@@ -372,7 +373,7 @@ async fn registered_brokers(access: &Access) -> Result<Vec<Follower>> {
 }
 
 /// The servers in the URIs of the declared upstreams and shovels.
-async fn rabbitmq_peers(api: &impl Api, namespace: &str, values: &Value) -> Result<Vec<Peer>> {
+async fn rabbitmq_peers(api: &dyn DynApi, namespace: &str, values: &Value) -> Result<Vec<Peer>> {
     let mut peers = Vec::new();
     for (kind, pointer, [name, key]) in [
         (
@@ -395,8 +396,7 @@ async fn rabbitmq_peers(api: &impl Api, namespace: &str, values: &Value) -> Resu
             let Some(name) = item[name].as_str().filter(|name| !name.is_empty()) else {
                 continue;
             };
-            let request = get(&path("/api/v1", Some(namespace), "secrets"), name)?;
-            let secret: Secret = api.ask(&format!("Secret {name}"), request).await?;
+            let secret: Secret = resources(api, Some(namespace)).get(name).await?;
             let uri = secret
                 .data
                 .unwrap_or_default()

@@ -1,0 +1,78 @@
+//! The refusals that an action's command and its Job share.
+
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use midships_client_kubernetes::fields::has_condition;
+use midships_client_kubernetes::{Refusal, nodes};
+use midships_engine::journal::Journal;
+use midships_engine::step::Problem;
+use midships_engine::world::Stored;
+
+/// The prefix of the names of the operations that perform rolling restarts.
+pub const RESTARTS: &str = "restart_";
+/// The lease key with the creation time of the last pre-upgrade Job.
+pub const UPGRADE_STARTED: &str = "upgradeStartedMilliseconds";
+
+/// The refusal of an action while another operation is unfinished, since that may depend on where the masters are. Operations whose
+/// names start with `own` do not count.
+#[must_use]
+pub fn open_plan(journal: &Stored, own: Option<&str>) -> Option<Problem> {
+    let journal = match Journal::verify(journal) {
+        Ok(journal) => journal,
+        Err(error) => {
+            return Some(Problem::new(
+                "journal",
+                error,
+                "run `reconcile` first, which says how to repair it",
+            ));
+        }
+    };
+    let operation = &journal.open()?.plan.operation;
+    let is_harmless =
+        operation == "rebalance_leaders" || own.is_some_and(|own| operation.starts_with(own));
+    (!is_harmless).then(|| {
+        Problem::new(
+            format!("operation {operation}"),
+            "it is unfinished",
+            "wait for its Job, or run `reconcile` first",
+        )
+    })
+}
+
+/// The first pod that serves from a PVC which is being deleted.
+#[must_use]
+pub fn doomed_pod<'a>(pods: &'a [Pod], claims: &[PersistentVolumeClaim]) -> Option<&'a str> {
+    let serving = pods
+        .iter()
+        .filter(|pod| has_condition(pod, "Ready") && pod.metadata.deletion_timestamp.is_none());
+    let is_deleted = |claim: &PersistentVolumeClaim| claim.metadata.deletion_timestamp.is_some();
+    serving
+        .filter_map(|pod| pod.metadata.name.as_deref())
+        .find(|pod| nodes::data_claim(pod, claims).is_some_and(is_deleted))
+}
+
+/// The refusal to restart or stop servers while there is a [`doomed_pod`].
+#[must_use]
+pub fn doomed_volume(pod: &str) -> Problem {
+    Problem::new(
+        format!("pod {pod}"),
+        "its PVC is being deleted, so it loses its data at its next restart, and must not become a master",
+        "run `rebuild` for it first",
+    )
+}
+
+/// The refusal of an action while the pre-upgrade Job runs.
+#[must_use]
+pub fn upgrade_in_progress(full_name: &str) -> Problem {
+    Problem::new(
+        format!("Job {full_name}-before"),
+        "an upgrade or a rollback is in progress, and actions yield to it",
+        "run this command again when it has finished. If it is stuck, delete that Job first",
+    )
+}
+
+pub(crate) fn conflict(problem: &Problem) -> Refusal {
+    Refusal::conflict(format!(
+        "{}: {}; {}",
+        problem.object, problem.why, problem.remedy
+    ))
+}

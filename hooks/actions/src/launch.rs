@@ -1,0 +1,246 @@
+//! Checks a request, and creates its Job.
+
+use std::collections::BTreeSet;
+
+use futures::future::BoxFuture;
+use k8s_openapi::api::batch::v1::Job;
+use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
+use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
+use kube::{Resource, ResourceExt};
+use midships_client_kubernetes::caller::Result;
+use midships_client_kubernetes::fields::component_of;
+use midships_client_kubernetes::{Apply, Client, DynApi, Place, Refusal};
+use midships_model::desired::Desired;
+use midships_model::input::Input;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::checks::{UPGRADE_STARTED, conflict, upgrade_in_progress};
+use crate::restart;
+
+const FLAG: &str = "--action=";
+
+/// Something that a user can ask for.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, JsonSchema, PartialEq)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Action {
+    /// Run the post-upgrade Job again.
+    Reconcile,
+    /// Restart one pod, or all, in the safe order.
+    Restart,
+    /// Make a pod the master. Without one, every master hands over to its best replica.
+    Switchover,
+    /// Spread RabbitMQ's queue leaders across the nodes.
+    Rebalance,
+    /// Replace a pod's volume, and refill it from its peers.
+    Rebuild,
+}
+
+/// Starts an action, and returns the name of its Job. With `accepts_loss`, a rebuild may discard data that only its pods hold.
+///
+/// It fails when the action does not fit the release, or the caller may not start it. Refusals that depend on the servers come from the Job.
+pub fn start<'a>(
+    api: &'a dyn DynApi,
+    place: &'a Place,
+    action: Action,
+    pods: &'a [&str],
+    accepts_loss: bool,
+) -> BoxFuture<'a, Result<String>> {
+    Box::pin(launch(api, place, action, pods, accepts_loss))
+}
+
+async fn launch(
+    api: &dyn DynApi,
+    place: &Place,
+    action: Action,
+    names: &[&str],
+    accepts_loss: bool,
+) -> Result<String> {
+    let client = api
+        .client(&place.namespace)
+        .ok_or_else(|| Refusal::unusable("this connection cannot start Jobs"))?;
+    let (applied, mut pods) = futures::try_join!(place.applied(api), place.objects::<Pod>(api))?;
+    check_release(&applied, action, names.len() > 1 || accepts_loss)?;
+    let release = applied.desired;
+    let takes_turns = release.has_hook_since(4);
+    pods.retain(|pod| component_of(&pod.metadata).as_deref() != Some("hook"));
+    let targets = names
+        .iter()
+        .map(|name| find(&pods, place, name).map(ResourceExt::name_any))
+        .collect::<Result<BTreeSet<_>>>()?;
+    require_no_upgrade(&client, place).await?;
+    let (mut arguments, mut rules): (Vec<_>, _) = (
+        targets.iter().map(|pod| format!("--pod={pod}")).collect(),
+        None,
+    );
+    match (action, targets.first()) {
+        (Action::Reconcile | Action::Rebalance, Some(_)) => {
+            return Err(Refusal::conflict(
+                "pod: this action applies to the whole release; omit it",
+            ));
+        }
+        (Action::Rebuild, None) => {
+            return Err(Refusal::conflict(
+                "pod: name the pod whose volume is replaced",
+            ));
+        }
+        (Action::Rebalance, _) if release.chart != midships_model::rabbitmq::CHART => {
+            return Err(Refusal::conflict(
+                "only RabbitMQ has queue leaders to rebalance; use `switchover`",
+            ));
+        }
+        (Action::Reconcile, _) => {
+            arguments.extend(
+                release
+                    .has_hook_since(3)
+                    .then(|| format!("{FLAG}reconcile")),
+            );
+        }
+        (Action::Restart, _) => {
+            restart::check(&client, place, &pods).await?;
+            pods.retain(|pod| targets.is_empty() || targets.contains(&pod.name_any()));
+            restart::request(&client, &release, &pods).await?;
+            arguments = Vec::from_iter(takes_turns.then(|| format!("{FLAG}restart")));
+        }
+        (Action::Switchover, _) => arguments.push(format!("{FLAG}switchover")),
+        (Action::Rebalance, _) => arguments.push(format!("{FLAG}rebalance")),
+        (Action::Rebuild, Some(_)) => {
+            arguments.extend(claim_arguments(&client, &targets).await?);
+            arguments.push(format!("{FLAG}rebuild"));
+            arguments.extend(accepts_loss.then(|| "--accept-data-loss".to_owned()));
+            let claims: Vec<_> = targets.iter().map(|pod| format!("data-{pod}")).collect();
+            rules = Some(json!([
+                {"apiGroups": [""], "resources": ["persistentvolumeclaims"], "resourceNames": claims, "verbs": ["delete"]},
+                {"apiGroups": [""], "resources": ["pods/eviction"], "resourceNames": targets, "verbs": ["create"]}
+            ]));
+        }
+    }
+    if takes_turns {
+        arguments.extend(
+            failed_upgrade(&client, &release)
+                .await
+                .map(|started| format!("--failed-upgrade={started}")),
+        );
+    }
+    let cron_job = format!("{}-after", place.full_name);
+    let job = client.start_resumable_job(&cron_job, arguments).await?;
+    let job = job.ok_or_else(|| {
+        Refusal::absent(format!(
+            "CronJob {cron_job} does not exist; deploy the release again"
+        ))
+    })?;
+    if let Some(rules) = rules
+        && let Err(refusal) = lend(&client, &job, &cron_job, rules).await
+    {
+        client.delete_job(&job.name_any()).await?;
+        return Err(Refusal {
+            detail: format!(
+                "a rebuild needs permission to delete the PVC and to create Roles and RoleBindings: {refusal}"
+            ),
+            ..refusal
+        });
+    }
+    Ok(job.name_any())
+}
+
+/// Refuses a stopped release, and one whose hook does not know the action.
+fn check_release(applied: &Input, action: Action, is_extended_rebuild: bool) -> Result<()> {
+    if applied.rendering.is_stopped() {
+        return Err(Refusal::conflict(
+            "the release is stopped; set `stopped` to false and deploy it first",
+        ));
+    }
+    if action != Action::Reconcile && !applied.desired.has_hook_since(3) {
+        return Err(Refusal::conflict(
+            "this action needs the chart and the hook image of version 0.3.0 or later; upgrade the release first",
+        ));
+    }
+    if is_extended_rebuild && !applied.desired.has_hook_since(4) {
+        return Err(Refusal::conflict(
+            "several pods and --accept-data-loss need the chart and the hook image of version 0.4.0 or later; upgrade the release first",
+        ));
+    }
+    Ok(())
+}
+
+/// The arguments that name each pod's PVC by UID.
+async fn claim_arguments(client: &Client, pods: &BTreeSet<String>) -> Result<Vec<String>> {
+    let mut arguments = Vec::new();
+    for pod in pods {
+        let claim = client
+            .get::<PersistentVolumeClaim>(&format!("data-{pod}"))
+            .await?;
+        let claim = claim.ok_or_else(|| {
+            Refusal::conflict(format!("pod {pod} has no PVC to replace; use `restart`"))
+        })?;
+        arguments.push(format!("--claim={}", claim.uid().unwrap_or_default()));
+    }
+    Ok(arguments)
+}
+
+/// The Job checks this too. Here it comes before any pod is marked, and also protects releases with an older hook.
+async fn require_no_upgrade(client: &Client, place: &Place) -> Result<()> {
+    let name = format!("{}-before", place.full_name);
+    if client
+        .job(&name)
+        .await
+        .is_ok_and(|job| job.is_some_and(|job| job.is_unfinished))
+    {
+        return Err(conflict(&upgrade_in_progress(&place.full_name)));
+    }
+    Ok(())
+}
+
+/// The start of the last upgrade, if Helm has given up on it. The Job may not read Helm's records, and would wait for the apply.
+async fn failed_upgrade(client: &Client, release: &Desired<Value>) -> Option<u64> {
+    // The lease comes first, so that the status is that of the same upgrade or of a later one.
+    let lease = client
+        .get::<ConfigMap>(&format!("{}-operations", release.full_name))
+        .await
+        .ok()??;
+    let started = lease.data?.get(UPGRADE_STARTED)?.parse().ok()?;
+    let (_, status) = client.revisions(&release.release).await.ok()?.pop()?;
+    (status == "failed").then_some(started)
+}
+
+/// The pod with this name, which may omit the release's prefix.
+fn find<'a>(pods: &'a [Pod], place: &Place, name: &str) -> Result<&'a Pod> {
+    let names = [name.to_owned(), format!("{}-{name}", place.full_name)];
+    pods.iter()
+        .find(|pod| names.contains(&pod.name_any()))
+        .ok_or_else(|| {
+            let known: Vec<_> = pods.iter().take(12).map(ResourceExt::name_any).collect();
+            Refusal::absent(format!(
+                "pod {name} is not part of this release; its pods include {}",
+                known.join(", ")
+            ))
+        })
+}
+
+/// Gives the Job's account more rules for as long as the Job exists. Kubernetes allows only rules that the caller has.
+async fn lend(client: &Client, job: &Job, account: &str, rules: Value) -> Result<()> {
+    let (name, group) = (job.name_any(), "rbac.authorization.k8s.io");
+    let (version, metadata) = (
+        format!("{group}/v1"),
+        json!({"name": name, "ownerReferences": [job.owner_ref(&())]}),
+    );
+    let role = json!({"apiVersion": version, "kind": "Role", "metadata": metadata, "rules": rules});
+    client
+        .resources::<Role>()
+        .cast::<Value>()
+        .apply(role, Apply::Normal)
+        .await?;
+    let binding = json!({
+        "apiVersion": version, "kind": "RoleBinding", "metadata": metadata,
+        "roleRef": {"apiGroup": group, "kind": "Role", "name": name},
+        "subjects": [{"kind": "ServiceAccount", "name": account, "namespace": client.namespace()}]
+    });
+    client
+        .resources::<RoleBinding>()
+        .cast::<Value>()
+        .apply(binding, Apply::Normal)
+        .await?;
+    Ok(())
+}

@@ -1,0 +1,123 @@
+//! Decides whether a release may be restarted, and marks its pods for that.
+
+use std::collections::BTreeSet;
+
+use jiff::Timestamp;
+use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use midships_client_kubernetes::caller::Result;
+use midships_client_kubernetes::fields::component_of;
+use midships_client_kubernetes::objects::{CLUSTER_LABEL, RESTART_ANNOTATION};
+use midships_client_kubernetes::{Client, Place, Refusal, Store};
+use midships_model::desired::Desired;
+use midships_model::{rabbitmq, redis, redis_cluster, redis_sentinel, rocketmq};
+use serde_json::{Value, json};
+
+use crate::checks::{RESTARTS, conflict, doomed_pod, doomed_volume, open_plan};
+
+/// The Job checks this too, but a refused restart must not leave pods marked.
+pub(crate) async fn check(client: &Client, place: &Place, pods: &[Pod]) -> Result<()> {
+    let claims = client
+        .list(&format!("{CLUSTER_LABEL}={}", place.full_name))
+        .await
+        .unwrap_or_default();
+    if let Some(pod) = doomed_pod(pods, &claims) {
+        return Err(conflict(&doomed_volume(pod)));
+    }
+    let journal = Store::new(client.clone(), &place.full_name)
+        .read_journal()
+        .await
+        .unwrap_or_default();
+    open_plan(&journal, Some(RESTARTS)).map_or(Ok(()), |problem| Err(conflict(&problem)))
+}
+
+/// Marks pods as outdated. The mark goes with the pod, so a Job that is retried restarts none twice.
+pub(crate) async fn request(client: &Client, release: &Desired<Value>, pods: &[Pod]) -> Result<()> {
+    if let Some(why) = refusal(&release.chart, &release.values) {
+        return Err(Refusal::conflict(why));
+    }
+    let now = Timestamp::now().to_string();
+    let mut rolled = BTreeSet::new();
+    for pod in pods {
+        let name = pod.name_any();
+        let set = name.rsplit_once('-').unwrap_or_default().0;
+        // Kubernetes itself restarts the pods of Deployments and the RocketMQ controllers, one at a time.
+        let (workloads, workload) = match pod.labels().get("pod-template-hash") {
+            Some(hash) => (
+                client.resources::<Deployment>().cast::<Value>(),
+                set.trim_end_matches(hash.as_str()).trim_end_matches('-'),
+            ),
+            None if component_of(&pod.metadata).as_deref() == Some("controller") => {
+                (client.resources::<StatefulSet>().cast(), set)
+            }
+            None => {
+                let metadata = json!({"uid": pod.uid(), "annotations": {RESTART_ANNOTATION: now}});
+                let pods = client.resources::<Pod>();
+                pods.patch_existing(&name, json!({"metadata": metadata}))
+                    .await?;
+                continue;
+            }
+        };
+        if pods.len() == 1 {
+            return Err(Refusal::conflict(format!(
+                "pod {name} needs no ordering; restart it with `kubectl delete pod`"
+            )));
+        }
+        if rolled.insert(workload.to_owned()) {
+            workloads
+                .patch_existing(workload, rollout_patch(&now))
+                .await?;
+        }
+    }
+    Ok(())
+}
+
+/// The patch with which `kubectl rollout restart` makes a workload's pods outdated. An upgrade keeps it.
+#[must_use]
+pub fn rollout_patch(time: &str) -> Value {
+    json!({"spec": {"template": {"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": time}}}}})
+}
+
+/// Why the values of a chart do not allow a rolling restart, if they do not.
+#[must_use]
+pub fn refusal(chart: &str, values: &Value) -> Option<&'static str> {
+    match chart {
+        rabbitmq::CHART => rabbitmq(values),
+        redis::CHART | redis_cluster::CHART | redis_sentinel::CHART => redis(chart, values),
+        rocketmq::CHART => rocketmq(values),
+        _ => Some("this chart has no servers to restart"),
+    }
+}
+
+fn rabbitmq(values: &Value) -> Option<&'static str> {
+    (values["persistence"]["storage"]["mode"] == "EmptyDir").then_some(
+        "a restart would delete all queues and messages because `persistence.storage.mode` is \
+         EmptyDir; to accept the data loss, restart the pod individually",
+    )
+}
+
+fn redis(chart: &str, values: &Value) -> Option<&'static str> {
+    let is_persistent = values["persistence"]["mode"] != "None"
+        && values["persistence"]["storage"]["mode"] != "EmptyDir";
+    let replicas = match chart {
+        redis_cluster::CHART => values["shards"]["replicasPerShard"].as_u64(),
+        redis_sentinel::CHART => values["servers"]["replicas"].as_u64(),
+        _ => None,
+    };
+    (!is_persistent && replicas.unwrap_or(0) == 0).then_some(
+        "a restart would delete all keys: there are no replicas, and `persistence.mode` is None or \
+         `persistence.storage.mode` is EmptyDir; to accept the data loss, restart the pods individually")
+}
+
+fn rocketmq(values: &Value) -> Option<&'static str> {
+    if values["brokers"]["allowRestart"] == false {
+        return Some(
+            "`brokers.allowRestart` is false; set it to true with `helm upgrade` before restarting",
+        );
+    }
+    (values["brokers"]["storage"]["mode"] == "EmptyDir").then_some(
+        "a restart would delete all messages because `brokers.storage.mode` is EmptyDir; to accept \
+         the data loss, restart the pods individually",
+    )
+}

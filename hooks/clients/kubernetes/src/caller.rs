@@ -1,0 +1,164 @@
+//! Kubernetes with the permissions of a user of the CLI or the console.
+
+use futures::future::BoxFuture;
+use http::Request;
+use kube::Resource;
+use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
+use snafu::Snafu;
+
+use crate::client::Client;
+use crate::error::Error;
+use crate::resources::{Resources, Transport, TransportError};
+
+/// The Kubernetes API, with the rights of somebody.
+pub trait Api: Sync {
+    /// Asks for an object or a list, which the answer to a refusal names.
+    fn ask<T: DeserializeOwned + Send>(
+        &self,
+        object: &str,
+        request: Request<Vec<u8>>,
+    ) -> impl Future<Output = Result<T>> + Send;
+
+    /// A client with the same rights, for port-forwarding and for commands in pods. Without one, servers are reached only directly.
+    fn client(&self, _namespace: &str) -> Option<Client> {
+        None
+    }
+
+    /// Whether this process runs in the cluster, so that pod IPs cannot belong to unrelated hosts.
+    fn is_in_cluster(&self) -> bool {
+        true
+    }
+
+    /// Whether pod IPs must never be contacted. Clusters often use the same pod ranges, so the IP may be that of another cluster's pod.
+    fn is_remote(&self) -> bool {
+        false
+    }
+
+    /// Whether the user has confirmed that pod IPs lead to this cluster. [`Api::is_remote`] takes precedence.
+    fn trusts_pod_ips(&self) -> bool {
+        false
+    }
+
+    /// The cluster's name, if it is one of several. Printed commands use it as the kubeconfig context.
+    fn context(&self) -> Option<&str> {
+        None
+    }
+}
+
+/// [`Api`] as a trait object, so that a query is compiled once for all callers.
+pub trait DynApi: Transport<Refusal> {
+    /// See [`Api::client`].
+    fn client(&self, namespace: &str) -> Option<Client>;
+    /// See [`Api::is_in_cluster`].
+    fn is_in_cluster(&self) -> bool;
+    /// See [`Api::is_remote`].
+    fn is_remote(&self) -> bool;
+    /// See [`Api::trusts_pod_ips`].
+    fn trusts_pod_ips(&self) -> bool;
+    /// See [`Api::context`].
+    fn context(&self) -> Option<&str>;
+}
+
+impl<A: Api> Transport<Refusal> for A {
+    fn send<'a>(
+        &'a self,
+        object: &'a str,
+        request: Request<Vec<u8>>,
+    ) -> BoxFuture<'a, Result<Vec<u8>>> {
+        Box::pin(async move {
+            let body: Box<RawValue> = self.ask(object, request).await?;
+            Ok(Box::<str>::from(body).into_boxed_bytes().into())
+        })
+    }
+}
+
+impl<A: Api> DynApi for A {
+    fn client(&self, namespace: &str) -> Option<Client> {
+        Api::client(self, namespace)
+    }
+
+    fn is_in_cluster(&self) -> bool {
+        Api::is_in_cluster(self)
+    }
+
+    fn is_remote(&self) -> bool {
+        Api::is_remote(self)
+    }
+
+    fn trusts_pod_ips(&self) -> bool {
+        Api::trusts_pod_ips(self)
+    }
+
+    fn context(&self) -> Option<&str> {
+        Api::context(self)
+    }
+}
+
+/// The objects of a kind in a namespace, or in the whole cluster.
+pub fn resources<'a, K: Resource<DynamicType = ()>>(
+    api: &'a dyn DynApi,
+    namespace: Option<&str>,
+) -> Resources<'a, K, Refusal> {
+    Resources::of(api, namespace)
+}
+
+/// Why there is no answer.
+#[derive(Clone, Debug, Eq, PartialEq, Snafu)]
+#[snafu(display("{detail}"))]
+pub struct Refusal {
+    /// The status code of HTTP that says what kind of refusal it is.
+    pub status: u16,
+    /// What was found, what is allowed and what to do next.
+    pub detail: String,
+}
+
+/// An answer, or why there is none.
+pub type Result<T, E = Refusal> = std::result::Result<T, E>;
+
+impl Refusal {
+    /// What was asked for is not there.
+    pub fn absent(detail: impl Into<String>) -> Self {
+        let detail = detail.into();
+        Self {
+            status: 404,
+            detail,
+        }
+    }
+
+    /// What is there does not allow it.
+    pub fn conflict(detail: impl Into<String>) -> Self {
+        let detail = detail.into();
+        Self {
+            status: 409,
+            detail,
+        }
+    }
+
+    /// The API server has answered what cannot be used.
+    pub fn unusable(detail: impl Into<String>) -> Self {
+        let detail = detail.into();
+        Self {
+            status: 502,
+            detail,
+        }
+    }
+}
+
+impl From<Error> for Refusal {
+    fn from(error: Error) -> Self {
+        Self {
+            status: match error {
+                Error::Refused { code, .. } => code,
+                _ => 502,
+            },
+            detail: error.to_string(),
+        }
+    }
+}
+
+impl TransportError for Refusal {
+    fn is_not_found(&self) -> bool {
+        self.status == 404
+    }
+}

@@ -1,0 +1,237 @@
+//! Responds to the queries of operations, and performs their commands.
+
+use std::collections::BTreeMap;
+
+use futures::future::BoxFuture;
+use k8s_openapi::api::apps::v1 as apps;
+use k8s_openapi::api::core::v1 as core;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use kube::api::DeleteParams;
+use midships_engine::step::Unanswered;
+use midships_engine::world::CommandFault;
+use secrecy::{ExposeSecret, SecretString};
+use serde_json::json;
+
+use crate::client::{Client, TIMEOUT};
+use crate::error::{Error, Result};
+use crate::objects::{Answer, CLUSTER_LABEL, Claim, Command, ConfigMap, Query};
+use crate::resources::{Apply, preconditions};
+
+impl Client {
+    /// Asks one question. Reads are consistent ones, never from a cache of the API server.
+    ///
+    /// # Errors
+    /// When there is no answer; a `ConfigMap` that does not exist is an answer.
+    pub async fn ask(&self, query: &Query) -> Result<Answer> {
+        self.respond(query).await
+    }
+
+    fn respond<'a>(&'a self, query: &'a Query) -> BoxFuture<'a, Result<Answer>> {
+        Box::pin(async move {
+            Ok(match query {
+                Query::Pods { cluster } => {
+                    Answer::Pods(self.of_cluster::<core::Pod, _>("pods", cluster).await?)
+                }
+                Query::StatefulSets { cluster } => {
+                    let sets = self.of_cluster::<apps::StatefulSet, _>("StatefulSets", cluster);
+                    Answer::StatefulSets(sets.await?)
+                }
+                Query::Claims { cluster } => {
+                    let claims = self.of_cluster::<core::PersistentVolumeClaim, _>("PVCs", cluster);
+                    Answer::Claims(claims.await?)
+                }
+                Query::ConfigMap { name } => {
+                    let found = self.get::<core::ConfigMap>(name).await?;
+                    Answer::ConfigMap(found.map(ConfigMap::from))
+                }
+            })
+        })
+    }
+
+    /// Performs one command once.
+    ///
+    /// # Errors
+    /// [`CommandFault::Declined`] when nothing was changed: the pod or the version is another one by
+    /// now, the disruption budget forbids it or a right is missing. [`CommandFault::Unanswered`]
+    /// when that is not known.
+    pub async fn perform(&self, command: &Command) -> Result<(), CommandFault> {
+        self.command(command).await
+    }
+
+    fn command<'a>(&'a self, command: &'a Command) -> BoxFuture<'a, Result<(), CommandFault>> {
+        match command {
+            Command::EvictPod { name, uid } => Box::pin(self.evict(name, uid, false)),
+            Command::SetConfigMapKey {
+                name,
+                version,
+                key,
+                value,
+            } => Box::pin(async move {
+                // Two requests, one limit: the permit of a command covers it as a whole.
+                let set = self.set_key(name, version, key, value.as_deref());
+                let late = |_| Error::Late {
+                    object: format!("ConfigMap {name}"),
+                    seconds: TIMEOUT.as_secs(),
+                };
+                let set = tokio::time::timeout(TIMEOUT, set).await;
+                set.map_err(|elapsed| late(elapsed).command_fault())?
+            }),
+            Command::GrowClaim {
+                name,
+                uid,
+                version,
+                mebibytes,
+            } => Box::pin(self.grow(name, uid, version, *mebibytes)),
+            Command::OrphanPods { name, uid } => Box::pin(self.orphan(name, uid)),
+        }
+    }
+
+    /// Checks with a dry run that a pod could be evicted now.
+    ///
+    /// # Errors
+    /// As [`Client::perform`].
+    pub async fn check_eviction(&self, name: &str, uid: &str) -> Result<(), CommandFault> {
+        self.evict(name, uid, true).await
+    }
+
+    async fn evict(&self, name: &str, uid: &str, dry_run: bool) -> Result<(), CommandFault> {
+        let pods = self.resources::<core::Pod>().about(format!("pod {name}"));
+        let evicted = pods.evict(name, uid, dry_run).await;
+        evicted.map_err(|error| match &error {
+            Error::Refused { code: 404, .. } => {
+                declined(&error, format!("the pod with UID {uid} no longer exists"))
+            }
+            Error::Refused {
+                code: 409, message, ..
+            } => declined(
+                &error,
+                format!("the pod with UID {uid} was replaced: {message}"),
+            ),
+            _ => error.command_fault(),
+        })
+    }
+
+    async fn set_key(
+        &self,
+        name: &str,
+        version: &str,
+        key: &str,
+        value: Option<&str>,
+    ) -> Result<(), CommandFault> {
+        let maps = || self.resources::<core::ConfigMap>();
+        let found = maps().get(name).await;
+        let mut found = found.map_err(|error| unmet(&error, version))?;
+        let current = found.metadata.resource_version.clone().unwrap_or_default();
+        if current != version {
+            return Err(CommandFault::Declined(Unanswered {
+                object: format!("ConfigMap {name}"),
+                why: format!(
+                    "modified concurrently: resourceVersion is {current}, expected {version}"
+                ),
+            }));
+        }
+        let data = found.data.get_or_insert_default();
+        match value {
+            Some(text) => data.insert(key.to_owned(), text.to_owned()),
+            None => data.remove(key),
+        };
+        found.metadata.managed_fields = None;
+        let replaced = maps().replace(name, &found).await;
+        replaced.map(drop).map_err(|error| unmet(&error, version))
+    }
+
+    async fn grow(
+        &self,
+        name: &str,
+        uid: &str,
+        version: &str,
+        mebibytes: u64,
+    ) -> Result<(), CommandFault> {
+        let patch = json!({
+            "metadata": { "uid": uid, "resourceVersion": version },
+            "spec": { "resources": { "requests": { "storage": format!("{mebibytes}Mi") } } }
+        });
+        let claims = self.resources::<core::PersistentVolumeClaim>();
+        let grown = claims.about(format!("PVC {name}")).merge(name, patch).await;
+        grown.map_err(|error| unmet(&error, version))
+    }
+
+    async fn orphan(&self, name: &str, uid: &str) -> Result<(), CommandFault> {
+        let options = DeleteParams::orphan().preconditions(preconditions(Some(uid), None));
+        let sets = self.resources::<apps::StatefulSet>();
+        match sets.delete(name, &options).await {
+            Ok(_) => Ok(()),
+            Err(error @ Error::Refused { code: 409, .. }) => Err(declined(
+                &error,
+                format!("the StatefulSet with UID {uid} was replaced"),
+            )),
+            Err(error) => Err(error.command_fault()),
+        }
+    }
+
+    /// Makes a Secret with one key for a release, unless there is one of its name: whether it was made.
+    ///
+    /// # Errors
+    /// When there is no answer, or it is no.
+    pub async fn create_secret(
+        &self,
+        name: &str,
+        key: &str,
+        value: &SecretString,
+        cluster: &str,
+    ) -> Result<bool> {
+        let secret = core::Secret {
+            metadata: ObjectMeta {
+                name: Some(name.to_owned()),
+                labels: Some([(CLUSTER_LABEL.to_owned(), cluster.to_owned())].into()),
+                ..ObjectMeta::default()
+            },
+            string_data: Some([(key.to_owned(), value.expose_secret().to_owned())].into()),
+            ..core::Secret::default()
+        };
+        let secrets = self.resources().about(format!("Secret {name}"));
+        match secrets.create(&secret).await {
+            Err(Error::Refused { code: 409, .. }) => Ok(false),
+            created => created.map(|_| true),
+        }
+    }
+
+    /// Replaces the keys that an earlier call set, and leaves those of Helm alone. A missing ConfigMap is created; unlike a plain
+    /// create, a Role can limit that to one name. With `owners`, it is deleted after the last of those PVCs.
+    ///
+    /// # Errors
+    /// When the request fails.
+    pub async fn apply_config_map(
+        &self,
+        name: &str,
+        data: &BTreeMap<&str, String>,
+        owners: &[Claim],
+    ) -> Result<()> {
+        let owner = |claim: &Claim| json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "name": claim.name, "uid": claim.uid});
+        let mut map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": data});
+        if !owners.is_empty() {
+            map["metadata"]["ownerReferences"] = owners.iter().map(owner).collect();
+        }
+        let maps = self.resources::<core::ConfigMap>();
+        maps.apply(map, Apply::Force).await.map(drop)
+    }
+}
+
+/// The fault of a write that expects an object to have this `resourceVersion`.
+fn unmet(error: &Error, version: &str) -> CommandFault {
+    match error {
+        Error::Refused { code: 404, .. } => declined(error, "not found".to_owned()),
+        Error::Refused { code: 409, .. } => declined(
+            error,
+            format!("modified concurrently: resourceVersion is no longer {version}"),
+        ),
+        _ => error.command_fault(),
+    }
+}
+
+fn declined(error: &Error, why: String) -> CommandFault {
+    CommandFault::Declined(Unanswered {
+        object: error.object().to_owned(),
+        why,
+    })
+}

@@ -1,0 +1,100 @@
+//! Where a release is, and how its objects are found.
+
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::{Resource, ResourceExt};
+use midships_model::input::Input;
+use serde::de::DeserializeOwned;
+
+use crate::caller::{DynApi, Refusal, Result, resources};
+use crate::objects::CLUSTER_LABEL;
+use crate::resources::Resources;
+
+/// The label selector of the hook's Jobs and `ConfigMap`s.
+pub const OF_HOOKS: &str = "midships/component=hook";
+/// The name suffixes of the `ConfigMap`s that describe an applied release.
+pub const APPLIED: [&str; 3] = ["-after", "-transfer", WITHOUT_OPERATIONS];
+/// That suffix for a chart that has no operations, and so no journal.
+pub const WITHOUT_OPERATIONS: &str = "-desired";
+
+/// Where a release is.
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+pub struct Place {
+    /// Its namespace.
+    pub namespace: String,
+    /// The name from which the names of its objects are made.
+    pub full_name: String,
+}
+
+#[allow(
+    clippy::missing_errors_doc,
+    reason = "each method fails when its request does"
+)]
+impl Place {
+    /// The objects of a kind in the release's namespace.
+    pub fn resources<'a, K: Resource<DynamicType = ()>>(
+        &self,
+        api: &'a dyn DynApi,
+    ) -> Resources<'a, K, Refusal> {
+        resources(api, Some(&self.namespace))
+    }
+
+    /// The release's objects of a kind, sorted by name.
+    pub async fn objects<K>(&self, api: &dyn DynApi) -> Result<Vec<K>>
+    where
+        K: Resource<DynamicType = ()> + DeserializeOwned,
+    {
+        let labels = format!("{CLUSTER_LABEL}={}", self.full_name);
+        self.resources(api).list(&labels).await
+    }
+
+    /// Like [`Self::objects`], but only those of the hook.
+    pub async fn hook_objects<K>(&self, api: &dyn DynApi) -> Result<Vec<K>>
+    where
+        K: Resource<DynamicType = ()> + DeserializeOwned,
+    {
+        let labels = format!("{CLUSTER_LABEL}={},{OF_HOOKS}", self.full_name);
+        self.resources(api).list(&labels).await
+    }
+
+    /// The revision that is applied.
+    pub async fn applied(&self, api: &dyn DynApi) -> Result<Input> {
+        input_of(self.applied_map(&self.hook_objects(api).await?)?)
+    }
+
+    /// The `ConfigMap` of the applied revision, among those of the hook.
+    ///
+    /// # Errors
+    /// When there is none.
+    pub fn applied_map<'a>(&self, maps: &'a [ConfigMap]) -> Result<&'a ConfigMap> {
+        self.named(maps, &APPLIED).ok_or_else(|| {
+            Refusal::absent(format!(
+                "midships release `{}` not found in namespace {}",
+                self.full_name, self.namespace
+            ))
+        })
+    }
+
+    /// The first `ConfigMap` whose name is the release's with one of `suffixes`.
+    #[must_use]
+    pub fn named<'a>(&self, maps: &'a [ConfigMap], suffixes: &[&str]) -> Option<&'a ConfigMap> {
+        maps.iter().find(|map| {
+            let name = map.metadata.name.as_deref().unwrap_or_default();
+            name.strip_prefix(self.full_name.as_str())
+                .is_some_and(|suffix| suffixes.contains(&suffix))
+        })
+    }
+}
+
+/// Reads a hook `ConfigMap`.
+///
+/// # Errors
+/// When this version cannot parse it.
+pub fn input_of(map: &ConfigMap) -> Result<Input> {
+    Input::read(&|key| map.data.as_ref()?.get(key).cloned()).map_err(|error| {
+        Refusal::unusable(format!(
+            "ConfigMap {}: cannot parse desired.json: {error}; to rewrite it, run `helm upgrade` with a chart version that \
+             matches this program",
+            map.name_any()
+        ))
+    })
+}

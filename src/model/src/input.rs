@@ -1,0 +1,123 @@
+//! Reads a hook ConfigMap of any released chart version. No other module knows its keys.
+
+mod rendering;
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use snafu::{ResultExt, Snafu, ensure};
+
+pub use self::rendering::{Connection, Legacy, Manifest, Rendering};
+use crate::desired::{Desired, FORMAT};
+
+/// The key that every version has.
+pub const DESIRED: &str = "desired.json";
+
+/// Returns the text under a key of a ConfigMap.
+pub type Keys<'a> = &'a dyn Fn(&str) -> Option<String>;
+
+/// Why a ConfigMap cannot be read.
+#[derive(Debug, Snafu)]
+#[non_exhaustive]
+pub enum Error {
+    /// `desired.json` is missing or empty.
+    #[snafu(display("it is empty"))]
+    Empty,
+    /// `desired.json` is not JSON.
+    #[snafu(display("invalid JSON: {source}"))]
+    NotJson {
+        /// The cause.
+        source: serde_json::Error,
+    },
+    /// It has a format that this version does not know.
+    #[snafu(display(
+        "format is {found}, but this version of midships-hook supports only format {FORMAT}"
+    ))]
+    UnknownFormat {
+        /// The format, as JSON.
+        found: String,
+    },
+    /// Its fields are not those of this version.
+    #[snafu(display("the values do not match this version of midships-hook: {source}"))]
+    Mismatch {
+        /// The cause.
+        source: serde_json::Error,
+    },
+}
+
+/// Everything that a chart tells the hook about one revision of a release.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Input {
+    /// The names and the values. The chart's values struct reads the latter.
+    pub desired: Desired<Value>,
+    /// `desired.json` as it is stored, whose hash identifies the revision.
+    pub text: String,
+    /// The Helm revision, if known.
+    pub revision: Option<u64>,
+    /// The newer values, and what only the templates know.
+    pub rendering: Rendering,
+    /// The offering that was installed, or null.
+    pub offering: Value,
+    /// The defaults that were set when the chart was published, or null.
+    pub published: Value,
+}
+
+impl Input {
+    /// Reads the keys of a ConfigMap.
+    ///
+    /// # Errors
+    /// When `desired.json` is missing, or a key is not valid.
+    pub fn read(key: Keys<'_>) -> Result<Self, Error> {
+        let text = key(DESIRED).unwrap_or_default();
+        ensure!(!text.trim_ascii().is_empty(), EmptySnafu);
+        let document: Value = serde_json::from_str(&text).context(NotJsonSnafu)?;
+        let found = &document["format"];
+        ensure!(
+            *found == FORMAT,
+            UnknownFormatSnafu {
+                found: found.to_string()
+            }
+        );
+        let optional = |name| key(name).and_then(|text| serde_json::from_str(&text).ok());
+        Ok(Self {
+            desired: serde_json::from_value(document).context(MismatchSnafu)?,
+            text,
+            revision: revision(key),
+            rendering: Rendering::read(key).context(MismatchSnafu)?,
+            offering: optional("offering.json").unwrap_or_default(),
+            published: optional("defaults.json").unwrap_or_default(),
+        })
+    }
+
+    /// The values of `desired.json` together with those of `manifest.json`.
+    #[must_use]
+    pub fn all_values(&self) -> Value {
+        crate::manifest::restore(self.desired.values.clone(), &json!(self.rendering.manifest))
+    }
+}
+
+impl Desired<Value> {
+    /// Whether the chart and the hook image are of version 0.`minor` or later. A tag that is no version counts as current.
+    #[must_use]
+    pub fn has_hook_since(&self, minor: u32) -> bool {
+        let is_old = |version: &str| {
+            let version = version.trim_start_matches('v');
+            (1..minor).any(|old| version.starts_with(&format!("0.{old}.")))
+        };
+        let tag = self.values["hook"]["image"]["tag"].as_str();
+        !is_old(&self.chart_version) && !tag.is_some_and(is_old)
+    }
+}
+
+/// The Helm revision that rendered a ConfigMap.
+pub fn revision(key: Keys<'_>) -> Option<u64> {
+    key("revision")?.trim().parse().ok()
+}
+
+/// A string in the values of a ConfigMap, by its JSON pointer. It is found even if the rest is of another version.
+#[must_use]
+pub fn text_value(data: &BTreeMap<String, String>, pointer: &str) -> Option<String> {
+    let document: Value = serde_json::from_str(data.get(DESIRED)?).ok()?;
+    Some(document["values"].pointer(pointer)?.as_str()?.to_owned())
+}

@@ -1,0 +1,237 @@
+//! `rendering.json` and `manifest.json`: what a chart tells the hook besides `desired.json`.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use crate::manifest::values::ManifestValues;
+
+/// The hook's input besides `desired.json`.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+#[non_exhaustive]
+#[allow(
+    clippy::struct_excessive_bools,
+    reason = "the chart sets them independently"
+)]
+pub struct Rendering {
+    /// False for the charts of version 0.1, which lack the RBAC rules of the guards.
+    #[serde(skip)]
+    pub has_guards: bool,
+    /// `manifest.json` as it is stored.
+    #[serde(skip)]
+    pub manifest: Manifest,
+    /// The values of `manifest.json` that the hook reads, with their defaults.
+    #[serde(skip)]
+    pub values: ManifestValues,
+    /// Whether Argo CD or Flux manages the release.
+    pub git_ops: bool,
+    /// Whether the apply may create Secrets and other objects that the values name.
+    pub creates_secrets: bool,
+    /// Present if the values ask for the connection Secret.
+    pub connection: Option<Connection>,
+    /// The full names of all midships charts in the release.
+    pub siblings: Vec<String>,
+    /// Present if the templates cannot tell whether the release is from an older chart.
+    pub legacy: Option<Legacy>,
+    /// The new pod template of each component; empty after the apply. Absent if replacements are not checked.
+    pub pods: Option<BTreeMap<String, Value>>,
+    /// The labels of each pod template, if the templates could not check them against existing Services.
+    pub pod_labels: Vec<BTreeMap<String, String>>,
+    /// Whether the Role allows relabeling pods, which it does only where a chart update could restart them.
+    pub keeps_pods: bool,
+    /// Whether the Role allows resizing pods in place.
+    pub resizes_pods: bool,
+    /// The Service and the ConfigMap that own the protected members.
+    pub owners: Option<(String, String)>,
+    /// The Jobs of hooks that are turned off. Helm keeps one that has failed.
+    pub disabled_jobs: Vec<String>,
+    /// Whether Helm would leave this Job's objects behind at an uninstall.
+    pub owns_hook_objects: bool,
+    /// Whether the Role lets the Job create a journal and a lease of its own before a first install.
+    pub has_install_store: bool,
+    /// Whether the release has Deployments, which the Role of the post-upgrade Job then lets it list.
+    pub has_deployments: bool,
+    /// Whether an alert watches for skipped hooks.
+    pub records_success: bool,
+}
+
+/// `manifest.json`: the values that `desired.json` omits.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Manifest {
+    /// Whether the release keeps the defaults of an older chart.
+    pub legacy_defaults: Option<bool>,
+    /// The values that differ from their defaults, by dotted path.
+    pub values: Map<String, Value>,
+}
+
+/// How the first released charts would have rendered the same values.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Legacy {
+    /// The fields that `global` has changed, by JSON pointer, with their own values.
+    pub values: BTreeMap<String, Value>,
+    /// Whether user IDs are now left to `OpenShift`.
+    pub omits_ids: bool,
+}
+
+/// The content of the connection Secret, without the credentials.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Connection {
+    /// The name of the Secret.
+    pub secret: String,
+    /// Its labels.
+    pub labels: BTreeMap<String, String>,
+    /// The keys that the chart knows.
+    pub data: BTreeMap<String, String>,
+    /// The credentials file of each other key.
+    pub files: BTreeMap<String, String>,
+    /// The scheme of the URI, unless `data` has a URI.
+    pub scheme: String,
+    /// The path of the URI.
+    pub path: String,
+    /// The ConfigMap that owns the Secret until Helm has created the final owner.
+    pub early_owner: Option<String>,
+}
+
+impl Rendering {
+    /// Reads the keys of a hook ConfigMap of any chart version.
+    ///
+    /// # Errors
+    /// When a key is not valid.
+    pub fn read(key: impl Fn(&str) -> Option<String>) -> serde_json::Result<Self> {
+        Self::read_keys(&key)
+    }
+
+    fn read_keys(key: &dyn Fn(&str) -> Option<String>) -> serde_json::Result<Self> {
+        let text = key("rendering.json");
+        let mut rendering: Self = serde_json::from_str(text.as_deref().unwrap_or("{}"))?;
+        rendering.has_guards = text.is_some();
+        rendering.manifest = serde_json::from_str(key("manifest.json").as_deref().unwrap_or("{}"))?;
+        rendering.values = ManifestValues::read(&rendering.manifest.values)?;
+        // Charts before 0.3.0 have these fields under keys of their own.
+        rendering.git_ops |= key("gitops").as_deref() == Some("true");
+        rendering.creates_secrets |= key("creates-secrets").as_deref() == Some("true");
+        if let (None, Some(text)) = (&rendering.connection, key("connection.json")) {
+            rendering.connection = serde_json::from_str(&text)?;
+        }
+        Ok(rendering)
+    }
+
+    /// Whether the values stop the release.
+    #[must_use]
+    pub fn is_stopped(&self) -> bool {
+        self.values.stop.stopped
+    }
+
+    /// Whether self-healing performs pending restarts.
+    #[must_use]
+    pub fn heals_restarts(&self) -> bool {
+        self.values.self_healing.restarts
+    }
+
+    /// Whether the values enable the recorder for point-in-time recovery.
+    #[must_use]
+    pub fn records(&self) -> bool {
+        self.values.backup.continuous.enabled
+    }
+
+    /// The strings of a list in `manifest.json`, by its dotted path. Prefer the typed [`Self::values`].
+    #[must_use]
+    pub fn list(&self, field: &str) -> Vec<String> {
+        let items = self.manifest.values.get(field).and_then(Value::as_array);
+        let items = items.into_iter().flatten();
+        items.filter_map(Value::as_str).map(str::to_owned).collect()
+    }
+
+    /// A number in `manifest.json`, unless it has its default. Prefer the typed [`Self::values`].
+    #[must_use]
+    pub fn number(&self, field: &str) -> Option<u64> {
+        self.manifest.values.get(field)?.as_u64()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn leaves(path: &str, value: &Value, found: &mut Vec<(String, Value)>) {
+        match value.as_object() {
+            Some(group) => {
+                for (key, value) in group {
+                    leaves(
+                        format!("{path}.{key}").trim_start_matches('.'),
+                        value,
+                        found,
+                    );
+                }
+            }
+            None => found.push((path.to_owned(), value.clone())),
+        }
+    }
+
+    fn fields(values: &ManifestValues) -> Vec<(String, Value)> {
+        let mut found = Vec::new();
+        leaves("", &json!(values), &mut found);
+        found
+    }
+
+    fn read(changed: &Map<String, Value>) -> Vec<(String, Value)> {
+        let stored = json!({"values": changed}).to_string();
+        let rendering = Rendering::read(|key| (key == "manifest.json").then(|| stored.clone()));
+        fields(&rendering.unwrap().values)
+    }
+
+    #[test]
+    fn each_field_has_the_path_and_default_that_the_templates_store() {
+        let charts = concat!(env!("CARGO_MANIFEST_DIR"), "/../../charts");
+        let mut stored = Vec::new();
+        for chart in ["redis", "rocketmq"] {
+            let text = std::fs::read_to_string(format!("{charts}/{chart}/fields.json")).unwrap();
+            let file: Value = serde_json::from_str(&text).unwrap();
+            for field in file["manifest"].as_array().unwrap() {
+                stored.push((
+                    field["path"].as_str().unwrap().to_owned(),
+                    field["default"].clone(),
+                ));
+            }
+        }
+        for field in fields(&ManifestValues::default()) {
+            assert!(stored.contains(&field), "{field:?}");
+        }
+    }
+
+    #[test]
+    fn a_stored_value_changes_its_field_and_no_other() {
+        let defaults = fields(&ManifestValues::default());
+        for (index, (path, default)) in defaults.iter().enumerate() {
+            let value = match default {
+                Value::Bool(is_set) => json!(!is_set),
+                Value::Array(_) => json!(["host:9876"]),
+                Value::String(text) => json!(format!("{text}x")),
+                number => json!(number.as_u64().unwrap() + 1),
+            };
+            let mut expected = defaults.clone();
+            expected[index].1 = value.clone();
+            assert_eq!(read(&Map::from_iter([(path.clone(), value)])), expected);
+        }
+    }
+
+    #[test]
+    fn unknown_paths_and_wrong_types_leave_the_defaults() {
+        let changed =
+            json!({"backup.continuous.newer": 1, "nameServers.pod.sidecars": [], "stopped": "yes"});
+        assert_eq!(
+            read(changed.as_object().unwrap()),
+            fields(&ManifestValues::default())
+        );
+    }
+}

@@ -1,0 +1,42 @@
+//! The manifest fields that the hook reads too, in the structs that declare them.
+
+use std::mem::discriminant;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+
+pub use super::continuous::{Continuous, ContinuousBackup};
+pub use super::moving::ExtraNameServers;
+pub use super::operating::{HealingRestarts, Stop};
+
+/// The typed values of `manifest.json`. A field that a chart lacks has its default.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct ManifestValues {
+    /// Top-level fields.
+    #[serde(flatten)]
+    pub stop: Stop,
+    /// Fields of `backup`.
+    pub backup: ContinuousBackup,
+    /// Fields of `nameServers`.
+    pub name_servers: ExtraNameServers,
+    /// Fields of `selfHealing`.
+    pub self_healing: HealingRestarts,
+}
+
+impl ManifestValues {
+    /// Applies the changed values, by dotted path, to the defaults. Other paths belong to the templates or to a newer chart.
+    pub(crate) fn read(changed: &Map<String, Value>) -> serde_json::Result<Self> {
+        let mut values = json!(Self::default());
+        for (path, value) in changed {
+            // With Helm's `--skip-schema-validation`, a value can have any type.
+            if let Some(field) = values.pointer_mut(&format!("/{}", path.replace('.', "/")))
+                && discriminant(field) == discriminant(value)
+            {
+                field.clone_from(value);
+            }
+        }
+        serde_json::from_value(values)
+    }
+}
