@@ -90,7 +90,7 @@ def files_on(path: RustPath, modules: dict[RustPath, Module]) -> Iterator[str]:
 
 def dependencies(sources: Path) -> dict[str, set[str]]:
     """For each file in a library's `src` directory, the other files that it depends on."""
-    modules = {}
+    modules: dict[RustPath, Module] = {}
     for file in sorted(sources.rglob("*.rs")):
         name = file.relative_to(sources)
         own = name.parent.parts if name.stem in ("lib", "main", "mod") else name.with_suffix("").parts
