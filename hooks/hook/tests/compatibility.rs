@@ -364,11 +364,7 @@ fn every_field_of_a_released_rendering_is_read() {
             format!("{:?}", Rendering::read(only).unwrap())
         };
         let stored: serde_json::Map<String, Value> = serde_json::from_str(text).unwrap();
-        // A stored `false` is also the default, so removing it changes nothing.
-        for field in stored
-            .keys()
-            .filter(|field| *field != "gitOps" || stored[*field] == true)
-        {
+        for field in stored.keys() {
             let mut others = stored.clone();
             others.remove(field);
             assert_ne!(
