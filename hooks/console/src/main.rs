@@ -14,6 +14,11 @@ use midships_console::server::{self, Shared};
 use midships_console::{certificate, local_form, offerings, policies};
 use tokio::signal::unix::{SignalKind, signal};
 
+#[cfg(panic = "abort")]
+compile_error!(
+    "midships-console must outlive a panic in one request; build it without `--profile tools`"
+);
+
 /// Web console and HTTP API for midships releases. Requests use the caller's own RBAC permissions.
 #[derive(Debug, Parser)]
 #[command(name = "midships-console", version, arg_required_else_help = true)]

@@ -5,6 +5,7 @@
 
 pub mod backup;
 pub mod change;
+pub mod charts;
 pub mod condition;
 pub mod description;
 pub mod desired;

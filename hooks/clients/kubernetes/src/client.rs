@@ -258,7 +258,7 @@ impl Client {
         };
         let objects = self.resources().about(object);
         let mut found = objects.select(selector.limit(PAGE), named).await?;
-        found.sort_by(|left, right| left.0.cmp(&right.0));
+        found.sort_by_cached_key(|(name, _)| name.clone());
         Ok(found.into_iter().map(|(_, item)| item).collect())
     }
 

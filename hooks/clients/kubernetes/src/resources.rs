@@ -141,7 +141,7 @@ impl<'a, K, E: TransportError> Resources<'a, K, E> {
         let mut found = self
             .select(ListParams::default().labels(labels), Some)
             .await?;
-        found.sort_by(|left, right| left.meta().name.cmp(&right.meta().name));
+        found.sort_by_cached_key(|object| object.meta().name.clone());
         Ok(found)
     }
 

@@ -7,11 +7,10 @@ use std::time::{Duration, Instant};
 
 use midships_client_kubernetes::{Client, Store};
 use midships_engine::world::{LeaseRecord, StoreFault};
-use tokio::runtime::Runtime;
 
 use super::succession::{Marks, Succession};
 use crate::input::signals::Signals;
-use crate::kubernetes::connection::{identity, runtime};
+use crate::kubernetes::connection::{Runtime, identity, runtime};
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
 use crate::output::failure::Failure;

@@ -12,7 +12,6 @@ use midships_engine::step::{Moment, Problem, Unanswered};
 use midships_engine::world::{
     CommandFault, Interrupted, LeaseRecord, Permit, Priority, StoreFault, Stored, World,
 };
-use tokio::runtime::Runtime;
 
 use super::adapter::Adapter;
 use super::log_saver::LogSaver;
@@ -20,7 +19,7 @@ use super::reporter::Reporter;
 use super::succession::Succession;
 use super::tenure::Tenure;
 use crate::input::signals::Signals;
-use crate::kubernetes::connection::{identity, runtime};
+use crate::kubernetes::connection::{Runtime, identity, runtime};
 use crate::output::clock::Clock;
 use crate::output::failure::Failure;
 use crate::output::log;

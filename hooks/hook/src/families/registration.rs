@@ -6,7 +6,7 @@ use clap::{ArgMatches, Command, Subcommand};
 use midships_actions::checks::RESTARTS;
 use midships_client_kubernetes::Store;
 use midships_engine::step::{Problem, Step};
-use midships_model::model::{ChartValues, Model};
+use midships_model::model::ChartValues;
 use midships_operations_guards::Workload;
 use serde_json::Value;
 
@@ -44,8 +44,6 @@ pub struct Chart {
     pub is_cluster: bool,
     /// Deserializes and validates the desired state.
     pub read: Reader,
-    /// The model of its values.
-    pub model: Model,
     /// Its default values.
     pub defaults: fn() -> Value,
 }
@@ -57,7 +55,6 @@ impl Chart {
             name: V::CHART,
             is_cluster: true,
             read,
-            model: Model::of::<V>(),
             defaults: || serde_json::json!(V::default()),
         }
     }

@@ -1,7 +1,10 @@
 //! The async runtime, the Kubernetes client and the identity of this process.
 
+use std::pin::Pin;
+
+use futures::future::maybe_done;
 use midships_client_kubernetes::Client;
-use tokio::runtime::Runtime;
+use tokio::runtime::Handle;
 
 use crate::output::clock::Clock;
 use crate::output::exit::Exit;
@@ -11,11 +14,42 @@ use crate::output::log;
 /// The environment variable with the name of a Job's pod.
 pub const IDENTITY: &str = "MIDSHIPS_IDENTITY";
 
+/// A Tokio runtime whose scheduler is compiled once, instead of twice for each type of future.
+#[derive(Debug)]
+pub struct Runtime(tokio::runtime::Runtime);
+
+impl Runtime {
+    /// Runs a future to its end.
+    pub fn block_on<T>(&self, work: impl Future<Output = T>) -> T {
+        let mut work = Box::pin(maybe_done(work));
+        loop {
+            self.drive(work.as_mut());
+            if let Some(output) = work.as_mut().take_output() {
+                return output;
+            }
+        }
+    }
+
+    fn drive(&self, work: Pin<&mut dyn Future<Output = ()>>) {
+        self.0.block_on(work);
+    }
+
+    pub fn handle(&self) -> &Handle {
+        self.0.handle()
+    }
+
+    /// Ends the runtime without waiting for blocking tasks.
+    pub fn shutdown_background(self) {
+        self.0.shutdown_background();
+    }
+}
+
 /// One thread is enough: the program waits most of the time.
 pub fn runtime() -> Result<Runtime, String> {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
+        .map(Runtime)
         .map_err(|error| format!("unable to start: {error}"))
 }
 

@@ -266,12 +266,8 @@ impl Installation {
         }
         let mut new = (chart.defaults)();
         overlay(&mut new, &self.rollout.desired.values);
-        Some(compare(
-            &chart.model,
-            &old,
-            &new,
-            &chart.model.description().ok()?,
-        ))
+        let model = midships_model::charts::model(chart.name)?;
+        Some(compare(model, &old, &new, &model.description().ok()?))
     }
 
     /// The fields that this upgrade changes.

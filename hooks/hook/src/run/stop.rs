@@ -115,13 +115,13 @@ mod tests {
     #[test]
     fn only_changes_that_need_no_server_may_accompany_a_stop() {
         let chart = crate::families::chart("redis-cluster").unwrap();
+        let model = midships_model::charts::model(chart.name).unwrap();
         let check = |pointer: &str, value: Value| {
             let (old, mut new) = ((chart.defaults)(), (chart.defaults)());
             *new.pointer_mut(pointer).unwrap() = value;
             check_changes(
-                &chart
-                    .model
-                    .assess(&old, &new, &chart.model.description().unwrap())
+                &model
+                    .assess(&old, &new, &model.description().unwrap())
                     .changes,
                 true,
             )

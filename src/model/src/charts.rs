@@ -1,0 +1,27 @@
+//! The models of all built-in charts.
+
+use crate::model::Model;
+use crate::{
+    midships_console, nfs_storage, rabbitmq, redis, redis_cluster, redis_restore, redis_sentinel,
+    rocketmq, rocketmq_topic_transfer,
+};
+
+/// As a static, this compiles the generic code of each values struct once, here. The generator, the operations and the hook reuse it
+/// because they are optimized for size; otherwise each would compile its own copy.
+static MODELS: [Model; 9] = [
+    Model::of::<midships_console::Values>(),
+    Model::of::<nfs_storage::Values>(),
+    Model::of::<rabbitmq::Values>(),
+    Model::of::<redis::Values>(),
+    Model::of::<redis_cluster::Values>(),
+    Model::of::<redis_restore::Values>(),
+    Model::of::<redis_sentinel::Values>(),
+    Model::of::<rocketmq::Values>(),
+    Model::of::<rocketmq_topic_transfer::Values>(),
+];
+
+/// The model of a built-in chart.
+#[must_use]
+pub fn model(chart: &str) -> Option<&'static Model> {
+    MODELS.iter().find(|model| model.chart == chart)
+}
